@@ -1,0 +1,92 @@
+/** What a serving store does besides answering calls: garbage collection, expiry, and checks of its data and disk. */
+import { isAbort, type TaskGroup, type World } from "@skein/base";
+import type { PdClient } from "@skein/placement/client";
+import { findDamage, isOfStoreItself } from "../engine/check-files.ts";
+import { storeErrors } from "../errors.ts";
+import type { RaftStore } from "../raftstore/raft-store.ts";
+import type { RawKv } from "../raw/raw-kv.ts";
+import { RegionError } from "../region-kv.ts";
+import type { Transactions } from "../txn/transactions.ts";
+import { watchRoom } from "./disk-room.ts";
+import { handOver, leadersOf } from "./leaders.ts";
+import { lookAfterSpareRoom, missingSpareRoom } from "./spare-room.ts";
+import type { StoreParts } from "./store-parts.ts";
+import { keepTimestampLimit } from "./timestamp-limit.ts";
+
+const checkedBytesPerSecond = 16 * 1024 * 1024;
+
+export function startBackgroundJobs(world: World, parts: StoreParts, background: TaskGroup): void {
+  const { config, folder, pd, store, concurrency, transactions, raw, end } = parts;
+  const { log } = world;
+  background.spawn((signal) => keepTimestampLimit(world, () => pd.tso(), concurrency, signal));
+  background.spawn((signal) => collectGarbage(world, pd, transactions, config.integer("gc.poll-interval"), signal));
+  background.spawn((signal) => checkData(world, folder.engineFolder, config.integer("storage.check-data-interval"), end, signal));
+  const room = {
+    path: config.dataDir,
+    reserveBytes: config.integer("storage.reserve-space"),
+    owedBytes: () => missingSpareRoom(world, config.dataDir),
+    onLook: (hasRoom: boolean, reservedBytes: number) => lookAfterSpareRoom(world, config.dataDir, hasRoom, reservedBytes),
+    onChange: (hasRoom: boolean, availableBytes: number) => {
+      store.hasRoom = hasRoom;
+      if (hasRoom) return log.info("the disk has room again", { availableBytes });
+      log.error("the disk is full: no writes are taken, leaders are handed over", { availableBytes });
+      background.spawn(() => handOver(world, store));
+    },
+  };
+  background.spawn((signal) => watchRoom(world, room, signal));
+  if (config.enableTtl)
+    background.spawn((signal) => cleanExpired(world, store, raw, config.integer("storage.ttl-check-poll-interval"), signal));
+}
+
+/** Looks at all of the engine's files again and again, at a pace that costs a few percent of a core; damage ends the store. */
+async function checkData(
+  world: World,
+  folder: string,
+  intervalMs: number,
+  end: (error: Error) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  if (intervalMs === 0) return;
+  const pause = (bytes: number) => world.clock.sleep((bytes / checkedBytesPerSecond) * 1000, signal);
+  for (;;) {
+    const [damage] = await findDamage(world, folder, { isAtRest: false, pause, signal });
+    if (damage !== undefined)
+      return end(storeErrors.dataDamaged([damage.file, damage.offset, !isOfStoreItself(damage) && damage.patch !== null]));
+    await world.clock.sleep(intervalMs, signal);
+  }
+}
+
+async function collectGarbage(world: World, pd: PdClient, transactions: Transactions, pollMs: number, signal: AbortSignal): Promise<void> {
+  let last = 0n;
+  // At once after a start: what was collected before it must not be read.
+  for (;;) {
+    try {
+      const safePoint = await pd.gcSafePoint();
+      if (safePoint > last) {
+        const removed = await transactions.gcLed(safePoint, signal);
+        last = safePoint;
+        world.log.info("garbage was collected", { "safe-point": safePoint, versions: removed });
+      }
+    } catch (error) {
+      if (isAbort(error, signal)) throw error;
+      world.log.warn("garbage could not be collected, it is tried again", { error });
+    }
+    await world.clock.sleep(pollMs, signal);
+  }
+}
+
+async function cleanExpired(world: World, store: RaftStore, raw: RawKv, pollMs: number, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await world.clock.sleep(pollMs, signal);
+    for (const { region } of leadersOf(store)) {
+      try {
+        const { id, confVer, version } = region;
+        await raw.clean({ regionId: id, confVer, version, peerId: 0, storeId: 0, replicaRead: false, signal });
+      } catch (error) {
+        if (isAbort(error, signal)) throw error;
+        // A region that moved or split is its next leader's, or the next round's.
+        if (!(error instanceof RegionError)) world.log.warn("expired keys could not be removed", { region: region.id, error });
+      }
+    }
+  }
+}
