@@ -1,3 +1,4 @@
+export { type CommitGroups, groupCommit } from "./core/commit-groups.ts";
 export {
   applyChange,
   committedIndex,

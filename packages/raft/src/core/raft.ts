@@ -8,6 +8,7 @@
  *      └───────── a higher term, or a leader of this term ─────────┴── no quorum heard ─┘
  */
 import { assert, assertNever } from "@skein/base";
+import { type CommitGroups, groupCommit } from "./commit-groups.ts";
 import { applyChange, committedIndex, countVotes, decodeChange, encodeChange, isJoint, isVoter, peersOf } from "./membership.ts";
 import { Progress } from "./progress.ts";
 import { RaftLog } from "./raft-log.ts";
@@ -60,6 +61,8 @@ export interface RaftOptions {
   readonly promiseTicks?: number;
   /** Committed entries that are handed out and not reported as applied; over it no more are handed out. Default 16 384. */
   readonly applyingMax?: number;
+  /** Asked before every commit; null means a plain majority. Call `commitGroupsChanged` when the answer changes. */
+  readonly commitGroups?: () => CommitGroups | null;
 }
 
 /**
@@ -394,6 +397,11 @@ export class Raft {
     if (!isInstalled) progress.state = { kind: "snapshot", index: 0 };
     progress.becomeProbe();
     progress.state = { kind: "probe", paused: true }; // until it is heard of: it is busy with the snapshot
+  }
+
+  /** Commits the entries that only the previous commit groups held back. */
+  commitGroupsChanged(): void {
+    if (this.#role === "leader" && this.#advanceCommit()) this.#broadcastCommit();
   }
 
   /** Starts a round of heartbeats now. */
@@ -827,7 +835,7 @@ export class Raft {
 
   /** Commits what a majority has, if it is of this term (paper §5.4.2; SPEC R5). True when the commit index moved. */
   #advanceCommit(): boolean {
-    const index = committedIndex(this.#membership, (peer) => this.#progress.get(peer)?.match ?? 0);
+    const index = this.#replicatedIndex();
     if (!Number.isFinite(index) || index <= this.#log.committed || this.#log.term(index) !== this.#term) return false;
     const before = this.#log.committed;
     this.#log.commitTo(index);
@@ -837,6 +845,23 @@ export class Raft {
     }
     this.#releaseEarlyReads();
     return true;
+  }
+
+  /** The highest index that enough voters have (SPEC R11). */
+  #replicatedIndex(): number {
+    const matchOf = (peer: PeerId) => this.#progress.get(peer)?.match ?? 0;
+    const groups = this.#options.commitGroups?.() ?? null;
+    if (groups === null) return committedIndex(this.#membership, matchOf);
+    const indexIn = (membership: Membership) => groupCommit(membership, matchOf, (peer) => groups.groupOf(peer)).index;
+    let index = indexIn(this.#membership);
+    if (this.#pendingChangeIndex <= this.#log.applied) return index;
+    // A removed voter deletes its data, so from its removal on it must not be the only one of its group with an entry.
+    for (const entry of this.#log.entries(this.#log.applied + 1, Number.POSITIVE_INFINITY, this.#pendingChangeIndex + 1) ?? []) {
+      const next = entry.kind === "change" ? groups.membershipAfter(entry.data) : null;
+      if (next === null || this.#membership.voters.every((voter) => isVoter(next, voter))) continue;
+      index = Math.min(index, Math.max(entry.index - 1, indexIn(next)));
+    }
+    return index;
   }
 
   #broadcastCommit(): void {

@@ -1,5 +1,5 @@
 /** One peer, its log on a disk that is as quick as a test wants. */
-import { Raft } from "../core/raft.ts";
+import { Raft, type RaftOptions } from "../core/raft.ts";
 import type { Entry, LogView, Membership, Message, PeerId } from "../core/types.ts";
 
 export const voters = (...ids: PeerId[]): Membership => ({ voters: ids, votersOutgoing: [], learners: [], learnersNext: [] });
@@ -37,6 +37,7 @@ interface PeerOptions {
   draw?: () => number;
   isRestarted?: boolean;
   applyingMax?: number;
+  commitGroups?: RaftOptions["commitGroups"];
 }
 
 export function peer(id: PeerId, options: PeerOptions = {}): Raft {
@@ -60,6 +61,7 @@ export function peer(id: PeerId, options: PeerOptions = {}): Raft {
     priority: options.priority ?? 0,
     isRestarted: options.isRestarted ?? false,
     applyingMax: options.applyingMax ?? 16,
+    commitGroups: options.commitGroups ?? (() => null),
   });
   logs.set(raft, log);
   return raft;
