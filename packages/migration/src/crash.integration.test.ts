@@ -9,7 +9,7 @@ import { repeatCommand, seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter, type SubtaskConfig } from "./config/subtask-config.ts";
 import { rowsOf } from "./copy/testing/fixture.ts";
-import { endpointOf } from "./sync/endpoint.ts";
+import { endpointOf } from "./endpoint.ts";
 import { plainStart, testSubtask } from "./testing/subtask.ts";
 import { stepsOf } from "./worker/core/subtask.ts";
 import { firstStep, openUnit } from "./worker/open-unit.ts";

@@ -22,10 +22,10 @@ export { type CopiedTable, type CopyState, loadCopyState } from "./copy/copy-sto
 export { type CopyUnitOptions, createCopyUnit } from "./copy/copy-unit.ts";
 export { createDumpUnit } from "./copy/dump-unit.ts";
 export { createLoadUnit } from "./copy/load-unit.ts";
+export { endpointOf } from "./endpoint.ts";
 export { dmErrors } from "./errors.ts";
 export { type Master, type MasterOptions, startMaster } from "./master/dm-master.ts";
 export type { CheckOutcome, MasterMethod, MasterParts, MasterService } from "./master/service-context.ts";
-export { endpointOf } from "./sync/endpoint.ts";
 export { createSyncUnit, type SyncUnit, type SyncUnitOptions } from "./sync/sync-unit.ts";
 export { openTarget, removeMeta, type Target, type TargetConfig } from "./target/target.ts";
 export { masterWire, wireSchema, workerWire } from "./wire/wire.ts";

@@ -15,7 +15,8 @@ import {
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
-import { endpointOf, logsCascades } from "../copy/source.ts";
+import { logsCascades } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";

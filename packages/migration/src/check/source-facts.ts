@@ -10,7 +10,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
-import { endpointOf } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createRouter } from "../filter/core/router.ts";

@@ -4,7 +4,7 @@ import { type FileReader, securityOf, tlsOf } from "./security.ts";
 import type { SourceEndpoint } from "./source-config.ts";
 
 /** `readFile` reads TLS paths: only who stands beside the user's files has it. */
-export function endpointOf(shape: DatabaseShape, where: string, readFile?: FileReader): SourceEndpoint {
+export function endpointFromShape(shape: DatabaseShape, where: string, readFile?: FileReader): SourceEndpoint {
   const { security, ...endpoint } = databaseKeys.read(shape, where);
   return { ...endpoint, tls: tlsOf(security, readFile) };
 }

@@ -22,14 +22,7 @@ export interface SourceConfig {
 }
 
 /** The password stays as the user wrote it, encrypted or not, until a connection needs it. */
-export interface SourceEndpoint {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  readonly password: Secret;
-  readonly session: Readonly<Record<string, string>>;
-  readonly tls: TlsFiles | null;
-}
+export type SourceEndpoint = DbConfig;
 
 /** With the password in clear. */
 export function dbConfigOf(endpoint: SourceEndpoint, decrypt: (text: string) => string): DbConfig {

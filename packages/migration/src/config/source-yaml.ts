@@ -2,7 +2,7 @@
 import { stringify } from "yaml";
 import { dmErrors } from "../errors.ts";
 import { checkEventFilter } from "./check-rules.ts";
-import { endpointOf, endpointToShape, type PrintOptions } from "./endpoint.ts";
+import { endpointFromShape, endpointToShape, type PrintOptions } from "./endpoint.ts";
 import { at, inFile } from "./place.ts";
 import { readShape } from "./read-shape.ts";
 import type { FileReader } from "./security.ts";
@@ -36,7 +36,7 @@ export function sourceOfShape(shape: SourceShape, readFile?: FileReader): Source
   if (from === undefined || from.host === "") throw dmErrors.configYaml([`source ${id}: from.host: is required`]);
   const { "backoff-max": max, "backoff-min": min } = shape.checker;
   if (source.checker.backoffMaxMs < source.checker.backoffMinMs) throw dmErrors.checkerBackoff([max, min]);
-  return { ...source, from: endpointOf(from, "from", readFile) };
+  return { ...source, from: endpointFromShape(from, "from", readFile) };
 }
 
 export function sourceToShape(source: SourceConfig, options: PrintOptions = {}): SourceShape {

@@ -4,7 +4,7 @@
  */
 import { ConfigError, checkShape, readToml as readTomlText, type Static, stringifyToml, type TSchema } from "@skein/base";
 import { dmErrors } from "../errors.ts";
-import { endpointOf, endpointToShape } from "./endpoint.ts";
+import { endpointFromShape, endpointToShape } from "./endpoint.ts";
 import { block, idle, lenient, listOf, optional, part, text } from "./keys.ts";
 import { allowListKeys, databaseKeys, expressionKeys, filterKeys, routeKeys } from "./rule-keys.ts";
 import { dbConfigOf, type SourceConfig } from "./source-config.ts";
@@ -96,7 +96,7 @@ export function subtaskFromToml(
       meta,
       blockAllowList: blockAllowList ?? emptyTableFilter,
       ...experimentalKeys.read(shape.experimental, "experimental"),
-      to: dbConfigOf(endpointOf(shape.to, "to"), decrypt),
+      to: dbConfigOf(endpointFromShape(shape.to, "to"), decrypt),
       dumper: dumperOf(shape, ""),
       loader: loaderOf(shape, own.name, own.mode, ""),
       syncer: syncerOf(shape, shape.to.session, ""),

@@ -2,7 +2,7 @@
 import { checkShape } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { defaultShadowRules, defaultTrashRules } from "../filter/core/online-ddl.ts";
-import { endpointOf } from "./endpoint.ts";
+import { endpointFromShape } from "./endpoint.ts";
 import type { Block, Keys, ShapeOf } from "./keys.ts";
 import { at } from "./place.ts";
 import { type AllowListShape, allowListKeys, expressionKeys, filterKeys, routeKeys } from "./rule-keys.ts";
@@ -31,7 +31,7 @@ export function taskParts(shape: TaskShape, readFile?: FileReader): TaskPart[] {
     cleanDumpFile: task.cleanDumpFile,
     collationCompatible: task.collationCompatible,
     asyncCheckpointFlush: task.experimental.asyncCheckpointFlush,
-    to: endpointOf(shape["target-database"], "target-database", readFile),
+    to: endpointFromShape(shape["target-database"], "target-database", readFile),
   };
   return shape["mysql-instances"].map((instance, index) => {
     const { dumper, loader, syncer, validator } = unitBlocks(shape, instance, `mysql-instances[${index}]`);

@@ -1,7 +1,7 @@
 /** One chunk of a table: where it ends, its rows from the source, and one transaction of the target with its progress row. */
 import type { RowPacketBatch } from "@skein/mysql";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { type CopyRun, type CopyTable, move } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
 import {
   boundaryByCount,
   boundaryQuery,
@@ -16,7 +16,7 @@ import type { PreparedStatements } from "./prepared-writer.ts";
 import { LoadWarnings, writeRows } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceReader } from "./source-link.ts";
-import { learn, type TableReading } from "./table-reading.ts";
+import { learn } from "./table-reading.ts";
 
 /** Cuts the next chunk off a table. Null when the table cannot be read any more as it was. */
 export async function cutChunk(

@@ -6,11 +6,13 @@ import type { Route, Router } from "../filter/core/router.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { CopyStore, CopyTableRow } from "./copy-store.ts";
+import type { ChunkKey } from "./core/chunk-plan.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { nextState, type TableEvent, type TableState } from "./core/table-state.ts";
+import type { PreparedShape } from "./prepared-writer.ts";
 import type { SharedSnapshot } from "./shared-snapshot.ts";
 import type { SourceDefinition } from "./source.ts";
-import type { TableReading } from "./table-reading.ts";
+import type { TargetTablePlace } from "./structures.ts";
 
 export interface CopyLimits {
   /** Data of one chunk, and so of one transaction of the target. */
@@ -56,6 +58,25 @@ export interface CopyTable {
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null: at any moment. */
   snapshot: { readonly shared: SharedSnapshot; readonly source: SourceDefinition } | null;
+}
+
+/** How a table is cut into chunks and written. */
+export interface TableReading {
+  readonly key: ChunkKey;
+  readonly place: TargetTablePlace;
+  /** Of SHOW CREATE TABLE at the low watermark. */
+  readonly text: string;
+  /** Few at first; then what the last chunk's rows say. */
+  chunkRows: number;
+  isMeasured: boolean;
+  /** What was seen last of a key of one integer: chunks are cut by counting. */
+  isDense: boolean;
+  /** Values of columns that a route adds: as literals, and as they are. */
+  readonly constants: readonly ByteString[];
+  readonly fields: readonly string[];
+  useLoad: boolean;
+  /** Null: not by prepared statements. */
+  readonly prepared: PreparedShape | null;
 }
 
 export function move(table: CopyTable, event: TableEvent): void {

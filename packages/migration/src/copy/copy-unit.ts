@@ -9,9 +9,11 @@
  * A table without a usable key, and every table when `--consistency` is asked for, is read whole in a snapshot whose position is
  * known: low and high are that position. Such a table starts again when its worker is lost.
  */
+
 import { TaskGroup, type World } from "@skein/base";
 import { formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
@@ -19,7 +21,7 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
-import { type CopyRun, type CopyTable, move, saveWhole } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { createCopyStore, createCopyTables } from "./copy-store.ts";
 import { type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
@@ -30,7 +32,6 @@ import { listTables, lowWatermark } from "./source.ts";
 import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { targetName } from "./structures.ts";
 import { createEmptySchemas } from "./table-place.ts";
-import type { TableReading } from "./table-reading.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 
 export interface CopyUnitOptions {
@@ -240,7 +241,7 @@ class CopyUnit implements Unit {
     this.#target = await openTarget(
       this.#world,
       {
-        endpoint: { host: to.host, port: to.port, user: to.user, password: to.password, ...(to.tls === null ? {} : { tls: to.tls }) },
+        endpoint: endpointOf(to),
         task: name,
         sourceId,
         metaSchema,

@@ -2,9 +2,11 @@
  * `task-mode: load` and `load&sync`: the files of a dump into the target. Progress is a file's offset, committed in the target with
  * the rows before it; a worker that has the files goes on from there.
  */
+
 import { TaskGroup, type World } from "@skein/base";
 import { formatPosition, type Position, parseCreateTable, quoteByteString, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter, type Route } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
@@ -148,7 +150,7 @@ class LoadUnit implements Unit {
     const target = await openTarget(
       this.#world,
       {
-        endpoint: { host: to.host, port: to.port, user: to.user, password: to.password, ...(to.tls === null ? {} : { tls: to.tls }) },
+        endpoint: endpointOf(to),
         task: name,
         sourceId,
         metaSchema,

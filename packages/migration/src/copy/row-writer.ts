@@ -7,11 +7,10 @@
  */
 import type { ByteString, Connection, RowPacketBatch } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import type { CopyRun } from "./copy-run.ts";
+import type { CopyRun, TableReading } from "./copy-run.ts";
 import { createRowEncoder, type RowEncoder } from "./core/encode-rows.ts";
 import { type PreparedStatements, writePrepared } from "./prepared-writer.ts";
 import type { TargetTablePlace } from "./structures.ts";
-import type { TableReading } from "./table-reading.ts";
 
 const loadPieceBytes = 64 * 1024;
 

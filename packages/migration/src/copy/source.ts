@@ -1,4 +1,5 @@
 /** The source as the copy sees it: sessions, positions that nothing visible lies behind, and structures. */
+
 import type { World } from "@skein/base";
 import {
   type Connection,
@@ -15,21 +16,11 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import type { DbConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
-
-export function endpointOf(db: DbConfig): MysqlEndpoint {
-  return {
-    host: db.host,
-    port: db.port,
-    user: db.user,
-    password: db.password,
-    session: db.session,
-    ...(db.tls === null ? {} : { tls: db.tls }),
-  };
-}
 
 /** Values as they are stored: UTC, no padding of CHAR, whole answers. */
 const sourceSession: Readonly<Record<string, string>> = {

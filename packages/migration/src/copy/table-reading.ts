@@ -1,28 +1,10 @@
 /** How the rows of one table are cut, read and written while it is copied in chunks. Sizes follow the rows that were seen. */
 import type { ByteString } from "@skein/mysql";
-import { type CopyRun, type CopyTable, constantsOf } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, constantsOf, type TableReading } from "./copy-run.ts";
 import { type Chunk, type ChunkKey, isDense, rowsPerChunk } from "./core/chunk-plan.ts";
 import { type PreparedShape, rowsPerStatement } from "./prepared-writer.ts";
 import { insertHead } from "./row-writer.ts";
 import type { TargetTablePlace } from "./structures.ts";
-
-export interface TableReading {
-  readonly key: ChunkKey;
-  readonly place: TargetTablePlace;
-  /** Of SHOW CREATE TABLE at the low watermark. */
-  readonly text: string;
-  /** Few at first; then what the last chunk's rows say. */
-  chunkRows: number;
-  isMeasured: boolean;
-  /** What was seen last of a key of one integer: chunks are cut by counting. */
-  isDense: boolean;
-  /** Values of columns that a route adds: as literals, and as they are. */
-  readonly constants: readonly ByteString[];
-  readonly fields: readonly string[];
-  useLoad: boolean;
-  /** Null: not by prepared statements. */
-  readonly prepared: PreparedShape | null;
-}
 
 const defaultChunkRowsMax = 200_000;
 /** Statistics may know of the rows and not of their bytes, as right after a table was filled: the first chunk shows how large rows are. */

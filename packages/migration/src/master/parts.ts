@@ -1,7 +1,7 @@
 /** What a real master checks and cleans in sources and targets. */
 import type { World } from "@skein/base";
 import { checkTask } from "../check/check-task.ts";
-import { endpointOf } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { removeMeta } from "../target/target.ts";
 import type { MasterParts } from "./service-context.ts";
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseTask } from "../config/task-yaml.ts";
 import type { MasterService } from "../master/service-context.ts";
+import type { ApiTask } from "./api-task.ts";
 import type { ApiContext } from "./ask-master.ts";
 import { queryValue, shapeProblem } from "./check-request.ts";
 import { openApiDocument, operations } from "./document.ts";
@@ -10,7 +11,7 @@ import { jsonText } from "./http.ts";
 import type { Shape } from "./key-shapes.ts";
 import { matchPath } from "./match-path.ts";
 import { RawNumber } from "./raw-number.ts";
-import { type ApiTask, taskFromYaml, taskYaml } from "./task-conversion.ts";
+import { taskFromYaml, taskYaml } from "./task-conversion.ts";
 
 const bodyOf = (id: string) => operations.find((each) => each.id === id)?.body as Shape;
 

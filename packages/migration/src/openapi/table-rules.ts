@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { checkShape } from "@skein/base";
 import { type FilterShape, type RouteShape, routeKeys } from "../config/rule-keys.ts";
 import type { InstanceShape, TaskShape } from "../config/task-keys.ts";
-import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./task-conversion.ts";
+import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
 
 interface ShownRules {
   readonly rules: readonly TableMigrateRule[];

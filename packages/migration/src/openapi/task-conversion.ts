@@ -2,6 +2,7 @@
  * A task as the OpenAPI has it ⇄ task.yaml. The OpenAPI shows less than a file can say: what it cannot show comes along as
  * `task_config_file`, and is the ground that changes are made on.
  */
+
 import { checkShape } from "@skein/base";
 import type { Keys } from "../config/keys.ts";
 import { readShape } from "../config/read-shape.ts";
@@ -12,53 +13,9 @@ import { taskToShape, taskToYaml } from "../config/task-yaml.ts";
 import { dumperKeys, loaderKeys, syncerKeys } from "../config/unit-keys.ts";
 import { loaderOf } from "../config/units.ts";
 import { changeKeys, showKeys } from "./api-keys.ts";
+import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
 import { type ApiSecurity, hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
 import { apiFilterOf, changeRules, rulesOf } from "./table-rules.ts";
-
-export interface ApiTask {
-  readonly name: string;
-  readonly task_mode: string;
-  readonly shard_mode?: string;
-  readonly strict_optimistic_shard_mode?: boolean | null;
-  readonly meta_schema?: string;
-  readonly timezone?: string;
-  readonly enhance_online_schema_change: boolean;
-  readonly on_duplicate: string;
-  readonly target_config: {
-    readonly host: string;
-    readonly port: number;
-    readonly user: string;
-    readonly password: string;
-    readonly security?: ApiSecurity | null;
-    readonly session?: Readonly<Record<string, string>>;
-  };
-  readonly binlog_filter_rule?: Readonly<Record<string, BinlogFilterRule>>;
-  readonly table_migrate_rule: readonly TableMigrateRule[];
-  readonly source_config: {
-    readonly full_migrate_conf?: Readonly<Record<string, unknown>>;
-    readonly incr_migrate_conf?: Readonly<Record<string, unknown>>;
-    readonly source_conf: readonly {
-      readonly source_name: string;
-      readonly binlog_name?: string;
-      readonly binlog_pos?: number;
-      readonly binlog_gtid?: string;
-    }[];
-  };
-  readonly ignore_checking_items?: readonly string[];
-  /** The task as task.yaml, without secrets, where the other fields cannot say all of it. */
-  readonly task_config_file?: string;
-}
-
-export interface BinlogFilterRule {
-  readonly ignore_event?: readonly string[];
-  readonly ignore_sql?: readonly string[];
-}
-
-export interface TableMigrateRule {
-  readonly source: { readonly source_name: string; readonly schema: string; readonly table: string };
-  readonly target?: { readonly schema?: string; readonly table?: string };
-  readonly binlog_filter_rule?: readonly string[];
-}
 
 /**
  * task.yaml from what a client sends. `stored`, the present task.yaml, gives what is not sent: secrets that come back as stars, and

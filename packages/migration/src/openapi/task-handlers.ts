@@ -1,10 +1,12 @@
 /** Tasks: made, changed, started, stopped, removed. */
+
 import { parseTask } from "../config/task-yaml.ts";
 import { dmErrors } from "../errors.ts";
+import type { ApiTask } from "./api-task.ts";
 import { type ApiContext, type ApiHandler, type ApiRequest, ask, list, param, textField } from "./ask-master.ts";
 import { disabledSources } from "./source-handlers.ts";
 import { knownTask, subtaskConfigs, taskYamls } from "./stored-tasks.ts";
-import { type ApiTask, shownTask, taskFromYaml, taskYaml } from "./task-conversion.ts";
+import { shownTask, taskFromYaml, taskYaml } from "./task-conversion.ts";
 import { apiStatus, subtasks } from "./task-status.ts";
 
 const stagesOfRunning = new Set(["Running", "Pausing", "Resuming", "Stopping"]);

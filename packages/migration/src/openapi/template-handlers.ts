@@ -1,11 +1,13 @@
 /** Templates: tasks that are kept for later. */
+
 import { hexKey, textOf } from "@skein/metastore";
 import { dmErrors } from "../errors.ts";
 import { prefixes } from "../wire/keys.ts";
+import type { ApiTask } from "./api-task.ts";
 import { type ApiContext, type ApiHandler, list, param } from "./ask-master.ts";
 import { withKeptSecrets } from "./security-conversion.ts";
 import { taskYamls } from "./stored-tasks.ts";
-import { type ApiTask, shownTask, taskFromYaml } from "./task-conversion.ts";
+import { shownTask, taskFromYaml } from "./task-conversion.ts";
 
 export const templateHandlers: Readonly<Record<string, ApiHandler>> = {
   createTaskTemplate: async ({ body }, context) => {

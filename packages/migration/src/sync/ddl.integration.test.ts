@@ -3,8 +3,8 @@ import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { endpointOf } from "./endpoint.ts";
 import { expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
 /** What a source does in its schema `s`, and how many rows both sides have in the end. */

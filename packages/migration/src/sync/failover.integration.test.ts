@@ -1,8 +1,8 @@
 import { currentPosition, openConnection, type Position, parseCreateTable } from "@skein/mysql";
 import { type DatabaseServer, type DatabaseServerOptions, startMariadb, startMysql } from "@skein/servers";
 import { describe, expect, test } from "vitest";
+import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { endpointOf } from "./endpoint.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 

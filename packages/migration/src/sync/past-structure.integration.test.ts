@@ -1,8 +1,8 @@
 import { currentPosition, openConnection } from "@skein/mysql";
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
+import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { endpointOf } from "./endpoint.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 test.each([

@@ -2,6 +2,7 @@
 import type { World } from "@skein/base";
 import { definitionToStatement, openConnection, parseCreateTable, printStatement, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
@@ -10,7 +11,6 @@ import type { Target } from "../target/target.ts";
 import { LogOrder } from "./core/log-order.ts";
 import { oneLine } from "./core/one-line.ts";
 import { keyOf } from "./core/table-key.ts";
-import { endpointOf } from "./endpoint.ts";
 import { parseTableInfo, placesOf } from "./structures.ts";
 
 export interface SchemaCommand {

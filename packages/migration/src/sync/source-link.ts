@@ -2,8 +2,8 @@
 import type { World } from "@skein/base";
 import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { endpointOf } from "./endpoint.ts";
 
 export class SourceLink {
   readonly #world: World;

@@ -2,10 +2,10 @@
 import type { Logger, World } from "@skein/base";
 import { type Connection, formatPosition, gtidSetAt, type Position, parseGtidSet } from "@skein/mysql";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import type { GlobalCheckpoint } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
-import { endpointOf } from "./endpoint.ts";
 import { positionAtTime } from "./start-time.ts";
 import type { CopyWatermarks } from "./tables.ts";
 

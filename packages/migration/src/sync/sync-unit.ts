@@ -22,6 +22,7 @@ import {
   type SchemaTracker,
 } from "@skein/mysql";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { createExpressionFilter } from "../expression/core/expression-filter.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
@@ -35,7 +36,6 @@ import { Applier } from "./applier.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
-import { endpointOf } from "./endpoint.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";

@@ -4,7 +4,7 @@ import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
 import { createLoadUnit } from "../copy/load-unit.ts";
-import { endpointOf } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
 import { codedTargetError } from "../target/target.ts";
 import type { StepKind } from "./core/subtask.ts";

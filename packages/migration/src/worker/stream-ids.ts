@@ -3,7 +3,7 @@ import type { World } from "@skein/base";
 import { decodeHexKey, type KeyValue, textOf } from "@skein/metastore";
 import { listReplicas, openConnection, replicaHost } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { endpointOf } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { prefixes } from "../wire/keys.ts";
 import { chooseStreamId } from "./core/stream-id.ts";

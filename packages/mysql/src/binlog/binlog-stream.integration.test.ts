@@ -21,7 +21,7 @@ import {
   readBinlogFile,
   type TableDefinition,
 } from "../index.ts";
-import { canCompress, endpointOf, families, versionOf, world } from "../testing/servers.ts";
+import { adminLogin, canCompress, families, versionOf, world } from "../testing/servers.ts";
 
 describe.each(families)("%s's binlog as a stream", (family, start) => {
   let server: DatabaseServer;
@@ -29,7 +29,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
 
   beforeAll(async () => {
     server = await start({ gtid: true, settings: { "max-allowed-packet": "256M" } });
-    connection = await openConnection(world, endpointOf(server), { mode: "text", session: { sql_mode: "" } });
+    connection = await openConnection(world, adminLogin(server), { mode: "text", session: { sql_mode: "" } });
     await connection.execute("CREATE DATABASE d CHARACTER SET utf8mb4");
   });
   afterAll(async () => {
@@ -39,7 +39,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
 
   const here = () => currentPosition(connection);
   async function* events(options: Partial<BinlogStreamOptions> & { start: Position }): AsyncGenerator<BinlogEvent> {
-    for await (const batch of openBinlogStream(world, endpointOf(server), { serverId: 4711, by: "position", untilEnd: true, ...options }))
+    for await (const batch of openBinlogStream(world, adminLogin(server), { serverId: 4711, by: "position", untilEnd: true, ...options }))
       yield* batch;
   }
   const collect = async (options: Partial<BinlogStreamOptions> & { start: Position }) => {
@@ -60,7 +60,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
 
   test("the GTIDs of the log's end belong to it, also while others write", async () => {
     await connection.execute("CREATE TABLE d.busy (id INT PRIMARY KEY AUTO_INCREMENT)");
-    const writers = await Promise.all([1, 2].map(() => openConnection(world, endpointOf(server), { mode: "text" })));
+    const writers = await Promise.all([1, 2].map(() => openConnection(world, adminLogin(server), { mode: "text" })));
     const stop = new AbortController();
     const writing = Promise.all(
       writers.map(async (writer) => {
@@ -74,7 +74,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
     seen.push(await here());
     const options = { serverId: 4712, flavor: family } as const;
     for (const position of [seen[0], seen[20], seen[49], seen[50]] as Position[]) {
-      const counted = await gtidSetAt(world, endpointOf(server), position, options);
+      const counted = await gtidSetAt(world, adminLogin(server), position, options);
       const said = position.gtidSet as GtidSet;
       // MySQL writes the log before the transactions of it are among the executed ones.
       if (family === "mysql" && position !== seen[50]) expect(gtidSetContains(counted, said)).toBe(true);
@@ -114,7 +114,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
         ["delete", [1, "x"]],
       ]);
     }
-    expect((await gtidSetAt(world, endpointOf(server), end, { serverId: 4712, flavor: family })).toString()).toBe(end.gtidSet?.toString());
+    expect((await gtidSetAt(world, adminLogin(server), end, { serverId: 4712, flavor: family })).toString()).toBe(end.gtidSet?.toString());
     expect((await listBinlogs(connection)).at(-1)).toEqual({ file: end.file, sizeBytes: end.offset });
   });
 
@@ -357,7 +357,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
       message: expect.stringContaining("1236"),
     });
     await expect(collect({ start: { file, offset: 77, gtidSet: null } })).rejects.toMatchObject({ code: 36069 });
-    const nobody = { ...endpointOf(server), user: "nobody" };
+    const nobody = { ...adminLogin(server), user: "nobody" };
     const stream = openBinlogStream(world, nobody, { serverId: 4711, start: await here() });
     await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: 36069, message: expect.stringContaining("1045") });
     const stop = new AbortController();
@@ -375,7 +375,7 @@ async function killDumps(connection: Connection): Promise<void> {
 test("an ALTER TABLE that MariaDB logs in two phases is one statement", async () => {
   const start = families[0]?.[1] as (typeof families)[number][1];
   await using server = await start({ gtid: true });
-  await using connection = await openConnection(world, endpointOf(server), { mode: "text" });
+  await using connection = await openConnection(world, adminLogin(server), { mode: "text" });
   await connection.execute("CREATE DATABASE d");
   await connection.execute("CREATE TABLE d.t (a INT)");
   await connection.execute("INSERT INTO d.t VALUES (1), (1)");
@@ -386,7 +386,7 @@ test("an ALTER TABLE that MariaDB logs in two phases is one statement", async ()
   const end = await currentPosition(connection);
   const roles: string[] = [];
   let last: BinlogEvent | undefined;
-  for await (const batch of openBinlogStream(world, endpointOf(server), { serverId: 12, start: from, untilEnd: true })) {
+  for await (const batch of openBinlogStream(world, adminLogin(server), { serverId: 12, start: from, untilEnd: true })) {
     for (const event of batch) {
       last = event;
       if (event.kind === "query") roles.push(`${event.role}${event.endsTransaction ? ", ends" : ""}: ${event.sql.slice(0, 28)}`);
@@ -401,7 +401,7 @@ describe("MySQL only", () => {
   test("tagged GTIDs, partial JSON updates, rows queries", async () => {
     const start = families[1]?.[1] as (typeof families)[number][1];
     await using server = await start({ gtid: true });
-    await using connection = await openConnection(world, endpointOf(server), { mode: "text" });
+    await using connection = await openConnection(world, adminLogin(server), { mode: "text" });
     await connection.execute("CREATE DATABASE d");
     await connection.execute("CREATE TABLE d.j (id INT PRIMARY KEY, a JSON, t INT, b JSON)");
     await connection.execute("SET SESSION binlog_row_value_options = PARTIAL_JSON, binlog_rows_query_log_events = ON");
@@ -432,7 +432,7 @@ describe("MySQL only", () => {
     let last: Position = from;
     for (const by of ["position", "gtid"] as const) {
       after.length = 0;
-      for await (const batch of openBinlogStream(world, endpointOf(server), { serverId: 9, start: from, by, untilEnd: true })) {
+      for await (const batch of openBinlogStream(world, adminLogin(server), { serverId: 9, start: from, by, untilEnd: true })) {
         for (const event of batch) {
           last = event.end;
           if (event.kind === "gtid") gtids.push(event.gtid);
@@ -453,7 +453,7 @@ describe("MySQL only", () => {
     // The head of a new file lists tagged ones in their binary form.
     await connection.execute("FLUSH LOGS");
     const fresh = await currentPosition(connection);
-    expect((await gtidSetAt(world, endpointOf(server), fresh, { serverId: 10, flavor: "mysql" })).toString()).toBe(end.gtidSet?.toString());
+    expect((await gtidSetAt(world, adminLogin(server), fresh, { serverId: 10, flavor: "mysql" })).toString()).toBe(end.gtidSet?.toString());
   });
 });
 

@@ -6,12 +6,12 @@ import type { DatabaseServer } from "@skein/servers";
 import { describe, expect, test } from "vitest";
 import { createRowDecoder, currentPosition, openBinlogStream, openConnection, readBinlogFile } from "../index.ts";
 import { worldWithFile } from "../testing/memory-disk.ts";
-import { canCompress, endpointOf, families, versionOf, world } from "../testing/servers.ts";
+import { adminLogin, canCompress, families, versionOf, world } from "../testing/servers.ts";
 import { casesFor } from "../testing/type-cases.ts";
 
 /** A log with all types, checksums that can be made right again, and compressed parts. */
 async function realLog(server: DatabaseServer, family: "mysql" | "mariadb"): Promise<Buffer> {
-  await using connection = await openConnection(world, endpointOf(server), { mode: "text", session: { sql_mode: "" } });
+  await using connection = await openConnection(world, adminLogin(server), { mode: "text", session: { sql_mode: "" } });
   await connection.execute("FLUSH LOGS");
   const { file } = await currentPosition(connection);
   await connection.execute("CREATE DATABASE d CHARACTER SET utf8mb4");
@@ -94,7 +94,7 @@ describe.each(families)("damaged binlogs of %s", (family, start) => {
 describe.each(families)("a stream of %s that is damaged on its way", (_family, start) => {
   test("ends with a coded error or comes through whole, and never hangs", async () => {
     await using server = await start({ gtid: true });
-    await using connection = await openConnection(world, endpointOf(server), { mode: "text" });
+    await using connection = await openConnection(world, adminLogin(server), { mode: "text" });
     const from = await currentPosition(connection);
     await connection.execute("CREATE DATABASE d");
     await connection.execute("CREATE TABLE d.t (id INT PRIMARY KEY, v VARCHAR(100))");
@@ -105,7 +105,7 @@ describe.each(families)("a stream of %s that is damaged on its way", (_family, s
       const flipAt = seededRandom(seed, `${run}`).between(600, 30_000);
       const ids: unknown[] = [];
       try {
-        const stream = openBinlogStream(flippingWorld(flipAt), endpointOf(server), {
+        const stream = openBinlogStream(flippingWorld(flipAt), adminLogin(server), {
           serverId: 88,
           start: from,
           by: "position",

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { TableDefinition } from "../core/table.ts";
 import type { Row, Value } from "../core/value.ts";
 import { type Connection, createRowDecoder, currentPosition, openBinlogStream, openConnection } from "../index.ts";
-import { endpointOf, families, versionOf, world } from "../testing/servers.ts";
+import { adminLogin, families, versionOf, world } from "../testing/servers.ts";
 import { casesFor, type TypeCase } from "../testing/type-cases.ts";
 
 describe.each(families)("values of %s's binlog are those of SELECT", (family, start) => {
@@ -14,7 +14,7 @@ describe.each(families)("values of %s's binlog are those of SELECT", (family, st
   beforeAll(async () => {
     server = await start({ gtid: true });
     cases = casesFor(family, versionOf(server));
-    connection = await openConnection(world, endpointOf(server), { mode: "bytes", session: { sql_mode: "", time_zone: "+00:00" } });
+    connection = await openConnection(world, adminLogin(server), { mode: "bytes", session: { sql_mode: "", time_zone: "+00:00" } });
     await connection.execute("CREATE DATABASE d CHARACTER SET utf8mb4");
   });
   afterAll(async () => {
@@ -78,7 +78,7 @@ async function decodeAll(
   definition: (table: string) => TableDefinition | null,
 ): Promise<Map<string, Row[]>> {
   const decoded = new Map<string, Row[]>();
-  const stream = openBinlogStream(world, endpointOf(server), { serverId: 4711, start: { file, offset, gtidSet: null }, untilEnd: true });
+  const stream = openBinlogStream(world, adminLogin(server), { serverId: 4711, start: { file, offset, gtidSet: null }, untilEnd: true });
   for await (const batch of stream) {
     for (const event of batch) {
       if (event.kind !== "rows") continue;

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { currentPosition, openBinlogStream, openConnection, type RowsEvent } from "../index.ts";
-import { endpointOf, families, world } from "../testing/servers.ts";
+import { adminLogin, families, world } from "../testing/servers.ts";
 
 test.each(families)("%s: a source that shuts down in good order interrupts the stream and does not end it", async (_family, start) => {
   await using server = await start({ gtid: true });
   await server.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY)");
-  await using connection = await openConnection(world, endpointOf(server), { mode: "text" });
+  await using connection = await openConnection(world, adminLogin(server), { mode: "text" });
   const stop = new AbortController();
-  const events = openBinlogStream(world, endpointOf(server), {
+  const events = openBinlogStream(world, adminLogin(server), {
     serverId: 4713,
     start: await currentPosition(connection),
     signal: stop.signal,

@@ -2,7 +2,7 @@ import { Secret } from "@skein/base";
 import { type DatabaseServer, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createPool, type MysqlEndpoint, MysqlServerError, openConnection, quoteByteString, quoteText } from "../index.ts";
-import { endpointOf, families, world } from "../testing/servers.ts";
+import { adminLogin, families, world } from "../testing/servers.ts";
 
 describe.each(families)("connections to %s", (family, start) => {
   let server: DatabaseServer;
@@ -10,7 +10,7 @@ describe.each(families)("connections to %s", (family, start) => {
 
   beforeAll(async () => {
     server = await start({ settings: { "local-infile": "1", "max-allowed-packet": "256M" } });
-    endpoint = endpointOf(server);
+    endpoint = adminLogin(server);
     await server.sql("CREATE DATABASE d CHARACTER SET utf8mb4");
   });
   afterAll(async () => {
@@ -202,7 +202,7 @@ describe.each(families)("connections to %s", (family, start) => {
 // MySQL makes certificates of its own; MariaDB of this age does not.
 test("TLS checks who signed the server's certificate and for whom", async () => {
   await using server = await startMysql(world, { settings: { "max-allowed-packet": "256M" } });
-  const endpoint = endpointOf(server);
+  const endpoint = adminLogin(server);
   const ca = await world.disk.readFile(`${server.dataFolder}/ca.pem`);
   const serverName = `MySQL_Server_${server.version.split("-")[0]}_Auto_Generated_Server_Certificate`;
   await using connection = await openConnection(world, { ...endpoint, tls: { ca, serverName } }, { mode: "text" });

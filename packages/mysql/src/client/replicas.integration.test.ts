@@ -1,7 +1,7 @@
 import { Secret } from "@skein/base";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Connection, currentPosition, listReplicas, openBinlogStream, openConnection } from "../index.ts";
-import { endpointOf, families, world } from "../testing/servers.ts";
+import { adminLogin, families, world } from "../testing/servers.ts";
 
 describe.each(families)("replicas of %s", (_family, start) => {
   let server: Awaited<ReturnType<typeof start>>;
@@ -9,7 +9,7 @@ describe.each(families)("replicas of %s", (_family, start) => {
 
   beforeAll(async () => {
     server = await start({});
-    connection = await openConnection(world, endpointOf(server), { mode: "text" });
+    connection = await openConnection(world, adminLogin(server), { mode: "text" });
   });
   afterAll(async () => {
     await connection?.close();
@@ -19,13 +19,13 @@ describe.each(families)("replicas of %s", (_family, start) => {
   test("are listed with their ids, also those without a UUID; who may not see them gets null", async () => {
     expect(await listReplicas(connection)).toEqual([]);
     const position = { ...(await currentPosition(connection)), gtidSet: null };
-    const stream = openBinlogStream(world, endpointOf(server), { serverId: 4711, start: position });
+    const stream = openBinlogStream(world, adminLogin(server), { serverId: 4711, start: position });
     await stream.next();
     expect((await listReplicas(connection))?.map(({ serverId }) => serverId)).toEqual([4711]);
     await connection.execute("CREATE USER reader IDENTIFIED BY 'secret'");
     await using reader = await openConnection(
       world,
-      { ...endpointOf(server), user: "reader", password: new Secret("secret") },
+      { ...adminLogin(server), user: "reader", password: new Secret("secret") },
       { mode: "text" },
     );
     expect(await listReplicas(reader)).toBeNull();

@@ -20,6 +20,6 @@ export function versionOf(server: DatabaseServer): number {
 export const canCompress = (family: "mariadb" | "mysql", server: DatabaseServer): boolean =>
   family === "mariadb" || versionOf(server) >= 80_020;
 
-export function endpointOf(server: DatabaseServer): MysqlEndpoint {
+export function adminLogin(server: DatabaseServer): MysqlEndpoint {
   return { host: server.host, port: server.port, user: server.user, password: new Secret(server.password) };
 }

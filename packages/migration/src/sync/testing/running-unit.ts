@@ -4,8 +4,8 @@ import { openConnection } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { endpointOf } from "../../endpoint.ts";
 import { plainStart } from "../../testing/subtask.ts";
-import { endpointOf } from "../endpoint.ts";
 import { createSyncUnit, type SyncUnit } from "../sync-unit.ts";
 import type { CopyWatermarks } from "../tables.ts";
 
