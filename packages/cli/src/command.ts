@@ -1,13 +1,15 @@
-/** A command is data plus a function; only `main.ts` touches the process. */
+/** A command is data plus a function; only `run-skein.ts` touches the process. */
 import type { World } from "@skein/base";
 
 export interface Command {
+  /** Its help page is `docs/commands/<name>.txt`. */
   readonly name: string;
-  /** The whole help text. */
-  readonly help: string;
-  /** Gives the exit code. */
-  run(context: CommandContext): Promise<number>;
+  /** Checks the arguments and changes nothing: `./skein` calls it before installing servers and tools. */
+  parse(context: CommandContext): Job | Promise<Job>;
 }
+
+/** Does the work and returns the exit code. */
+export type Job = () => Promise<number>;
 
 export interface CommandContext {
   readonly args: readonly string[];

@@ -22,7 +22,7 @@ export function numberFlag(
   const isKind = options.takesFractions === true ? Number.isFinite(value) : Number.isInteger(value);
   if (text.trim() === "" || !isKind || value < options.min || value > options.max) {
     const kind = options.takesFractions === true ? "number" : "whole number";
-    throw new UsageError(`--${name} is to be a ${kind} from ${options.min} to ${options.max}, not ${text}`);
+    throw new UsageError(`--${name} must be a ${kind} from ${options.min} to ${options.max}, not ${text}`);
   }
   return value;
 }

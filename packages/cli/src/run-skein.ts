@@ -1,6 +1,7 @@
 /** Runs a command of `skein` in this process: its output, its signals, its exit code. */
 import { causeText, nodeWorld } from "@skein/base";
 import { type Command, type Io, UsageError } from "./command.ts";
+import { asTyped, helpText, versionText } from "./release.ts";
 
 const io: Io = {
   out: (line) => void process.stdout.write(`${line}\n`),
@@ -34,24 +35,37 @@ export async function runSkein(commands: readonly Command[]): Promise<void> {
       interrupted.abort(new DOMException("nobody reads the output any more", "AbortError"));
     });
 
-  const [name, ...args] = process.argv.slice(2);
+  process.exitCode = await dispatch(commands, process.argv.slice(2), interrupted.signal);
+}
+
+const isHelpFlag = (word: string) => word === "--help" || word === "-h";
+
+async function dispatch(commands: readonly Command[], words: readonly string[], signal: AbortSignal): Promise<number> {
+  const onlyChecks = words[0] === "--check";
+  const [first = "help", ...args] = words.slice(onlyChecks ? 1 : 0);
+  const name = first === "help" ? (args[0] ?? first) : first;
+  if (name === "--version" || name === "-V") return show(versionText());
+  if (name === "help" || isHelpFlag(name)) return show(helpText("skein"));
   const command = commands.find((each) => each.name === name);
   if (command === undefined) {
-    io.err(`skein: unknown command: ${name ?? ""}; known are ${commands.map((each) => each.name).join(", ")}`);
-    process.exitCode = 2;
-  } else if (args.includes("--help") || args.includes("-h")) {
-    io.out(command.help);
-  } else {
-    try {
-      process.exitCode = await command.run({ args, io, world: nodeWorld(), signal: interrupted.signal });
-    } catch (error) {
-      if (interrupted.signal.aborted) {
-        io.err("skein: interrupted; everything that was started has ended");
-        process.exitCode = 130;
-      } else {
-        io.err(`skein: ${error instanceof UsageError ? `${error.message}\nTry: ./skein ${command.name} --help` : causeText(error)}`);
-        process.exitCode = error instanceof UsageError ? 2 : 1;
-      }
-    }
+    io.err(`skein: unknown command: ${name}; choose from: ${commands.map((each) => each.name).join(", ")}`);
+    return 2;
   }
+  if (first === "help" || args.some(isHelpFlag)) return show(helpText(name));
+  try {
+    const job = await command.parse({ args, io, world: nodeWorld(), signal });
+    return onlyChecks ? 0 : await job();
+  } catch (error) {
+    if (signal.aborted) {
+      io.err("skein: interrupted; all processes have stopped");
+      return 130;
+    }
+    io.err(`skein: ${error instanceof UsageError ? `${error.message}\nTry: ${asTyped("skein")} ${name} --help` : causeText(error)}`);
+    return error instanceof UsageError ? 2 : 1;
+  }
+}
+
+function show(text: string): number {
+  io.write(text);
+  return 0;
 }

@@ -9,21 +9,11 @@ import { type CaseSummary, type ContenderRuns, renderCase, summarise } from "./c
 import { describeHardware, probeHardware } from "./hardware.ts";
 import { longestTurn, watchTurns } from "./turn-watch.ts";
 
-const help = `./skein bench [name | all] [--runs 5] [--scale 1] [--case text]
-
-Runs a benchmark of the folder bench/ beside its peers, in turn, and prints medians, spread, and how many times better ours is
-than each peer. Without a name it lists them. Results are kept as JSON in bench/results/. The exit code is 1 when a goal is missed.
-
-  --runs N     runs of each contender (1 … 50)
-  --scale X    size of the data: 1 is the documented size, 0.05 a quick look
-  --case text  only cases whose name contains the text`;
-
 const benchFolder = join(checkoutFolder, "bench");
 
 export const benchCommand: Command = {
   name: "bench",
-  help,
-  async run(context) {
+  async parse(context) {
     const { values, positionals } = parseFlags(context.args, {
       runs: { type: "string" },
       scale: { type: "string" },
@@ -34,16 +24,19 @@ export const benchCommand: Command = {
     const { io, world } = context;
     const names = (await world.disk.list(benchFolder)).filter((file) => file.endsWith(".ts")).map((file) => file.slice(0, -3));
     const [wanted] = positionals;
-    if (wanted === undefined) {
-      for (const name of names) io.out(`${name.padEnd(12)} ${(await loadBenchmark(name)).describe}`);
-      return 0;
-    }
+    if (wanted === undefined)
+      return async () => {
+        for (const name of names) io.out(`${name.padEnd(12)} ${(await loadBenchmark(name)).describe}`);
+        return 0;
+      };
     if (wanted !== "all" && !names.includes(wanted))
       throw new UsageError(`no benchmark is called ${wanted}; there are ${names.join(", ")}`);
-    let missed = 0;
-    for (const name of wanted === "all" ? names : [wanted])
-      missed += await runBenchmark(context, await loadBenchmark(name), { runs, scale, caseText: values.case ?? "" });
-    return missed === 0 ? 0 : 1;
+    return async () => {
+      let missed = 0;
+      for (const name of wanted === "all" ? names : [wanted])
+        missed += await runBenchmark(context, await loadBenchmark(name), { runs, scale, caseText: values.case ?? "" });
+      return missed === 0 ? 0 : 1;
+    };
   },
 };
 

@@ -6,19 +6,6 @@ import type { Command, CommandContext, Io } from "../command.ts";
 import { parseFlags } from "../flags.ts";
 import { countReport, leftOut, progressOf, type SuiteCounts } from "./core/vitest-report.ts";
 
-const help = `./skein test [--long] [filter …]
-
-Checks types, lint, format and house rules, then runs the unit, simulation, integration and end-to-end tests, and the stock
-clients of the region store (Go, Rust, Python, Java), which are built into .cache/clients/ the first time, beside the other suites.
-The last line is "N passed, N failed"; the exit code is 0 when nothing failed. What this machine cannot run is listed with
-the reason. A suite's whole output is in .cache/test/<suite>.log.
-
-  --long     more seeds in every simulation and random workload (20 times as many fresh ones), a quarter of an hour of chaos in the
-             store (kill -9, SIGSTOP, partitions, clocks, full disks), and the integration tests of the migration once more against
-             MariaDB 11 and MySQL 8: about an hour on two cores. Each suite says when it begins, how long it takes, and each minute
-             how far it is
-  filter     only tests whose path contains one of these texts: ./skein test packages/mysql replicate`;
-
 const folder = join(checkoutFolder, ".cache", "test");
 const suiteTimeoutMs = 20 * 60_000;
 const longSuiteTimeoutMs = 120 * 60_000;
@@ -36,44 +23,47 @@ interface Suite {
 
 export const testCommand: Command = {
   name: "test",
-  help,
-  async run(context) {
+  parse(context) {
     const { values, positionals: filters } = parseFlags(context.args, { long: { type: "boolean", default: false } });
-    const { io, world, signal } = context;
-    await world.disk.makeFolder(folder);
-    const env: Record<string, string> = values.long ? { SKEIN_SEEDS_FACTOR: "20" } : {};
-    const suites = filters.length === 0 ? [...staticSuites, ...testSuites([], env)] : testSuites(filters, env);
-    if (filters.length === 0 && values.long) suites.push(testSuite("other servers", "integration", serverTests, otherServers));
-    // with a filter they are built when one of them is meant, by their suite
-    if (filters.length === 0 && values.long)
-      io.out(`about ${Object.values(longMinutes).reduce((sum, each) => sum + each)} minutes on two idle cores`);
-    using build = filters.length === 0 ? startClientBuild(context) : null;
-    let passed = 0;
-    let failed = 0;
-    const notRun: { name: string; reason: string }[] = [];
-    for (const suite of suites) {
-      signal.throwIfAborted();
-      const logFile = join(folder, `${fileName(suite.name)}.log`);
-      await world.disk.remove(logFile);
-      const startedMs = world.clock.monotonicMs();
-      if (suite.name === clientSuite) await build?.ended;
-      signal.throwIfAborted();
-      using _progress = values.long ? tellProgress(context, suite.name, logFile, filters.length === 0) : null;
-      const counts = await suite.run(context, logFile);
-      const seconds = ((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1);
-      if (counts.passed + counts.failed + counts.notRun.length > 0 || filters.length === 0)
-        io.out(`${suite.name.padEnd(12)} ${counts.failed === 0 ? "ok    " : "FAILED"} ${describe(counts)} (${seconds} s)`);
-      if (counts.failed > 0) await showFailure(world, io, counts, logFile);
-      notRun.push(...leftOut(await logEnd(world, logFile, Number.POSITIVE_INFINITY)));
-      passed += counts.passed;
-      failed += counts.failed;
-      notRun.push(...counts.notRun);
-    }
-    if (notRun.length > 0) io.out(`not run on this machine:\n${notRun.map(({ name, reason }) => `  ${name}: ${reason}`).join("\n")}`);
-    io.out(`${passed} passed, ${failed} failed`);
-    return failed === 0 ? 0 : 1;
+    return () => runSuites(context, filters, values.long);
   },
 };
+
+async function runSuites(context: CommandContext, filters: readonly string[], isLong: boolean): Promise<number> {
+  const { io, world, signal } = context;
+  await world.disk.makeFolder(folder);
+  const env: Record<string, string> = isLong ? { SKEIN_SEEDS_FACTOR: "20" } : {};
+  const suites = filters.length === 0 ? [...staticSuites, ...testSuites([], env)] : testSuites(filters, env);
+  if (filters.length === 0 && isLong) suites.push(testSuite("other servers", "integration", serverTests, otherServers));
+  if (filters.length === 0 && isLong)
+    io.out(`about ${Object.values(longMinutes).reduce((sum, each) => sum + each)} minutes on two idle cores`);
+  // With a filter, the client tests build what they need themselves.
+  using build = filters.length === 0 ? startClientBuild(context) : null;
+  let passed = 0;
+  let failed = 0;
+  const notRun: { name: string; reason: string }[] = [];
+  for (const suite of suites) {
+    signal.throwIfAborted();
+    const logFile = join(folder, `${fileName(suite.name)}.log`);
+    await world.disk.remove(logFile);
+    const startedMs = world.clock.monotonicMs();
+    if (suite.name === clientSuite) await build?.ended;
+    signal.throwIfAborted();
+    using _progress = isLong ? tellProgress(context, suite.name, logFile, filters.length === 0) : null;
+    const counts = await suite.run(context, logFile);
+    const seconds = ((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1);
+    if (counts.passed + counts.failed + counts.notRun.length > 0 || filters.length === 0)
+      io.out(`${suite.name.padEnd(12)} ${counts.failed === 0 ? "ok    " : "FAILED"} ${describe(counts)} (${seconds} s)`);
+    if (counts.failed > 0) await showFailure(world, io, counts, logFile);
+    notRun.push(...leftOut(await logEnd(world, logFile, Number.POSITIVE_INFINITY)));
+    passed += counts.passed;
+    failed += counts.failed;
+    notRun.push(...counts.notRun);
+  }
+  if (notRun.length > 0) io.out(`not run on this machine:\n${notRun.map(({ name, reason }) => `  ${name}: ${reason}`).join("\n")}`);
+  io.out(`${passed} passed, ${failed} failed`);
+  return failed === 0 ? 0 : 1;
+}
 
 /** A suite of a long run: when it begins, and each minute how many test files are through. */
 function tellProgress({ world, io }: CommandContext, name: string, logFile: string, isWhole: boolean): Disposable {
@@ -190,10 +180,9 @@ const shell: Suite = {
     const program = await findProgram(context.world, "shellcheck");
     if (program === null) return { passed: 0, failed: 0, notRun: [{ name, reason: "shellcheck is not installed" }], failedNames: [] };
     const scripts = ["skein", ".ci/run"];
-    for (const file of await context.world.disk.list(join(checkoutFolder, "bin"))) {
-      const start = await context.world.disk.readFile(join(checkoutFolder, "bin", file));
-      if (/^#!\/bin\/(ba)?sh/.test(Buffer.from(start.subarray(0, 20)).toString("latin1"))) scripts.push(join("bin", file));
-    }
+    for (const parent of ["bin", "packages/cli/setup"])
+      for (const file of await context.world.disk.list(join(checkoutFolder, parent)))
+        if (/^[^.]+(\.sh)?$/.test(file)) scripts.push(join(parent, file));
     const ok = await runTool(context, logFile, program.command, scripts);
     return { passed: ok ? 1 : 0, failed: ok ? 0 : 1, notRun: [], failedNames: ok ? [] : [name] };
   },

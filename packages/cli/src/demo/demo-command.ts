@@ -1,25 +1,19 @@
 /** `./skein demo`: a migration under load, with a worker killed on the way, and a comparison of every row at the end. */
 import { join } from "node:path";
 import { TaskGroup, type World } from "@skein/base";
-import { type DatabaseServer, makePrivateFolder, openSql, sql, startMariadb } from "@skein/servers";
-import type { Command, CommandContext } from "../command.ts";
+import { type DatabaseServer, makePrivateFolder, openSql, sql, startMariadb, whyNotDatabase } from "@skein/servers";
+import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { compareSchemas, type TableComparison } from "../compare/compare.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
+import { asTyped } from "../release.ts";
 import { type ClusterProcess, type DmCluster, type SubTaskAnswer, startCluster } from "./cluster.ts";
 import { type DemoTable, demoSchemas, demoTables } from "./core/dataset.ts";
 import { type DemoView, grouped, percent } from "./core/view.ts";
 import { createScreen, type Screen } from "./screen.ts";
 import { heartbeatTable, runWriter, type WriterCounts } from "./writer.ts";
 
-const help = `./skein demo [--rows 3000000] [--seconds 15] [--keep]
-
-Starts a MariaDB source with a few million rows and an application that writes without a pause, a MariaDB target, dm-master
-and two dm-workers; migrates the one into the other; kills the worker in the middle of the copy; and compares every row at
-the end. The exit code is 0 when both sides are equal. Everything lives in a temporary folder and ends with the demo.
-
-  --rows N      rows of the source
-  --seconds N   how long the application goes on after the copy
-  --keep        leave everything running after the verdict, until Ctrl-C, and print commands to try`;
+const mariadbMissing =
+  "the demo needs MariaDB; run as root: apt-get update && apt-get install --no-install-recommends mariadb-server-core mariadb-client-core";
 
 const task = "demo";
 const sourceId = "demo-source";
@@ -34,21 +28,24 @@ const keepMs = 2 ** 31 - 1;
 
 export const demoCommand: Command = {
   name: "demo",
-  help,
-  async run(context) {
-    const { values } = parseFlags(context.args, {
+  parse(context) {
+    const { values, positionals } = parseFlags(context.args, {
       rows: { type: "string" },
       seconds: { type: "string" },
       keep: { type: "boolean", default: false },
     });
-    const rows = numberFlag("rows", values.rows, { byDefault: 3_000_000, min: 1_000, max: 1_000_000_000 });
-    const seconds = numberFlag("seconds", values.seconds, { byDefault: 15, min: 0, max: 86_400 });
-    const folder = await makePrivateFolder(context.world, "demo");
-    try {
-      return await runDemo(context, { rows, seconds, keep: values.keep, folder });
-    } finally {
-      await context.world.disk.remove(folder, { recursive: true });
-    }
+    if (positionals.length > 0) throw new UsageError(`unknown option: ${positionals[0]}`);
+    const rows = numberFlag("rows", values.rows, { byDefault: 2_000_000, min: 1_000, max: 1_000_000_000 });
+    const seconds = numberFlag("seconds", values.seconds, { byDefault: 10, min: 0, max: 86_400 });
+    return async () => {
+      if ((await whyNotDatabase(context.world, "mariadb")) !== null) throw new Error(mariadbMissing);
+      const folder = await makePrivateFolder(context.world, "demo");
+      try {
+        return await runDemo(context, { rows, seconds, keep: values.keep, folder });
+      } finally {
+        await context.world.disk.remove(folder, { recursive: true });
+      }
+    };
   },
 };
 
@@ -476,7 +473,7 @@ function showVerdict(screen: Screen, results: readonly TableComparison[], figure
 }
 
 function showCommands(screen: Screen, cluster: DmCluster, source: DatabaseServer, target: DatabaseServer): void {
-  const dmctl = `bin/dmctl --master-addr ${cluster.master.address}`;
+  const dmctl = `${asTyped("dmctl")} --master-addr ${cluster.master.address}`;
   const client = ({ port, user, password }: DatabaseServer) => `mariadb -h 127.0.0.1 -P ${port} -u ${user} -p${password}`;
   screen.say(
     [

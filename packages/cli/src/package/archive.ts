@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, makePrivateFolder } from "@skein/servers";
+import { helpFolder, packageVersion } from "../release.ts";
 import { type Bundles, makeBundles } from "./bundles.ts";
 import { mustRun } from "./must-run.ts";
 import { type Program, programs } from "./programs.ts";
@@ -17,8 +18,7 @@ export const wholeArchive = "skein";
  * order of the names. The same commit gives the same bytes.
  */
 export async function* makeArchives(world: World, names: readonly string[], outFolder: string): AsyncGenerator<string> {
-  const manifest = Buffer.from(await world.disk.readFile(join(checkoutFolder, "package.json"))).toString("utf8");
-  const { version } = JSON.parse(manifest) as { readonly version: string };
+  const version = packageVersion();
   const folder = await makePrivateFolder(world, "package");
   try {
     const bundleFolder = join(folder, "bundles");
@@ -56,7 +56,7 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   const launcher = ["#!/bin/sh", `exec "$(dirname -- "$(readlink -f -- "$0")")/bin/run" ${name} "$@"`, ""].join("\n");
   await world.disk.writeFileAtomic(join(folder, name), launcher, { mode: 0o755 });
   await copy(
-    ["run", ...held.map((program) => program.name)].map((file) => join(checkoutFolder, "bin", file)),
+    ["run", "node.sh", ...held.map((program) => program.name)].map((file) => join(checkoutFolder, "bin", file)),
     bin,
   );
   const files = new Set(["LICENSES.txt", ...held.flatMap((program) => bundles.filesOf.get(program.name) ?? [])]);
@@ -66,6 +66,11 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   );
   await copy([process.execPath], join(lib, "node"));
   await copy([join(checkoutFolder, "LICENSE")], folder);
+  if (name === wholeArchive) {
+    await copy([join(checkoutFolder, "package.json")], folder);
+    await world.disk.makeFolder(join(folder, helpFolder));
+    await mustRun(world, "cp", ["-rT", join(checkoutFolder, helpFolder), join(folder, helpFolder)]);
+  }
   const nodeLicence = join(process.execPath, "../../LICENSE");
   if ((await world.disk.stat(nodeLicence)) !== null) await copy([nodeLicence], join(lib, "LICENSE.node"));
   if (held.some((program) => program.name === "tikv-server")) await copyEngine(world, lib, [`${process.platform}-${process.arch}`]);

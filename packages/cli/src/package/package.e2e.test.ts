@@ -121,7 +121,7 @@ test("a Node that is too old is told so, and setting up a checkout builds nothin
   const command = ["-i", `PATH=${old}:${path}`, join(project, "node_modules/.bin/dmctl"), "--help"];
   expect(await world.processes.run("env", command)).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("needs Node 24 or newer, and v20.1.0"),
+    stderr: expect.stringContaining("Node 24 or newer is required"),
   });
   await run("npm", ["run", "prepare"], checkoutFolder);
   expect(await world.disk.stat(join(checkoutFolder, "lib"))).toBeNull();

@@ -5,6 +5,7 @@ import { logEnd, makePrivateFolder } from "@skein/servers";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { createScreen, type Screen } from "../demo/screen.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
+import { asTyped } from "../release.ts";
 import { askControl, readControl, serveControl } from "./control.ts";
 import { whyEnded } from "./core/log-lines.ts";
 import { parseSaved, planAgain, type SavedPlayground, savedText } from "./core/saved.ts";
@@ -14,40 +15,6 @@ import type { NetworkKind } from "./network.ts";
 import { type RegionCluster, startRegionCluster } from "./region-cluster.ts";
 import { type Watcher, watchCluster } from "./watcher.ts";
 
-const help = `./skein playground [--pd 1|3] [--stores 3] [--zones east:2,west:2] [--labels store-1=host=h1]…
-./skein playground ctl <command>
-
-Starts pd-servers and tikv-servers as real processes on this machine, shows a live table of stores, regions, leaders and requests,
-and takes orders from a second terminal. Ctrl-C ends everything and leaves no file behind, but with --data.
-
-  --pd N            pd-servers: 1 (default), or 3 with an etcd member each
-  --stores N        tikv-servers (default 3, or as many as the zones name; at most 50)
-  --zones LIST      label zone for the stores in turn: east:2,west:2. Labels that tell a place (region, zone, az, dc, idc, room, rack,
-                    host) are made the placement driver's location-labels, so that replicas are spread over them
-  --labels S=LIST   labels of a store, repeatable: --labels store-1=zone=east,host=h1
-  --network KIND    namespaces: each process has a network of its own, so that ctl partition can cut it off (needs root);
-                    loopback: all on 127.0.0.1; auto (default): namespaces when they can be made
-  --data FOLDER     keep data and logs there, and go on with them the next time: same processes, labels and addresses
-  --name NAME       of this playground, when several run (default: default)
-
-ctl commands
-  status                      the table, once
-  kill store-2                kill -9; also pd-1
-  restart store-2             start again on the same data
-  pause store-2               SIGSTOP: it neither answers nor closes its connections
-  resume store-2
-  partition [store-1 store-2] cut these off from all others; they still see each other. Without a name: the last store that runs
-  heal                        nobody is cut off any more
-  add-store [zone=east,…]     one more tikv-server
-  stop                        end the playground
-Commands may be written as flags, too: ctl --kill store-2, ctl --kill=store-2.
-
-Examples
-  ./skein playground --stores 4 --zones east:2,west:2
-  ./skein playground --pd 3 --stores 5 --labels store-1=disk=ssd
-  ./skein playground ctl kill store-2
-  ./skein playground ctl partition store-1`;
-
 /** What `ctl` takes. */
 const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", "stop"];
 const lookMs = 1_000;
@@ -56,12 +23,11 @@ const looksPerPrint = 10;
 
 export const playgroundCommand: Command = {
   name: "playground",
-  help,
-  run: async (context) => {
-    if (context.args[0] === "ctl") return await control(context, context.args.slice(1));
+  parse: async (context) => {
+    if (context.args[0] === "ctl") return () => control(context, context.args.slice(1));
     const order = context.args.find((word) => word.startsWith("--") && verbs.includes(word.slice(2).split("=", 1)[0] ?? ""));
     if (order !== undefined)
-      throw new UsageError(`${order} is for a playground that runs: ./skein playground ctl ${context.args.join(" ")}`);
+      throw new UsageError(`${order} is for a playground that runs: ${asTyped("skein")} playground ctl ${context.args.join(" ")}`);
     const { values, positionals } = parseFlags(context.args, {
       pd: { type: "string" },
       stores: { type: "string" },
@@ -85,20 +51,24 @@ export const playgroundCommand: Command = {
     const data = values.data === undefined ? null : resolve(values.data);
     const saved = data === null ? null : await readSaved(world, data);
     const topology = asUsage(() => (saved === null ? planTopology({ pds: 1, ...flags }) : planAgain(saved.topology, flags)));
-    if ((await readControl(world, values.name)) !== null) {
-      io.err(`skein: a playground named ${values.name} runs already; choose another --name, or end it: ./skein playground ctl stop`);
-      return 1;
-    }
-    if (data !== null) {
-      await world.disk.makeFolder(data);
-      return await play(context, { topology, network, name: values.name, folder: data, saved });
-    }
-    const folder = await makePrivateFolder(world, "playground");
-    try {
-      return await play(context, { topology, network, name: values.name, folder, saved: null });
-    } finally {
-      await world.disk.remove(folder, { recursive: true });
-    }
+    return async () => {
+      if ((await readControl(world, values.name)) !== null) {
+        io.err(
+          `skein: a playground named ${values.name} runs already; choose another --name, or end it: ${asTyped("skein")} playground ctl stop`,
+        );
+        return 1;
+      }
+      if (data !== null) {
+        await world.disk.makeFolder(data);
+        return await play(context, { topology, network, name: values.name, folder: data, saved });
+      }
+      const folder = await makePrivateFolder(world, "playground");
+      try {
+        return await play(context, { topology, network, name: values.name, folder, saved: null });
+      } finally {
+        await world.disk.remove(folder, { recursive: true });
+      }
+    };
   },
 };
 
@@ -168,11 +138,11 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   };
   await save();
   await using watcher = watchCluster(world, cluster);
-  const ctl = name === "default" ? "./skein playground ctl" : `./skein playground ctl --name ${name}`;
+  const ctl = `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
   await cluster.untilReady(signal);
   orders = { cluster, watcher, screen, save };
   screen.say(`ready: --pd ${cluster.pdEndpoints.join(",")} for clients; logs in ${folder}`);
-  screen.say(`look inside: bin/pd-ctl -u http://${cluster.pdEndpoints[0]} store`);
+  screen.say(`look inside: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
   if (cluster.network.whyNoPartition !== null) screen.say(`${ctl} partition is not available: ${cluster.network.whyNoPartition}`);
   screen.say(`harm it from a second terminal: ${ctl} kill store-1`);
   await using group = new TaskGroup(signal);
@@ -285,7 +255,7 @@ async function control({ world, io }: CommandContext, args: readonly string[]): 
   if (positionals.length === 0) throw new UsageError(`ctl takes a command: ${verbs.join(", ")}`);
   const answer = await askControl(world, values.name, positionals);
   if (answer === null) {
-    io.err("skein: no playground runs; start one: ./skein playground");
+    io.err(`skein: no playground runs; start one: ${asTyped("skein")} playground`);
     return 1;
   }
   for (const line of answer.lines) {

@@ -124,7 +124,7 @@ test("an interrupt while it starts ends all that was started", async () => {
     expect((await ctl("kill", "store-1")).text).toContain("it takes orders while its table is there");
     child.kill("SIGINT");
     expect((await child.exited).code).toBe(130);
-    expect(text()).toContain("everything that was started has ended");
+    expect(text()).toContain("all processes have stopped");
     const { stdout } = await world.processes.run("ps", ["-eo", "args"]);
     expect(stdout.split("\n").filter((line) => line.includes(folder))).toEqual([]);
     expect(await readdir(folder)).toEqual([]);

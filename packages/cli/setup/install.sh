@@ -1,0 +1,156 @@
+#!/bin/sh
+# Sourced by ./skein: installs Node, the libraries and Debian packages. If nothing is missing, nothing is written.
+cache=${root:?}/.cache
+setup_log=$cache/setup.log
+# Lists the packages of an apt-get that did not finish: their programs may exist without their libraries.
+unfinished=$cache/apt-unfinished
+
+has() {
+  if [ -e "$unfinished" ] && is_among "$1" "$(cat "$unfinished")"; then
+    dpkg -s "$1" 2>/dev/null | grep -q '^Status: .* ok installed' || return 1
+  fi
+  case $1 in
+    mysql-8) [ -x "$cache/$1/bin/mysqld" ] ;;
+    mysql-9) has_mysql_9 ;;
+    mariadb-11) [ -x "$cache/$1/usr/sbin/mariadbd" ] ;;
+    mariadb-server-core) has_program mariadbd ;;
+    mariadb-client-core) has_program mariadb ;;
+    mariadb-client) has_program mariadb-dump ;;
+    etcd-server) has_program etcd ;;
+    etcd-client) has_program etcdctl ;;
+    iproute2) has_program ip ;;
+    procps) has_program ps ;;
+    golang-go) has_program go ;;
+    default-jdk-headless) has_program javac ;;
+    maven) has_program mvn ;;
+    python3-venv) python3 -c 'import ensurepip' 2>/dev/null ;;
+    *) has_program "$1" ;;
+  esac
+}
+
+# Ordinary users do not have the servers' folder on their PATH.
+has_program() { command -v "$1" >/dev/null || [ -x "${SKEIN_SBIN:-/usr/sbin}/$1" ]; }
+
+# These print lists with a space before each name.
+missing_of() {
+  for need in $1; do has "$need" || printf ' %s' "$need"; done
+}
+missing_packages_of() {
+  for need in $(missing_of "$1"); do is_among "$need" "${test_servers:?}" || printf ' %s' "$need"; done
+}
+
+# provide_runtime REQUIRED puts Node and the libraries' programs on the PATH.
+provide_runtime() {
+  if ! find_node || ! has_libraries; then
+    can_write || die "not ready: Node or the libraries are missing, and $root is not writable; run ./skein setup as its owner"
+    # Before any download, so that the user has to ask for root only once.
+    can_use_apt || require "$(missing_packages_of "npm $1")"
+    lock
+    install_packages npm
+    has npm || require "npm $1"
+    find_node || install_node "$cache"
+    find_node
+    has_libraries || install_libraries
+    unlock
+  fi
+  # shellcheck disable=SC2154 # set by find_node
+  export PATH="${node%/*}:$root/node_modules/.bin:$PATH"
+}
+
+# provide_tools REQUIRED OPTIONAL
+provide_tools() {
+  can_use_apt || require "$(missing_packages_of "$1")"
+  if can_write; then
+    lock
+    install_packages "$1 $2"
+    for server in $(missing_of "$1 $2"); do install_test_server "$server"; done
+    unlock
+  fi
+  require "$1"
+  missing=$(missing_of "$2")
+  [ -z "$missing" ] || say "continuing without$missing; $(remedy "$missing")"
+}
+
+require() {
+  missing=$(missing_of "$1")
+  [ -z "$missing" ] || die "not ready: missing$missing; $(remedy "$missing")"
+}
+
+remedy() {
+  packages=$(missing_packages_of "$1")
+  if [ -z "$packages" ]; then
+    if can_write; then echo "see $setup_log"; else echo "$root is not writable, so run ./skein setup --all as its owner"; fi
+  elif command -v apt-get >/dev/null; then
+    echo "run as root: apt-get update && apt-get install --no-install-recommends$packages"
+  else
+    echo "these are Debian's package names, so install your system's equivalents"
+  fi
+}
+
+can_write() { [ -w "$root" ] && { [ ! -e "$cache" ] || [ -w "$cache" ]; }; }
+can_use_apt() { can_write && command -v apt-get >/dev/null && as_root true 2>/dev/null; }
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
+
+# The lock belongs to the open folder, so it cannot outlive a setup that was killed.
+lock() {
+  mkdir -p "$cache"
+  exec 9<"$cache"
+  flock -n 9 && return
+  say "waiting for another setup in this checkout"
+  flock -w 3600 9 || die "not ready: the other setup has not finished in an hour; stop it and try again"
+}
+unlock() { exec 9<&-; }
+
+# Compares the lockfile with npm's record of what it installed. Optional packages may be for other platforms.
+has_libraries() (
+  cd "$root" && "$node" -e '
+    const { existsSync, readFileSync } = require("node:fs");
+    const packages = (path) => JSON.parse(readFileSync(path, "utf8")).packages;
+    const have = packages("node_modules/.package-lock.json");
+    const want = Object.entries(packages("package-lock.json"));
+    const missing = want.filter(([path, { version, optional, link, resolved }]) => {
+      if (!path.startsWith("node_modules/")) return false;
+      if (link) return existsSync(resolved) && !existsSync(path);
+      return have[path] === undefined ? !optional : have[path].version !== version;
+    });
+    process.exit(missing.length === 0 ? 0 : 1);
+  ' 2>/dev/null
+)
+
+# Not `npm ci`, which rejects a lockfile that lacks packages of other platforms. The versions are the lockfile's either way.
+install_libraries() {
+  say "installing the libraries into node_modules/"
+  PATH=${node%/*}:$PATH npm_install "the libraries" --prefix "$root" --include=dev --ignore-scripts
+}
+
+# Installs as many as it can; the caller checks what is still missing.
+# shellcheck disable=SC2086 # lists are split into words on purpose
+install_packages() {
+  packages=$(missing_packages_of "$1")
+  if [ -z "$packages" ] || ! can_use_apt; then return 0; fi
+  say "installing$packages with apt-get (progress: .cache/setup.log)"
+  echo "$packages" >>"$unfinished"
+  : >"$setup_log"
+  if ! apt_install $packages; then
+    if grep -qE 'dpkg --configure -a|--fix-broken' "$setup_log"; then
+      say "finishing an interrupted installation first: dpkg --configure -a"
+      logged_as_root dpkg --configure -a || true # fails if dependencies were not unpacked yet, which the next line repairs
+      apt_install --fix-broken || true
+    fi
+    logged_as_root apt-get -q update || true # one unreachable source does not make the others useless
+    if ! apt_install $packages; then
+      show_end "$(cat "$setup_log")"
+      # A package that this release lacks must not keep the others out.
+      if tail -n 5 "$setup_log" | grep -qE 'Unable to locate|no installation candidate|held broken|remove is disabled'; then
+        for each in $packages; do apt_install "$each" || true; done
+      fi
+    fi
+  fi
+  [ -n "$(missing_of "$(cat "$unfinished")")" ] || rm "$unfinished"
+}
+
+# --no-remove: MariaDB's packages conflict with MySQL's, and must never replace a server that is installed here.
+apt_install() { logged_as_root apt-get install -y -q --no-install-recommends --no-remove -o DPkg::Lock::Timeout=300 "$@"; }
+
+# Nothing asks questions, and RUNLEVEL=1 asks packages not to start their services.
+logged_as_root() { as_root env LC_ALL=C DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 "$@" >>"$setup_log" 2>&1 </dev/null; }
