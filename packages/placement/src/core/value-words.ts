@@ -12,3 +12,9 @@ export function jsonKind(value: unknown): string {
 export function notUint(text: string): string {
   return `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
 }
+
+/** A number in a JSON body, null when it is absent or something else. */
+export function numberOf(value: unknown): number | null {
+  if (typeof value === "bigint") return Number(value);
+  return typeof value === "number" && Number.isFinite(value) ? value : null;
+}

@@ -2,9 +2,9 @@
 
 import { keyOfHex } from "../core/keys.ts";
 import type { RegionView, StoreId } from "../core/model.ts";
+import { numberOf } from "../core/value-words.ts";
 import { pdErrors } from "../errors.ts";
 import { refusal } from "../server/http-routes.ts";
-import { numberOf } from "../server/http-values.ts";
 import { addAndPush } from "./actions.ts";
 import { buildPlan, currentTarget, mergePlan, type Plan, splitPlan, type TargetRole, transferLeaderPlan } from "./core/builder.ts";
 import { movesToMatch } from "./core/checkers/merge.ts";

@@ -3,14 +3,21 @@ import { compareBytes } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
 import { hexOfKey } from "../core/keys.ts";
-import type { SchedulerType } from "./core/schedulers/scheduler-set.ts";
+import type { SchedulerDefinition } from "./core/schedulers/definition.ts";
+import { evictLeaderScheduler } from "./core/schedulers/evict-leader.ts";
+import { evictSlowStoreScheduler } from "./core/schedulers/evict-slow-store.ts";
+import { evictSlowTrendScheduler } from "./core/schedulers/evict-slow-trend.ts";
+import { evictStoppingStoreScheduler } from "./core/schedulers/evict-stopping-store.ts";
+import { grantHotRegionScheduler } from "./core/schedulers/grant-hot-region.ts";
+import { shuffleHotRegionScheduler } from "./core/schedulers/shuffle-hot-region.ts";
+import { splitBucketScheduler } from "./core/schedulers/split-bucket.ts";
+import { withStore } from "./core/schedulers/store-ranges.ts";
 import { addScheduler, loadSchedulers, pauseScheduler, removeScheduler } from "./scheduler-admin.ts";
 import type { SchedulingState } from "./state.ts";
 import { type ModelCluster, startModel } from "./testing/model-cluster.ts";
 
 const key = (index: number) => `k${String(index).padStart(5, "0")}`;
 const unlimited = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [String(index + 1), { addPeer: 6000, removePeer: 6000 }]));
-const noStore = { storeId: null, range: null };
 
 let model: ModelCluster;
 afterEach(() => model.stop());
@@ -44,7 +51,7 @@ test("grant-hot-region brings hot regions to its stores and their leads to one, 
   const [hot, other, cold] = ids as [number, number, number];
   for (const id of [hot, other]) model.setWrites(id, 60_000_000);
   const config = { "store-id": [2, 4, 5], "store-leader-id": 4 };
-  await sim.complete(addScheduler(state, "grant-hot-region", { ...noStore, config }));
+  await sim.complete(addScheduler(state, grantHotRegionScheduler, config));
   await sim.run({
     until: () => [hot, other].every((id) => leaderOf(id) === 4 && storesOf(id)?.join() === "2,4,5"),
     timeMaxMs: 900_000,
@@ -62,7 +69,7 @@ test("shuffle-hot-region moves leads of hot regions on and on, within its limit,
   const [hot, cold] = ids as [number, number];
   model.setWrites(hot, 60_000_000);
   const before = [leaderOf(cold), storesOf(cold)];
-  await sim.complete(addScheduler(state, "shuffle-hot-region", { ...noStore, config: { limit: 1 } }));
+  await sim.complete(addScheduler(state, shuffleHotRegionScheduler, { limit: 1 }));
   const seen = new Set<number | undefined>();
   state.controller.onEnded(() => void seen.add(leaderOf(hot)));
   await sim.run({ until: () => seen.size >= 4, timeMaxMs: 1_800_000 });
@@ -71,7 +78,7 @@ test("shuffle-hot-region moves leads of hot regions on and on, within its limit,
 
 test("leaders leave a store that says it stops, stay away, and come back when it says so no more; a new leader goes on", async () => {
   const { sim, state } = await start(3, 40);
-  await sim.complete(addScheduler(state, "evict-stopping-store", noStore));
+  await sim.complete(addScheduler(state, evictStoppingStoreScheduler));
   model.setStats(2, { isStopping: true });
   await sim.run({ until: () => model.storeView(2).leaderCount === 0, timeMaxMs: 300_000 });
   await sim.pass(60_000);
@@ -88,11 +95,11 @@ test("leaders leave a store that says it stops, stay away, and come back when it
 
 test("no leader goes to a store that is evicted for being slow; the scheduler's end lets them back", async () => {
   const { sim, state } = await start(3, 40);
-  await sim.complete(addScheduler(state, "evict-slow-store", noStore));
+  await sim.complete(addScheduler(state, evictSlowStoreScheduler));
   model.setStats(1, { slowScore: 100 });
   await sim.run({ until: () => model.storeView(1).leaderCount === 0, timeMaxMs: 300_000 });
   // By hand as well: one need not know what the scheduler found.
-  expect(await sim.complete(addScheduler(state, "evict-leader", { storeId: 1, range: null }))).toBe("The scheduler is created.");
+  expect(await sim.complete(addScheduler(state, evictLeaderScheduler, withStore({}, 1)))).toBe("The scheduler is created.");
   await sim.complete(removeScheduler(state, "evict-leader-scheduler"));
   expect(model.storeView(1).pausedLeaderIn).toEqual(["evict-slow-store-scheduler"]);
   const transfers = model.done.transfers;
@@ -105,7 +112,7 @@ test("no leader goes to a store that is evicted for being slow; the scheduler's 
 
 test("a store that grows slow and drags others down loses its leaders until it is well again", async () => {
   const { sim, state } = await start(4, 40);
-  await sim.complete(addScheduler(state, "evict-slow-trend", noStore));
+  await sim.complete(addScheduler(state, evictSlowTrendScheduler));
   const calm = { causeValue: 100, causeRate: 0, resultValue: 900, resultRate: 0 };
   for (const id of [2, 3, 4]) model.setStats(id, { slowTrend: { ...calm, resultRate: id === 2 ? -1 : 0 } });
   model.setStats(1, { slowTrend: { causeValue: 800, causeRate: 9, resultValue: 100, resultRate: -9 } });
@@ -118,14 +125,14 @@ test("a store that grows slow and drags others down loses its leaders until it i
 });
 
 /** Added with what it needs; what is there already is left. */
-const choices: readonly (readonly [SchedulerType, Parameters<typeof addScheduler>[2]])[] = [
-  ["grant-hot-region", { ...noStore, config: { "store-id": [1, 2, 4], "store-leader-id": 4 } }],
-  ["shuffle-hot-region", { ...noStore, config: { limit: 2 } }],
-  ["split-bucket", noStore],
-  ["evict-slow-store", noStore],
-  ["evict-slow-trend", noStore],
-  ["evict-stopping-store", noStore],
-  ["evict-leader", { storeId: 3, range: null }],
+const choices: readonly (readonly [SchedulerDefinition, Parameters<typeof addScheduler>[2]])[] = [
+  [grantHotRegionScheduler, { "store-id": [1, 2, 4], "store-leader-id": 4 }],
+  [shuffleHotRegionScheduler, { limit: 2 }],
+  [splitBucketScheduler, {}],
+  [evictSlowStoreScheduler, {}],
+  [evictSlowTrendScheduler, {}],
+  [evictStoppingStoreScheduler, {}],
+  [evictLeaderScheduler, withStore({}, 3)],
 ];
 
 test.each(seeds({ fixed: 6, fresh: 1 }))(
@@ -147,7 +154,7 @@ test.each(seeds({ fixed: 6, fresh: 1 }))(
     for (let event = 0; event < 25; event++) {
       await sim.pass(random.between(1000, 60_000));
       const [type, options] = random.pick(choices);
-      const name = `${type}-scheduler`;
+      const { name } = type;
       const id = random.between(1, storeCount);
       switch (random.below(7)) {
         case 0:
@@ -196,8 +203,7 @@ test.each(seeds({ fixed: 6, fresh: 1 }))(
     if (down !== 0) started.revive(down);
     for (let id = 1; id <= storeCount; id++) started.setStats(id, {});
     for (const id of started.regions.keys()) started.setWrites(id, 0);
-    for (const [type] of choices)
-      if (state.schedulers.has(`${type}-scheduler`)) await sim.complete(removeScheduler(state, `${type}-scheduler`));
+    for (const [{ name }] of choices) if (state.schedulers.has(name)) await sim.complete(removeScheduler(state, name));
     for (let id = 1; id <= storeCount; id++) expect(started.storeView(id).pausedLeaderIn).toEqual([]);
     const isWhole = () =>
       state.controller.list().length === 0 &&

@@ -3,7 +3,13 @@ import { Simulation } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
 import { scatterRegions, splitAt } from "./actions.ts";
 import { addAdminOperator } from "./admin-operators.ts";
-import { scatterRangeConfig } from "./core/schedulers/scheduler-set.ts";
+import { evictLeaderScheduler } from "./core/schedulers/evict-leader.ts";
+import { grantLeaderScheduler } from "./core/schedulers/grant-leader.ts";
+import { randomMergeScheduler } from "./core/schedulers/random-merge.ts";
+import { scatterRangeConfig, scatterRangeScheduler } from "./core/schedulers/scatter-range.ts";
+import { shuffleLeaderScheduler } from "./core/schedulers/shuffle-leader.ts";
+import { shuffleRegionScheduler } from "./core/schedulers/shuffle-region.ts";
+import { withStore } from "./core/schedulers/store-ranges.ts";
 import { addScheduler, loadSchedulers, pauseScheduler, removeScheduler, removeStore } from "./scheduler-admin.ts";
 import type { SchedulingState } from "./state.ts";
 import { type ModelCluster, type ModelOptions, startModel } from "./testing/model-cluster.ts";
@@ -11,7 +17,6 @@ import { type ModelCluster, type ModelOptions, startModel } from "./testing/mode
 const key = (index: number) => `k${String(index).padStart(5, "0")}`;
 const bytes = (text: string) => new TextEncoder().encode(text);
 const unlimited = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [String(index + 1), { addPeer: 6000, removePeer: 6000 }]));
-const noStore = { storeId: null, range: null };
 
 let model: ModelCluster;
 afterEach(() => model.stop());
@@ -34,12 +39,12 @@ const leaders = (id: number) => model.storeView(id).leaderCount;
 
 test("evict-leader empties a store of leaders and keeps it so; removed, they come back", async () => {
   const { sim, state } = await start(3, 40);
-  expect(await sim.complete(addScheduler(state, "evict-leader", { storeId: 1, range: null }))).toBe("The scheduler is created.");
+  expect(await sim.complete(addScheduler(state, evictLeaderScheduler, withStore({}, 1)))).toBe("The scheduler is created.");
   await sim.run({ until: () => leaders(1) === 0, timeMaxMs: 120_000 });
   await sim.pass(60_000);
   expect(leaders(1)).toBe(0);
   expect(model.storeView(1).pausedLeaderIn).toEqual(["evict-leader-scheduler"]);
-  await expect(sim.complete(addScheduler(state, "grant-leader", { storeId: 1, range: null }))).rejects.toThrow(
+  await expect(sim.complete(addScheduler(state, grantLeaderScheduler, withStore({}, 1)))).rejects.toThrow(
     /store 1 is paused for leader transfer/,
   );
   await sim.complete(removeStore(state, "evict-leader-scheduler", 1));
@@ -49,7 +54,7 @@ test("evict-leader empties a store of leaders and keeps it so; removed, they com
 
 test("grant-leader gathers all leads on a store, and others do not take them away", async () => {
   const { sim, state } = await start(3, 20);
-  await sim.complete(addScheduler(state, "grant-leader", { storeId: 2, range: null }));
+  await sim.complete(addScheduler(state, grantLeaderScheduler, withStore({}, 2)));
   await sim.run({ until: () => leaders(2) === 20, timeMaxMs: 300_000 });
   await sim.pass(120_000);
   expect(leaders(2)).toBe(20);
@@ -57,7 +62,7 @@ test("grant-leader gathers all leads on a store, and others do not take them awa
 
 test("a paused scheduler does nothing until its time is over", async () => {
   const { sim, state } = await start(3, 20);
-  await sim.complete(addScheduler(state, "shuffle-leader", noStore));
+  await sim.complete(addScheduler(state, shuffleLeaderScheduler));
   pauseScheduler(state, "shuffle-leader-scheduler", 60);
   await sim.pass(20_000);
   const before = model.done.transfers;
@@ -71,7 +76,7 @@ test("a paused scheduler does nothing until its time is over", async () => {
 
 test("shuffle-region moves for ever and never breaks a region", async () => {
   const { sim, state } = await start(5, 10);
-  await sim.complete(addScheduler(state, "shuffle-region", noStore));
+  await sim.complete(addScheduler(state, shuffleRegionScheduler));
   await sim.pass(120_000);
   expect(model.done.moves).toBeGreaterThan(20);
   for (const { meta } of model.regions.values())
@@ -80,15 +85,13 @@ test("shuffle-region moves for ever and never breaks a region", async () => {
 
 test("random-merge makes neighbours one", async () => {
   const { sim, state } = await start(3, 12);
-  await sim.complete(addScheduler(state, "random-merge", noStore));
+  await sim.complete(addScheduler(state, randomMergeScheduler));
   await sim.run({ until: () => model.regions.size <= 3, timeMaxMs: 600_000 });
 });
 
 test("scatter-range balances within its range", async () => {
   const { sim, state } = await start(3, 60);
-  await sim.complete(
-    addScheduler(state, "scatter-range", { storeId: null, range: scatterRangeConfig("r", bytes(key(0)), bytes(key(60))) }),
-  );
+  await sim.complete(addScheduler(state, scatterRangeScheduler, scatterRangeConfig("r", bytes(key(0)), bytes(key(60)))));
   expect([...state.schedulers.keys()]).toContain("scatter-range-r");
   await sim.pass(60_000);
   for (const id of [1, 2, 3]) expect(leaders(id)).toBeGreaterThan(10);
@@ -143,7 +146,7 @@ test("a person's operators run while scheduling is halted, and count against no 
 
 test("schedulers are what the configuration and the metadata say, also for the next leader", async () => {
   const { sim, state } = await start(3, 6);
-  await sim.complete(addScheduler(state, "evict-leader", { storeId: 3, range: null }));
+  await sim.complete(addScheduler(state, evictLeaderScheduler, withStore({}, 3)));
   await sim.complete(removeScheduler(state, "balance-hot-region-scheduler"));
   const types = state.services.config.current.schedule.schedulersV2.map(({ type, disable }) => `${type}${disable ? " off" : ""}`);
   expect(types).toEqual(["balance-region", "balance-leader", "evict-leader", "hot-region off"]);

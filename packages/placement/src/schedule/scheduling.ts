@@ -19,9 +19,10 @@ import { createOperatorController } from "./core/controller.ts";
 import { createHotBuckets } from "./core/hot-buckets.ts";
 import { createHotCache } from "./core/hot-cache.ts";
 import { kindsText } from "./core/operator-text.ts";
-import { type HotRegionConfig, hotRegionDefaults } from "./core/schedulers/hot-region.ts";
+import type { Scheduler } from "./core/schedulers/definition.ts";
+import { type HotRegionConfig, hotRegionDefaults, hotRegionScheduler } from "./core/schedulers/hot-region.ts";
 import { createScatterer } from "./core/schedulers/scatter.ts";
-import { isPaused, noteTurn, runScheduler, type Scheduler } from "./core/schedulers/scheduler-set.ts";
+import { isPaused, noteTurn, runScheduler } from "./core/schedulers/turns.ts";
 import { createStoreLimits, type LimitScene, type LimitType, ratesOf, unlimitedRate } from "./core/store-limits.ts";
 import { createHotHistory, keepHotHistory } from "./hot-history.ts";
 import { routesOf } from "./routes/routes.ts";
@@ -154,7 +155,7 @@ function createState(services: PdServices, policySource: PolicySource): Scheduli
   });
   const schedulers = new Map<string, Scheduler>();
   const hot = createHotCache(() => {
-    const config = (schedulers.get("balance-hot-region-scheduler")?.config ?? hotRegionDefaults) as unknown as HotRegionConfig;
+    const config = (schedulers.get(hotRegionScheduler.name)?.config ?? hotRegionDefaults) as unknown as HotRegionConfig;
     return {
       zombieRoundsMax: config["max-zombie-rounds"],
       peersMax: config["max-peer-number"],

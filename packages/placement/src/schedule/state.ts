@@ -6,8 +6,8 @@ import type { PlacementPolicy, ScheduleContext } from "./core/context.ts";
 import type { OperatorController } from "./core/controller.ts";
 import type { HotBuckets } from "./core/hot-buckets.ts";
 import type { HotCache } from "./core/hot-cache.ts";
+import type { Scheduler } from "./core/schedulers/definition.ts";
 import type { Scatterer } from "./core/schedulers/scatter.ts";
-import type { Scheduler } from "./core/schedulers/scheduler-set.ts";
 import type { LimitScene, LimitType, StoreLimits } from "./core/store-limits.ts";
 import type { HotHistory } from "./hot-history.ts";
 

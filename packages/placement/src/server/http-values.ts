@@ -51,12 +51,6 @@ export function wrongType(value: unknown, type: string, offset: number): HttpRef
   });
 }
 
-/** A whole number of a body, null when it is absent or something else. */
-export function numberOf(value: unknown): number | null {
-  if (typeof value === "bigint") return Number(value);
-  return typeof value === "number" && Number.isFinite(value) ? value : null;
-}
-
 export function compact(value: unknown, status = 200): PdHttpAnswer {
   return { status, json: value, isCompact: true };
 }

@@ -2,6 +2,16 @@
 
 import { percentText } from "../../core/keys.ts";
 import { notUint } from "../../core/value-words.ts";
+import { balanceLeaderScheduler } from "../../schedule/core/schedulers/balance-leader.ts";
+import { balanceRegionScheduler } from "../../schedule/core/schedulers/balance-region.ts";
+import type { SchedulerDefinition } from "../../schedule/core/schedulers/definition.ts";
+import { schedulerDefinitions, witnessSchedulers } from "../../schedule/core/schedulers/definitions.ts";
+import { evictStoppingStoreScheduler } from "../../schedule/core/schedulers/evict-stopping-store.ts";
+import { grantHotRegionScheduler } from "../../schedule/core/schedulers/grant-hot-region.ts";
+import { hotRegionScheduler } from "../../schedule/core/schedulers/hot-region.ts";
+import { scatterRangeScheduler } from "../../schedule/core/schedulers/scatter-range.ts";
+import { shuffleHotRegionScheduler } from "../../schedule/core/schedulers/shuffle-hot-region.ts";
+import { shuffleRegionScheduler } from "../../schedule/core/schedulers/shuffle-region.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { change, KeyError, keyBytes, wholeNumber } from "./helpers.ts";
 
@@ -34,7 +44,7 @@ async function shuffleHot(context: CommandContext): Promise<void> {
   const [limit] = context.args;
   if (context.args.length > 1) return context.usage();
   if (limit !== undefined && !wholeNumber.test(limit)) return context.print(notUint(limit));
-  await context.post("schedulers", { name: "shuffle-hot-region-scheduler", limit: limit === undefined ? 1 : Number(limit) });
+  await context.post("schedulers", { name: shuffleHotRegionScheduler.name, limit: limit === undefined ? 1 : Number(limit) });
 }
 
 async function scatterRange(context: CommandContext): Promise<void> {
@@ -44,7 +54,7 @@ async function scatterRange(context: CommandContext): Promise<void> {
     const keys = [start, end].map((text) => keyBytes(text, context.flag("format")));
     if (keys.some((key) => key === null)) return context.print("Error:  unknown format");
     const [startKey, endKey] = keys.map((key) => percentText(key as Uint8Array));
-    await context.post("schedulers", { name: "scatter-range", start_key: startKey, end_key: endKey, range_name: name });
+    await context.post("schedulers", { name: scatterRangeScheduler.name, start_key: startKey, end_key: endKey, range_name: name });
   } catch (error) {
     if (!(error instanceof KeyError)) throw error;
     context.print(`Error:  ${error.message}`);
@@ -78,7 +88,7 @@ const withItems = (name: string): Command => ({
   run: list(name),
   subcommands: [
     { usage: "show", about: "show the config", run: list(name) },
-    { usage: "list", about: "show the config", run: list(name), isHidden: name !== "balance-hot-region-scheduler" },
+    { usage: "list", about: "show the config", run: list(name), isHidden: name !== hotRegionScheduler.name },
     {
       usage: "set <key> <value>",
       about: "set an item of the config",
@@ -118,8 +128,72 @@ const withStores = (name: string): Command => ({
   ],
 });
 
-const shuffleRegion = "shuffle-region-scheduler";
-const grantHotRegion = "grant-hot-region-scheduler";
+const withHotStores = (name: string): Command => ({
+  usage: name,
+  about: `${name} config`,
+  run: list(name),
+  subcommands: [
+    {
+      usage: "set [leader] [peer,]",
+      about: "set the store of the leads and those of the peers",
+      run: (context) => grantHot(context, `scheduler-config/${name}/config`, name),
+    },
+  ],
+});
+
+const withRoles = (name: string): Command => ({
+  usage: name,
+  about: `${name} config`,
+  subcommands: [
+    {
+      usage: "show-roles",
+      about: "show which peers it moves",
+      run: (context) => context.get(`scheduler-config/${name}/roles`),
+    },
+    {
+      usage: "set-roles [leader,][follower,][learner]",
+      about: "set which peers it moves",
+      run: async (context) => {
+        if (context.args.length !== 1) return context.usage();
+        const answer = await context.request(
+          "POST",
+          `scheduler-config/${name}/roles`,
+          JSON.stringify((context.args[0] as string).split(",").filter((role) => role !== "")),
+        );
+        context.print(answer.status === 200 ? "Success!" : `Failed! [${answer.status}] ${answer.text}`);
+      },
+    },
+  ],
+});
+
+function addCommand(definition: SchedulerDefinition): Command {
+  const { name } = definition;
+  const about = `add a scheduler to ${definition.purpose}`;
+  if (definition.pausesLeaders !== undefined) return forStore(name, about);
+  if (definition === shuffleHotRegionScheduler) return { usage: `${name} [limit]`, about, run: shuffleHot };
+  if (definition === grantHotRegionScheduler)
+    return {
+      usage: `${name} <store_leader_id> <store_leader_id,store_peer_id_1,store_peer_id_2>`,
+      about,
+      run: (context) => grantHot(context, "schedulers", name),
+    };
+  if (definition === scatterRangeScheduler)
+    return {
+      usage: `${name} [--format=raw|encode|hex] <start_key> <end_key> <range_name>`,
+      about,
+      flags: [{ name: "format", kind: "string", about: "how keys are typed: raw, encode or hex", fallback: "hex" }],
+      run: scatterRange,
+    };
+  return { ...plain(name, about), isHidden: definition === evictStoppingStoreScheduler };
+}
+
+function configCommand(definition: SchedulerDefinition): Command | null {
+  const { name } = definition;
+  if (definition.pausesLeaders !== undefined) return withStores(name);
+  if (definition === grantHotRegionScheduler) return withHotStores(name);
+  if (definition === shuffleRegionScheduler) return withRoles(name);
+  return definition.change === undefined ? null : { ...withItems(name), isHidden: definition === shuffleHotRegionScheduler };
+}
 
 export const schedulerCommand: Command = {
   usage: "scheduler",
@@ -144,37 +218,8 @@ export const schedulerCommand: Command = {
       usage: "add",
       about: "add a scheduler",
       subcommands: [
-        plain("balance-leader-scheduler", "add a scheduler to balance leaders between stores"),
-        plain("balance-region-scheduler", "add a scheduler to balance regions between stores"),
-        plain("balance-hot-region-scheduler", "add a scheduler to balance hot regions between stores"),
-        forStore("evict-leader-scheduler", "add a scheduler to evict leader from a store"),
-        forStore("grant-leader-scheduler", "add a scheduler to grant leader to a store"),
-        plain("evict-slow-store-scheduler", "add a scheduler to detect and evict slow stores"),
-        plain("evict-slow-trend-scheduler", "add a scheduler to detect and evict slow stores by trend"),
-        { ...plain("evict-stopping-store-scheduler", "add a scheduler to evict leaders from stores that stop"), isHidden: true },
-        {
-          usage: `${grantHotRegion} <store_leader_id> <store_leader_id,store_peer_id_1,store_peer_id_2>`,
-          about: "add a scheduler to grant hot region to fixed stores",
-          run: (context) => grantHot(context, "schedulers", grantHotRegion),
-        },
-        plain("balance-witness-scheduler", "add a scheduler to balance witness"),
-        plain("transfer-witness-leader-scheduler", "add a scheduler to transfer witness leader"),
-        {
-          usage: "shuffle-hot-region-scheduler [limit]",
-          about: "add a scheduler to shuffle hot regions",
-          run: shuffleHot,
-        },
-        plain("split-bucket-scheduler", "add a scheduler to split bucket"),
-        plain("label-scheduler", "add a scheduler to schedule regions according to the label"),
-        plain("random-merge-scheduler", "add a scheduler to merge regions randomly"),
-        plain("shuffle-leader-scheduler", "add a scheduler to shuffle leaders between stores"),
-        plain(shuffleRegion, "add a scheduler to shuffle regions between stores"),
-        {
-          usage: "scatter-range [--format=raw|encode|hex] <start_key> <end_key> <range_name>",
-          about: "add a scheduler to scatter range",
-          flags: [{ name: "format", kind: "string", about: "how keys are typed: raw, encode or hex", fallback: "hex" }],
-          run: scatterRange,
-        },
+        ...schedulerDefinitions.map(addCommand),
+        ...witnessSchedulers.map(({ name, purpose }) => plain(name, `add a scheduler to ${purpose}`)),
       ],
     },
     {
@@ -197,56 +242,12 @@ export const schedulerCommand: Command = {
     {
       usage: "config",
       about: "config a scheduler",
-      subcommands: [
-        withItems("balance-hot-region-scheduler"),
-        withItems("balance-leader-scheduler"),
-        withStores("evict-leader-scheduler"),
-        withItems("evict-slow-trend-scheduler"),
-        {
-          usage: grantHotRegion,
-          about: `${grantHotRegion} config`,
-          run: list(grantHotRegion),
-          subcommands: [
-            {
-              usage: "set [leader] [peer,]",
-              about: "set the store of the leads and those of the peers",
-              run: (context) => grantHot(context, `scheduler-config/${grantHotRegion}/config`, grantHotRegion),
-            },
-          ],
-        },
-        withStores("grant-leader-scheduler"),
-        withItems("split-bucket-scheduler"),
-        { ...withItems("shuffle-hot-region-scheduler"), isHidden: true },
-        {
-          usage: shuffleRegion,
-          about: `${shuffleRegion} config`,
-          subcommands: [
-            {
-              usage: "show-roles",
-              about: "show which peers it moves",
-              run: (context) => context.get(`scheduler-config/${shuffleRegion}/roles`),
-            },
-            {
-              usage: "set-roles [leader,][follower,][learner]",
-              about: "set which peers it moves",
-              run: async (context) => {
-                if (context.args.length !== 1) return context.usage();
-                const answer = await context.request(
-                  "POST",
-                  `scheduler-config/${shuffleRegion}/roles`,
-                  JSON.stringify((context.args[0] as string).split(",").filter((role) => role !== "")),
-                );
-                context.print(answer.status === 200 ? "Success!" : `Failed! [${answer.status}] ${answer.text}`);
-              },
-            },
-          ],
-        },
-      ],
+      subcommands: schedulerDefinitions.flatMap((definition) => configCommand(definition) ?? []),
     },
     {
       usage: "describe",
       about: "describe a scheduler",
-      subcommands: ["balance-leader-scheduler", "balance-region-scheduler"].map(
+      subcommands: [balanceLeaderScheduler.name, balanceRegionScheduler.name].map(
         (name): Command => ({ usage: name, about: `describe the ${name}`, run: (context) => context.get(`schedulers/diagnostic/${name}`) }),
       ),
     },

@@ -1,8 +1,9 @@
 /** Hot peers and the rates of stores. */
 
 import { hexOfKey } from "../../core/keys.ts";
+import { numberOf } from "../../core/value-words.ts";
 import { api, type HttpRoute, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
-import { idOf, numberOf, objectOf } from "../../server/http-values.ts";
+import { idOf, objectOf } from "../../server/http-values.ts";
 import type { HotKind, HotPeer, Load } from "../core/hot-cache.ts";
 import { type HotRecord, recordsMax } from "../hot-history.ts";
 import { timeJson } from "../json.ts";

@@ -3,8 +3,9 @@
 import { hexOfKey, isSameKey, keyOfHex } from "../../core/keys.ts";
 import { keyspaceIdMax, keyspaceRanges } from "../../core/keyspace.ts";
 import type { RegionView } from "../../core/model.ts";
+import { numberOf } from "../../core/value-words.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
-import { compact, idOf, limitOf, numberOf, objectOf } from "../../server/http-values.ts";
+import { compact, idOf, limitOf, objectOf } from "../../server/http-values.ts";
 import type { PdServices } from "../../server/services.ts";
 import { scatterRegions, splitAt } from "../actions.ts";
 import { isEmptyRegion, leaderStore, peerOn } from "../core/regions.ts";

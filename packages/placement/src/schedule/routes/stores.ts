@@ -3,9 +3,10 @@
 import { RE2JS } from "re2js";
 import { servingFromMib } from "../../cluster/core/store-state.ts";
 import type { StoreView } from "../../core/model.ts";
+import { numberOf } from "../../core/value-words.ts";
 import { pdErrors } from "../../errors.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
-import { flagOf, numberOf, objectOf, storeIdOf } from "../../server/http-values.ts";
+import { flagOf, objectOf, storeIdOf } from "../../server/http-values.ts";
 import type { PdServices } from "../../server/services.ts";
 import { labelOf, shownState } from "../core/store-facts.ts";
 import { defaultLimitScene, type LimitScene, ratesOf, unlimitedRate } from "../core/store-limits.ts";

@@ -6,14 +6,30 @@ import { influenceOn } from "../influence.ts";
 import type { Operator } from "../operator.ts";
 import { leaderStore } from "../regions.ts";
 import { leaderScore } from "../store-facts.ts";
+import { defineScheduler, unknownItem, wholeRange } from "./definition.ts";
 import { draw, drawsMax, idle, isFree, leaderCandidates, type ScheduleResult, transfer } from "./scheduler.ts";
 
 /** Two stores that differ by no more than twice this are balanced. */
 const tolerantCount = 5;
 
+export const balanceLeaderScheduler = defineScheduler({
+  type: "balance-leader",
+  purpose: "balance leaders between stores",
+  limit: "leader",
+  defaults: { ranges: [wholeRange], batch: 4 },
+  change: ({ body }, config) => {
+    if (Object.keys(body)[0] !== "batch") return unknownItem;
+    const batch = Number(body["batch"]);
+    if (!Number.isInteger(batch) || batch < 1 || batch > 10)
+      return { refusal: "invalid batch size which should be an integer between 1 and 10" };
+    return { config: batch === config["batch"] ? config : { ...config, batch } };
+  },
+  run: (context, { config, definition }) => balanceLeader(context, { batch: Number(config["batch"]), description: definition.type }),
+});
+
 export interface BalanceLeaderOptions {
   readonly batch: number;
-  readonly description?: string;
+  readonly description: string;
 }
 
 export function balanceLeader(context: ScheduleContext, options: BalanceLeaderOptions): ScheduleResult {
@@ -31,7 +47,7 @@ export function balanceLeader(context: ScheduleContext, options: BalanceLeaderOp
   const operators: (readonly Operator[])[] = [];
   const taken = new Set<number>();
   const take = (region: RegionView, from: StoreView, to: StoreView) => {
-    operators.push([transfer(options.description ?? "balance-leader", ["leader"], region, to.meta.id)]);
+    operators.push([transfer(options.description, ["leader"], region, to.meta.id)]);
     taken.add(region.meta.id);
     for (const [store, sign] of [
       [from, -1],

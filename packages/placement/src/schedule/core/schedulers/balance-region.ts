@@ -5,6 +5,7 @@ import { regionSource, regionTarget } from "../filters.ts";
 import { influenceOn } from "../influence.ts";
 import { isEmptyRegion, peerOn } from "../regions.ts";
 import { peerCost, smallPeerCost, smallRegionMib } from "../store-limits.ts";
+import { defineScheduler, wholeRange } from "./definition.ts";
 import { draw, drawsMax, idle, isMovable, movePeer, one, type ScheduleResult, scoreOf } from "./scheduler.ts";
 
 /**
@@ -14,7 +15,15 @@ import { draw, drawsMax, idle, isMovable, movePeer, one, type ScheduleResult, sc
  */
 const influenceFactor = 5;
 
-export function balanceRegion(context: ScheduleContext, description = "balance-region"): ScheduleResult {
+export const balanceRegionScheduler = defineScheduler({
+  type: "balance-region",
+  purpose: "balance regions between stores",
+  limit: "region",
+  defaults: { ranges: [wholeRange] },
+  run: (context, { definition }) => balanceRegion(context, definition.type),
+});
+
+export function balanceRegion(context: ScheduleContext, description: string): ScheduleResult {
   const { view, schedule } = context;
   if (context.operators.count("region") >= schedule.regionScheduleLimit) return idle("region-schedule-limit is reached");
   const influence = context.operators.influence();

@@ -7,6 +7,7 @@ import type { ScheduleContext } from "../context.ts";
 import { leaderSource, leaderTarget, regionSource, regionTarget } from "../filters.ts";
 import type { HotCache, HotKind, HotPeer, Load } from "../hot-cache.ts";
 import { isHealthy, peerOn } from "../regions.ts";
+import { defineScheduler, unknownItem } from "./definition.ts";
 import { idle, isFree, movePeer, one, type ScheduleResult, transfer } from "./scheduler.ts";
 
 export type Dimension = "byte" | "key" | "query";
@@ -58,10 +59,24 @@ export const hotRegionDefaults: HotRegionConfig = {
   "split-thresholds": 0.2,
 };
 
+export const hotRegionScheduler = defineScheduler({
+  type: "hot-region",
+  purpose: "balance hot regions between stores",
+  limit: "hot-region",
+  defaults: { ...hotRegionDefaults },
+  name: "balance-hot-region-scheduler",
+  change: ({ body }, config) => {
+    const [key = ""] = Object.keys(body);
+    if (!Object.hasOwn(hotRegionDefaults, key)) return unknownItem;
+    const next = hotValue(key, hotRegionDefaults[key as keyof HotRegionConfig], body[key]);
+    return next === null ? { refusal: `invalid value ${JSON.stringify(body[key])} for ${key}` } : { config: { ...config, [key]: next } };
+  },
+  run: (context, { config }, { hot }) => hotRegion(context, hot, config as unknown as HotRegionConfig),
+});
+
 const index: Record<Dimension, 0 | 1 | 2> = { byte: 0, key: 1, query: 2 };
 
-export function hotRegion(context: ScheduleContext, cache: HotCache, config: HotRegionConfig): ScheduleResult {
-  if (context.operators.count("hot-region") >= context.schedule.hotRegionScheduleLimit) return idle("hot-region-schedule-limit is reached");
+function hotRegion(context: ScheduleContext, cache: HotCache, config: HotRegionConfig): ScheduleResult {
   const tasks = [
     { kind: "read", by: "leader", priorities: config["read-priorities"] },
     { kind: "write", by: "leader", priorities: config["write-leader-priorities"] },
@@ -154,4 +169,20 @@ function sum(peers: readonly HotPeer[]): Load {
     queries += peer.load[2];
   }
   return [bytes, keys, queries];
+}
+
+function hotValue(key: string, before: unknown, value: unknown): unknown {
+  if (typeof before === "number") {
+    const number = typeof value === "number" ? value : Number(value);
+    return Number.isFinite(number) && number >= 0 ? number : null;
+  }
+  if (Array.isArray(before)) {
+    const list = Array.isArray(value) ? value.map(String) : String(value).split(",");
+    const known: readonly Dimension[] = ["byte", "key", "query"];
+    const isGood = list.length === 2 && list[0] !== list[1] && list.every((each) => known.includes(each as Dimension));
+    return isGood ? list : null;
+  }
+  const text = String(value);
+  if (key === "rank-formula-version") return text === "v1" || text === "v2" ? text : null;
+  return text === "true" || text === "false" ? text : null;
 }

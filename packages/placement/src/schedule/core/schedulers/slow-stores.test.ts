@@ -3,7 +3,9 @@ import type { SlowTrend, StoreView } from "../../../core/model.ts";
 import { storeStats } from "../../../core/testing/views.ts";
 import { nowMs, storeOf, viewOf } from "../../testing/plain-view.ts";
 import type { ScheduleContext } from "../context.ts";
-import { noTrend, slowStores, slowTrend, stoppingStores, type TrendState } from "./slow-stores.ts";
+import { slowStores } from "./evict-slow-store.ts";
+import { noTrend, slowTrend, type TrendState } from "./evict-slow-trend.ts";
+import { stoppingStores } from "./evict-stopping-store.ts";
 
 const none = new Set<number>();
 

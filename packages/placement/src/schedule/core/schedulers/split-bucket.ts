@@ -4,6 +4,7 @@ import { isInRange, isSameKey } from "../../../core/keys.ts";
 import { splitPlan } from "../builder.ts";
 import type { ScheduleContext } from "../context.ts";
 import type { HotBuckets } from "../hot-buckets.ts";
+import { defineScheduler, wholeNumberItems } from "./definition.ts";
 import { idle, isFree, one, type ScheduleResult } from "./scheduler.ts";
 
 export interface SplitBucketConfig {
@@ -12,6 +13,14 @@ export interface SplitBucketConfig {
   /** Splits that run at once. */
   readonly "split-limit": number;
 }
+
+export const splitBucketScheduler = defineScheduler({
+  type: "split-bucket",
+  purpose: "split bucket",
+  defaults: { degree: 3, "split-limit": 10 },
+  change: wholeNumberItems({ degree: 1, "split-limit": 0 }),
+  run: (context, { config }, { buckets }) => splitBucket(context, buckets, config as unknown as SplitBucketConfig),
+});
 
 export function splitBucket(context: ScheduleContext, buckets: HotBuckets, config: SplitBucketConfig): ScheduleResult {
   if (context.operators.count("split") >= config["split-limit"]) return idle("split-limit is reached");

@@ -5,6 +5,9 @@
  * JSON and TOML differ: in JSON booleans are strings ("true"), durations are Go's ("1m0s"), lists of labels one text with commas.
  */
 
+/** The schedulers that a new cluster runs. */
+export const initialSchedulerTypes: readonly string[] = ["balance-region", "balance-leader", "hot-region"];
+
 export type ItemType =
   | "u64"
   | "int"
@@ -104,11 +107,7 @@ export const scheduleItems = {
   "enable-debug-metrics": hidden("bool")(false),
   "enable-joint-consensus": bool(true),
   "enable-tikv-split-region": bool(true),
-  "schedulers-v2": hidden("schedulers")([
-    { type: "balance-region", args: null, disable: false, argsPayload: "" },
-    { type: "balance-leader", args: null, disable: false, argsPayload: "" },
-    { type: "hot-region", args: null, disable: false, argsPayload: "" },
-  ]),
+  "schedulers-v2": hidden("schedulers")(initialSchedulerTypes.map((type) => ({ type, args: null, disable: false, argsPayload: "" }))),
   "schedulers-payload": hidden("payload")(null),
   "hot-regions-write-interval": duration(600_000),
   "hot-regions-reserved-days": u64(7),

@@ -1,33 +1,28 @@
-/**
- * Stores whose leaders are better elsewhere for a while: one that is slow by its own score, one that grew slow and took others with it,
- * one that says it is about to stop. Each rule answers with the stores to keep free of leaders; the scheduler evicts from those.
- */
+/** Keeps leaders off a store that has become slow and holds the others back. */
 import type { SlowTrend, StoreId, StoreView } from "../../../core/model.ts";
 import type { ScheduleContext } from "../context.ts";
+import { defineScheduler, wholeNumberItems } from "./definition.ts";
+import { evictFound } from "./evict-leader.ts";
 
-/** Slow scores go from 1 (well) to 100. */
-export const slowFrom = 80;
-export const wellAgainAt = 1;
-
-const none: ReadonlySet<StoreId> = new Set();
-
-/** One that is slow alone; with two, it is the load and not the store. */
-export function slowStores(context: ScheduleContext, evicted: ReadonlySet<StoreId>): ReadonlySet<StoreId> {
-  const [before] = evicted;
-  if (before !== undefined) {
-    const store = context.view.store(before);
-    return store === null || store.meta.state !== "up" || (store.stats?.slowScore ?? 1) <= wellAgainAt ? none : evicted;
-  }
-  const slow = context.view.stores().filter((store) => store.meta.state === "up" && (store.stats?.slowScore ?? 1) >= slowFrom);
-  const [only] = slow;
-  return slow.length === 1 && only !== undefined ? new Set([only.meta.id]) : none;
-}
-
-/** All that say so. One that comes back says it no more, or has a later start. */
-export function stoppingStores(context: ScheduleContext): ReadonlySet<StoreId> {
-  const stopping = context.view.stores().filter((store) => store.meta.state === "up" && store.stats?.isStopping === true);
-  return stopping.length === 0 ? none : new Set(stopping.map((store) => store.meta.id));
-}
+export const evictSlowTrendScheduler = defineScheduler({
+  type: "evict-slow-trend",
+  purpose: "detect and evict slow stores by trend",
+  limit: "leader",
+  defaults: { "recovery-duration": 600, "evict-by-trend-stores": [] },
+  change: wholeNumberItems({ "recovery-duration": 0 }),
+  evicts: {
+    item: "evict-by-trend-stores",
+    createFinder: ([evicted], nowMs) => {
+      // The time of an eviction is not stored: the wait for recovery restarts under a new leader.
+      let trend: TrendState = evicted === undefined ? noTrend : { evicted, evictedMs: nowMs, candidate: null };
+      return (context, { config }) => {
+        trend = slowTrend(context, trend, Number(config["recovery-duration"]));
+        return new Set(trend.evicted === null ? [] : [trend.evicted]);
+      };
+    },
+  },
+  run: evictFound("no store alone is slow"),
+});
 
 export interface TrendState {
   readonly evicted: StoreId | null;
