@@ -9,6 +9,7 @@
  */
 import { assert, assertNever } from "@skein/base";
 import { type CommitGroups, groupCommit } from "./commit-groups.ts";
+import { countSurvivorVotes, type IsFailed, survivorsHaveQuorum, survivorsIndex } from "./forced-quorum.ts";
 import { applyChange, committedIndex, countVotes, decodeChange, encodeChange, isJoint, isVoter, peersOf } from "./membership.ts";
 import { Progress } from "./progress.ts";
 import { RaftLog } from "./raft-log.ts";
@@ -121,6 +122,8 @@ export class Raft {
   #soonTries = 0;
 
   #hasForgotten = false;
+  /** Set between `force` and `endForce`. */
+  #isFailed: IsFailed | null = null;
 
   #messages: Message[] = [];
   #messagesAfterPersist: Message[] = [];
@@ -167,6 +170,13 @@ export class Raft {
   get progress(): ReadonlyMap<PeerId, Progress> {
     return this.#progress;
   }
+  /** It leads, or tries to, without a quorum. */
+  get isForced(): boolean {
+    return this.#isFailed !== null;
+  }
+  get lastTerm(): number {
+    return this.#log.lastTerm;
+  }
   get isTransferring(): boolean {
     return this.#transferee !== 0;
   }
@@ -184,7 +194,7 @@ export class Raft {
   }
   /** Whether a read may rest on the time of a confirmed round: it knows what earlier leaders committed, and hands leadership to nobody. */
   get mayLease(): boolean {
-    if (this.#role !== "leader" || this.#leaseBroken || this.#transferee !== 0) return false;
+    if (this.#role !== "leader" || this.#leaseBroken || this.isForced || this.#transferee !== 0) return false;
     // Restarted members ask each other whether anyone leads (`endSilence`): one that they do not know must not rest on them.
     if (this.#pendingChangeIndex > this.#log.applied || !isVoter(this.#membership, this.id)) return false;
     return this.#log.term(this.#log.committed) === this.#term;
@@ -214,7 +224,7 @@ export class Raft {
       if (progress.peer === this.id) continue;
       if (progress.match !== last || progress.sentCommit !== last || progress.state.kind !== "replicate") return false;
     }
-    return !isJoint(this.#membership);
+    return !isJoint(this.#membership) && !this.isForced;
   }
   setPriority(priority: number): void {
     this.#priority = priority;
@@ -268,6 +278,30 @@ export class Raft {
   /** Stands for election now. */
   campaign(): void {
     if (this.#role !== "leader" && this.#mayCampaign()) this.#campaign("preVote", false);
+  }
+
+  /**
+   * Unsafe: seeks to lead a group whose quorum is gone for good, even as a learner. Until `endForce`, all surviving voters together
+   * stand in for the quorum (SPEC R12). False when the group can help itself.
+   */
+  force(isFailed: IsFailed): boolean {
+    // A learner without a leader cannot judge that: its log may hold the change that cost the others their quorum.
+    const canJudge = isVoter(this.#membership, this.id) || this.promiseTicks > 0;
+    if (canJudge && survivorsHaveQuorum(this.#membership, isFailed)) return false;
+    if (this.#role === "leader" && !this.isForced) this.#becomeFollower(this.#term, 0);
+    this.#isFailed = isFailed;
+    this.campaign();
+    return true;
+  }
+
+  /** A leader whose surviving voters are a quorum by now stays leader: they all accepted it. */
+  endForce(): void {
+    const isFailed = this.#isFailed;
+    if (isFailed === null) return;
+    this.#isFailed = null;
+    const mayStay = this.#role === "leader" && isVoter(this.#membership, this.id) && survivorsHaveQuorum(this.#membership, isFailed);
+    if (mayStay) this.#electionElapsed = 0;
+    else if (this.#role !== "follower") this.#becomeFollower(this.#term, 0);
   }
 
   /** A command for the state machine. It is done once the entry is applied, in the term that the result names. */
@@ -333,7 +367,7 @@ export class Raft {
 
   /** Hands leadership to a voter that has caught up, or will soon; given up after an election timeout. */
   transferLeader(to: PeerId): boolean {
-    if (this.#role !== "leader" || !isVoter(this.#membership, to)) return false;
+    if (this.#role !== "leader" || this.isForced || !isVoter(this.#membership, to)) return false;
     if (to === this.id) {
       this.#transferee = 0;
       return true;
@@ -565,7 +599,7 @@ export class Raft {
    * old membership could be elected beside one that counts by the new (SPEC R7).
    */
   #mayCampaign(): boolean {
-    if (this.#hasForgotten || !isVoter(this.#membership, this.id)) return false;
+    if (this.#hasForgotten || !(this.isForced || isVoter(this.#membership, this.id))) return false;
     if (this.#log.applied >= this.#log.committed) return true;
     const unapplied = this.#log.entries(this.#log.applied + 1, Number.POSITIVE_INFINITY, this.#log.committed + 1);
     return unapplied?.every(({ kind }) => kind !== "change") === true;
@@ -588,7 +622,8 @@ export class Raft {
       kind,
       lastIndex: this.#log.lastIndex,
       lastTerm: this.#log.lastTerm,
-      isTransfer,
+      // No lease needs waiting for: a surviving leader must vote too, and a failed one serves nobody.
+      isTransfer: isTransfer || this.isForced,
       priority: this.#priority,
     } as const;
     const term = kind === "preVote" ? this.#term + 1 : this.#term;
@@ -602,7 +637,9 @@ export class Raft {
   }
 
   #countVotes(): void {
-    const result = countVotes(this.#membership, (peer) => this.#answers.get(peer));
+    const answerOf = (peer: PeerId) => this.#answers.get(peer);
+    const result =
+      this.#isFailed === null ? countVotes(this.#membership, answerOf) : countSurvivorVotes(this.#membership, this.#isFailed, answerOf);
     if (result === "lost") this.#becomeFollower(this.#term, 0);
     else if (result === "won") {
       if (this.#role === "preCandidate") this.#campaign("vote", false);
@@ -645,7 +682,7 @@ export class Raft {
 
   #tickLeader(): void {
     if (this.#transferee !== 0 && ++this.#transferElapsed >= this.#options.electionTicks) this.#transferee = 0;
-    if (this.#electionElapsed >= this.#options.electionTicks) {
+    if (this.#electionElapsed >= this.#options.electionTicks && !this.isForced) {
       this.#electionElapsed = 0;
       if (!this.#hasQuorum()) return this.#becomeFollower(this.#term, 0); // nobody hears it: it must not serve reads
       if (!isVoter(this.#membership, this.id)) this.#handOver();
@@ -850,6 +887,7 @@ export class Raft {
   /** The highest index that enough voters have (SPEC R11). */
   #replicatedIndex(): number {
     const matchOf = (peer: PeerId) => this.#progress.get(peer)?.match ?? 0;
+    if (this.#isFailed !== null) return Math.min(this.#log.durableIndex, survivorsIndex(this.#membership, this.#isFailed, matchOf));
     const groups = this.#options.commitGroups?.() ?? null;
     if (groups === null) return committedIndex(this.#membership, matchOf);
     const indexIn = (membership: Membership) => groupCommit(membership, matchOf, (peer) => groups.groupOf(peer)).index;
