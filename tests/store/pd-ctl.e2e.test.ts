@@ -186,5 +186,5 @@ test("operators, schedulers and what is hot, by pd-ctl through a placement drive
     (count) => count.trim() === "0",
   );
   await done(`scheduler remove evict-leader-scheduler-${free}`);
-  expect(await ctl("unsafe remove-failed-stores 1")).toContain("[PD:skein:ErrUnsupported]");
+  expect(await ctl("unsafe remove-failed-stores 1")).toContain("invalid input store 1 is up and connected");
 });

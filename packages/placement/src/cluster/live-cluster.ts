@@ -280,6 +280,7 @@ export function regionWithoutHeartbeat(meta: RegionMeta): RegionView {
     meta,
     leaderPeerId: 0,
     term: 0,
+    committedIndex: 0,
     downPeers: [],
     pendingPeers: [],
     approximateSize: 0,

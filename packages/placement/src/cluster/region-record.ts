@@ -23,6 +23,7 @@ export class RegionRecord {
   peers: number[] = [];
   leaderPeerId = 0;
   term = 0;
+  committedIndex = 0;
   downPeers: readonly DownPeer[] = noDownPeers;
   pendingPeers: readonly number[] = noPeerIds;
   sizeMib = 0;
@@ -70,6 +71,7 @@ export const emptyRegionMib = 1;
 export function takeState(record: RegionRecord, view: RegionView): void {
   record.leaderPeerId = view.leaderPeerId;
   record.term = view.term;
+  record.committedIndex = view.committedIndex ?? 0;
   record.downPeers = view.downPeers.length === 0 ? noDownPeers : view.downPeers;
   record.pendingPeers = view.pendingPeers.length === 0 ? noPeerIds : view.pendingPeers;
   record.sizeMib = view.approximateSize || record.sizeMib || emptyRegionMib;
@@ -111,6 +113,7 @@ export function viewOf(record: RegionRecord): RegionView {
     meta: metaOf(record),
     leaderPeerId: record.leaderPeerId,
     term: record.term,
+    committedIndex: record.committedIndex,
     downPeers: record.downPeers,
     pendingPeers: record.pendingPeers,
     approximateSize: record.sizeMib,

@@ -1,4 +1,6 @@
 /** All commands of pd-ctl. */
+
+import { unsafeCommand } from "../recovery/control.ts";
 import { placementRulesCommand } from "../rules/control.ts";
 import type { Command } from "./command.ts";
 import {
@@ -17,14 +19,7 @@ import {
 import { completionCommand } from "./commands/completion.ts";
 import { configCommand } from "./commands/config.ts";
 import { operatorCommand } from "./commands/operator.ts";
-import {
-  keyspaceCommand,
-  keyspaceGroupCommand,
-  maintenanceCommand,
-  pluginCommand,
-  resourceManagerCommand,
-  unsafeCommand,
-} from "./commands/others.ts";
+import { keyspaceCommand, keyspaceGroupCommand, maintenanceCommand, pluginCommand, resourceManagerCommand } from "./commands/others.ts";
 import { regionCommand } from "./commands/region.ts";
 import { schedulerCommand } from "./commands/scheduler.ts";
 import { labelCommand, storeCommand, storesCommand } from "./commands/store.ts";

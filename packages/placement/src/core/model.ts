@@ -125,6 +125,8 @@ export interface RegionView {
   /** 0: no leader is known. */
   readonly leaderPeerId: PeerId;
   readonly term: number;
+  /** Of the Raft log; absent or 0 when the store did not report it. */
+  readonly committedIndex?: number;
   readonly downPeers: readonly DownPeer[];
   readonly pendingPeers: readonly PeerId[];
   /** MiB; 0 is unknown, 1 is the least of a region that was measured. */

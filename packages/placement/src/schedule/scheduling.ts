@@ -55,7 +55,8 @@ export interface Scheduling extends PdComponent {
 /** What decides while placement rules are on; null where a process has none: replica count and labels decide then. */
 export type PolicySource = (contextOf: () => ScheduleContext) => PlacementPolicy | null;
 
-export function createScheduling(policySource: PolicySource = () => null): Scheduling {
+/** While `isHalted`, it behaves as with `halt-scheduling`. */
+export function createScheduling(policySource: PolicySource = () => null, isHalted = () => false): Scheduling {
   let state: (SchedulingState & { readonly internal: Internal }) | null = null;
 
   return {
@@ -64,7 +65,7 @@ export function createScheduling(policySource: PolicySource = () => null): Sched
       return state;
     },
     start: async (services, signal) => {
-      const made = createState(services, policySource);
+      const made = createState(services, policySource, isHalted);
       state = made;
       signal.addEventListener(
         "abort",
@@ -137,7 +138,11 @@ interface Internal {
   close(): void;
 }
 
-function createState(services: PdServices, policySource: PolicySource): SchedulingState & { readonly internal: Internal } {
+function createState(
+  services: PdServices,
+  policySource: PolicySource,
+  isHalted: () => boolean,
+): SchedulingState & { readonly internal: Internal } {
   const { clock } = services.world;
   const rateOf = (storeId: StoreId, type: "add-peer" | "remove-peer"): number => {
     const store = services.cluster.store(storeId);
@@ -191,7 +196,7 @@ function createState(services: PdServices, policySource: PolicySource): Scheduli
     return {
       view,
       nowMs: clock.nowMs(),
-      schedule,
+      schedule: isHalted() ? { ...schedule, haltScheduling: true } : schedule,
       replication,
       labelProperty,
       policy: policy(),

@@ -1,4 +1,5 @@
-/** What a pd-server is made of besides its core: placement rules, scheduling, the replication mode. */
+/** What a pd-server is made of besides its core: placement rules, unsafe recovery, scheduling, the replication mode. */
+import { createUnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import { createReplicationMode } from "../replication/replication-mode.ts";
 import { createRulesComponent } from "../rules/rules-component.ts";
 import { createScheduling } from "../schedule/scheduling.ts";
@@ -7,5 +8,6 @@ import type { PdComponent } from "./services.ts";
 /** New ones for each server. Rules come first: the schedulers ask them from their start on. */
 export function pdComponents(): readonly PdComponent[] {
   const rules = createRulesComponent();
-  return [rules, createScheduling((contextOf) => rules.policy(contextOf)), createReplicationMode()];
+  const recovery = createUnsafeRecovery();
+  return [rules, recovery, createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning), createReplicationMode()];
 }

@@ -131,6 +131,7 @@ export function heartbeatOf(request: pdpb.RegionHeartbeatRequest): RegionView {
     meta: regionOf(region),
     leaderPeerId: leader.id,
     term: request.term,
+    committedIndex: request.committed_index,
     downPeers:
       request.down_peers.length === 0
         ? noDownPeers

@@ -126,6 +126,10 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
         if (this.cluster.forgetRegion(id)) for (const listener of this.#regionListeners) listener(id, null);
       },
       forgetAll: () => this.cluster.forgetRegions(),
+      drop: (ids) => {
+        for (const id of ids) this.dropRegion(id);
+        options.storage.flush();
+      },
       onChange: (listener) => {
         this.#regionListeners.add(listener);
         return () => void this.#regionListeners.delete(listener);
@@ -331,9 +335,14 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
     if (store !== null) for (const listener of this.#storeListeners) listener(store);
   }
 
+  #refuseBanned(id: StoreId): void {
+    if (this.components.some((component) => component.isStoreBanned?.(id))) throw pdErrors.storeTombstone([]);
+  }
+
   /** A store registers. Throws `pdErrors`. */
   putStore(store: metapb.Store): Promise<void> {
     return this.#inTurn(async () => {
+      this.#refuseBanned(store.id);
       const others = this.cluster.stores().map(({ meta }) => meta);
       const meta = putStore(others, storeOf(store), this.#rules());
       const before = this.cluster.storeMeta(meta.id);
@@ -487,6 +496,7 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
   storeHeartbeat(request: pdpb.StoreHeartbeatRequest): StoreHeartbeatAnswer {
     const { stats } = request;
     const id = stats?.store_id ?? 0;
+    this.#refuseBanned(id);
     const meta = this.cluster.storeMeta(id);
     if (stats === null || meta === null) throw pdErrors.storeNotFound([id]);
     if (meta.state === "tombstone") throw new HeaderRefusal("STORE_TOMBSTONE", "store is tombstone");

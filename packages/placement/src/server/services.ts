@@ -6,6 +6,7 @@
  */
 import type { Logger, Random, World } from "@skein/base";
 import type { Comparison, Operation } from "@skein/metastore";
+import type { Input } from "@skein/rpc";
 import type { ClusterView, Label, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import type * as metapb from "../wire/metapb.ts";
@@ -107,6 +108,8 @@ export interface RegionAdmin {
   /** Drops what is known of a region (or of all), until its next heartbeat. */
   forget(id: RegionId): void;
   forgetAll(): void;
+  /** Forgets regions on disk too, so that a restart does not bring them back. */
+  drop(ids: readonly RegionId[]): void;
   /** Calls for each region that came, changed its range, peers or leader; and with null for one that is gone. */
   onChange(listener: (id: RegionId, region: RegionView | null) => void): () => void;
 }
@@ -138,6 +141,8 @@ export interface PdComponent {
   onStoreHeartbeat?(store: StoreView, stats: pdpb.StoreStats): void;
   /** May change the answer to a store's heartbeat (replication mode, recovery plans); called for those with a report, too. */
   answerStoreHeartbeat?(request: pdpb.StoreHeartbeatRequest, answer: StoreHeartbeatAnswer): void;
+  /** True for a store that must be treated as a tombstone even after its record is gone. */
+  isStoreBanned?(id: StoreId): boolean;
   /** Throws `HeaderRefusal` when no split may be; null lets it be. */
   refuseSplit?(region: metapb.Region): string | null;
   /** What a store tells of the parts of its regions. */
@@ -164,5 +169,5 @@ export interface PdComponent {
 
 export interface StoreHeartbeatAnswer {
   replicationStatus: replication_modepb.ReplicationStatus | null;
-  recoveryPlan: pdpb.RecoveryPlan | null;
+  recoveryPlan: Input<pdpb.RecoveryPlan> | null;
 }

@@ -13,18 +13,12 @@ interface Unserved {
   readonly instead: string;
 }
 
-const recovery = {
-  what: "Recovery of regions that lost most of their replicas",
-  instead: "Start the failed stores again on their data; stores whose regions keep a majority are taken out with: pd-ctl store delete.",
-} as const;
 const plugins = {
   what: "Loading of plugins (shared objects of Go programs)",
   instead: "Add one of the schedulers that are there: pd-ctl scheduler add --help.",
 } as const;
 
 const unserved: readonly Unserved[] = [
-  { path: `${api}/admin/unsafe/remove-failed-stores`, methods: ["POST"], ...recovery },
-  { path: `${api}/admin/unsafe/remove-failed-stores/show`, methods: ["GET"], ...recovery },
   { path: `${api}/plugin`, methods: ["POST", "DELETE"], ...plugins },
   {
     path: `${api}/tso/allocator/transfer/:name`,

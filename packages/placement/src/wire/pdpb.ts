@@ -544,6 +544,7 @@ export type RegionHeartbeatRequest = {
   readonly query_stats: QueryStats | null;
   readonly cpu_usage: number;
   readonly approximate_kv_size: number;
+  readonly committed_index: number;
 };
 export const RegionHeartbeatRequest = message<RegionHeartbeatRequest>("pdpb.RegionHeartbeatRequest", {
   header: embed(1, RequestHeader),
@@ -563,6 +564,8 @@ export const RegionHeartbeatRequest = message<RegionHeartbeatRequest>("pdpb.Regi
   query_stats: embed(16, QueryStats),
   cpu_usage: u64(17),
   approximate_kv_size: u64(18),
+  // Fields from 7201 on are Skein extensions.
+  committed_index: u64(7210),
 });
 
 export type ChangePeer = { readonly peer: metapb.Peer | null; readonly change_type: eraftpb.ConfChangeType };
@@ -700,6 +703,10 @@ export type PeerReport = {
   readonly is_force_leader: boolean;
   readonly has_commit_merge: boolean;
   readonly applied_index: number;
+  /** The term of the last log entry. */
+  readonly last_term: number;
+  /** Regions that unapplied entries merge into this one. */
+  readonly merge_sources: readonly number[];
 };
 export const PeerReport = message<PeerReport>("pdpb.PeerReport", {
   raft_state: embed(1, raft_serverpb.RaftLocalState),
@@ -707,10 +714,26 @@ export const PeerReport = message<PeerReport>("pdpb.PeerReport", {
   is_force_leader: bool(3),
   has_commit_merge: bool(4),
   applied_index: u64(5),
+  // Fields from 7201 on are Skein extensions.
+  last_term: u64(7201),
+  merge_sources: many(u64(7202)),
 });
 
-export type StoreReport = { readonly peer_reports: readonly PeerReport[]; readonly step: number };
-export const StoreReport = message<StoreReport>("pdpb.StoreReport", { peer_reports: many(embed(1, PeerReport)), step: u64(2) });
+/** Peers of the region up to this id will never exist on the store again. */
+export type RetiredPeer = { readonly region_id: number; readonly peer_id: number };
+export const RetiredPeer = message<RetiredPeer>("pdpb.RetiredPeer", { region_id: u64(1), peer_id: u64(2) });
+
+export type StoreReport = {
+  readonly peer_reports: readonly PeerReport[];
+  readonly step: number;
+  readonly retired_peers: readonly RetiredPeer[];
+};
+export const StoreReport = message<StoreReport>("pdpb.StoreReport", {
+  peer_reports: many(embed(1, PeerReport)),
+  step: u64(2),
+  // Fields from 7201 on are Skein extensions.
+  retired_peers: many(embed(7201, RetiredPeer)),
+});
 
 export type StoreHeartbeatRequest = {
   readonly header: RequestHeader | null;
@@ -731,8 +754,18 @@ export const DemoteFailedVoters = message<DemoteFailedVoters>("pdpb.DemoteFailed
   failed_voters: many(embed(2, metapb.Peer)),
 });
 
-export type ForceLeader = { readonly failed_stores: readonly number[]; readonly enter_force_leaders: readonly number[] };
-export const ForceLeader = message<ForceLeader>("pdpb.ForceLeader", { failed_stores: many(u64(1)), enter_force_leaders: many(u64(2)) });
+export type ForceLeader = {
+  readonly failed_stores: readonly number[];
+  readonly enter_force_leaders: readonly number[];
+  /** Peers that count as failed although their stores survive. */
+  readonly lost_peers: readonly number[];
+};
+export const ForceLeader = message<ForceLeader>("pdpb.ForceLeader", {
+  failed_stores: many(u64(1)),
+  enter_force_leaders: many(u64(2)),
+  // Fields from 7201 on are Skein extensions.
+  lost_peers: many(u64(7201)),
+});
 
 export type RecoveryPlan = {
   readonly creates: readonly metapb.Region[];
@@ -741,6 +774,8 @@ export type RecoveryPlan = {
   readonly demotes: readonly DemoteFailedVoters[];
   readonly force_leader: ForceLeader | null;
   readonly step: number;
+  /** Stores whose messages must be ignored from now on. */
+  readonly removed_stores: readonly number[];
 };
 export const RecoveryPlan = message<RecoveryPlan>("pdpb.RecoveryPlan", {
   creates: many(embed(1, metapb.Region)),
@@ -749,6 +784,8 @@ export const RecoveryPlan = message<RecoveryPlan>("pdpb.RecoveryPlan", {
   demotes: many(embed(4, DemoteFailedVoters)),
   force_leader: embed(5, ForceLeader),
   step: u64(6),
+  // Fields from 7201 on are Skein extensions.
+  removed_stores: many(u64(7201)),
 });
 
 export type AwakenRegions = { readonly abnormal_stores: readonly number[] };

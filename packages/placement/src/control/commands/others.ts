@@ -1,5 +1,4 @@
 /** Commands beside the cluster's own: keyspaces, resource control, and those that this program refuses with what to do instead. */
-import { notUint } from "../../core/value-words.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { wholeNumber } from "./helpers.ts";
 
@@ -191,38 +190,6 @@ export const pluginCommand: Command = {
   subcommands: [
     { usage: "load <plugin_path>", about: "refused, with what to do instead", run: (context) => plugin(context, "POST") },
     { usage: "unload <plugin_path>", about: "refused, with what to do instead", run: (context) => plugin(context, "DELETE") },
-  ],
-};
-
-const recovery = "admin/unsafe/remove-failed-stores";
-
-async function removeFailedStores(context: CommandContext): Promise<void> {
-  const isAuto = context.isSet("auto-detect");
-  const ids = (context.args[0] ?? "").split(",");
-  if (!isAuto && context.args.length === 0) return context.usage();
-  if (isAuto && context.args.length > 0) return context.print("The flag auto-detect and store IDs should not be used at the same time.");
-  const bad = isAuto ? undefined : ids.find((id) => !wholeNumber.test(id));
-  if (bad !== undefined) return context.print(notUint(bad));
-  const timeout = Number(context.flag("timeout"));
-  if (!Number.isFinite(timeout))
-    return context.print(`strconv.ParseFloat: parsing ${JSON.stringify(context.flag("timeout"))}: invalid syntax`);
-  await context.post(recovery, { ...(isAuto ? { "auto-detect": true } : { stores: ids.map(Number) }), timeout });
-}
-
-export const unsafeCommand: Command = {
-  usage: "unsafe",
-  about: "what can lose data, which this placement driver does not do yet",
-  subcommands: [
-    {
-      usage: "remove-failed-stores [<store_id1>,<store_id2>,...]",
-      about: "refused, with what to do instead",
-      flags: [
-        { name: "timeout", kind: "string", about: "seconds", fallback: "300" },
-        { name: "auto-detect", kind: "bool", about: "find the failed stores" },
-      ],
-      run: removeFailedStores,
-      subcommands: [{ usage: "show", about: "show how far it is", run: (context) => context.get(`${recovery}/show`) }],
-    },
   ],
 };
 

@@ -67,6 +67,7 @@ export function regionView(meta: Pick<RegionMeta, "id" | "peers"> & Partial<Regi
     meta: { startKey: new Uint8Array(), endKey: new Uint8Array(), epoch: { confVer: 5, version: 2 }, ...meta },
     leaderPeerId: 0,
     term: 6,
+    committedIndex: 0,
     downPeers: [],
     pendingPeers: [],
     approximateSize: 100,

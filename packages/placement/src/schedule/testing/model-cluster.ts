@@ -510,6 +510,7 @@ class Model implements ModelCluster {
       regions: {
         forget: () => {},
         forgetAll: () => {},
+        drop: () => {},
         onChange: (listener) => {
           this.#regionListeners.push(listener);
           return () => {};

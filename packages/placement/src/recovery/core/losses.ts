@@ -1,0 +1,124 @@
+/** What a recovery costs: the entries of a dry run and of a manifest, in the form in which they are stored and printed. */
+import type { RegionId, RegionView, StoreId } from "../../core/model.ts";
+import { byStart, gapsOf, holdsSqlMeta, type KeyRange, overlapsAny, type TableSpan, tablesOf } from "./key-ranges.ts";
+import { storeForGap } from "./planner.ts";
+import { ownPeer, type Survey, type SurvivingRegion } from "./survey.ts";
+
+interface AffectedRange {
+  readonly start_key: string;
+  readonly end_key: string;
+  readonly tables: TableSpan | null;
+  /** Where the range is served afterwards. */
+  readonly store_id: StoreId;
+}
+
+/** Continues from a surviving replica; writes that only failed stores had are lost. */
+export interface RewoundRange extends AffectedRange {
+  readonly outcome: "may lose writes";
+  readonly region_id: RegionId;
+  readonly is_learner: boolean;
+  readonly last_index: number;
+  /** Entries of the survivor that it did not know to be committed. They take effect. */
+  readonly unconfirmed_entries: number;
+  /** A lower bound, from the old leader's last heartbeat; null when this placement driver received none. */
+  readonly missing_entries: number | null;
+}
+
+/** No replica is left; an empty region takes its place. */
+export interface LostRange extends AffectedRange {
+  readonly outcome: "lost";
+  /** Of the empty region; null in a dry run. */
+  readonly region_id: RegionId | null;
+  readonly former_region_ids: readonly RegionId[];
+  /** From the last heartbeats; null when a former region's size is unknown. */
+  readonly approximate_bytes: number | null;
+  readonly approximate_keys: number | null;
+}
+
+export type Loss = RewoundRange | LostRange;
+
+/** The regions in a range, as their leaders last reported them. */
+export type LastKnown = (range: KeyRange) => readonly RegionView[];
+
+export const rangeOf = (loss: Loss): KeyRange => ({ start: loss.start_key, end: loss.end_key });
+
+/** In key order. */
+export function expectedLosses(survey: Survey, lastKnown: LastKnown): Loss[] {
+  return [
+    ...survey.regions.filter(({ hasQuorum }) => !hasQuorum).map((region) => rewoundRange(region, lastKnown)),
+    ...survey.gaps.map((gap) => lostRange(gap, storeForGap(survey, gap), lastKnown)),
+  ].sort((a, b) => byStart(rangeOf(a), rangeOf(b)));
+}
+
+export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown): RewoundRange {
+  const { best } = region;
+  const committed = lastKnown(region).find(({ meta }) => meta.id === best.regionId)?.committedIndex ?? 0;
+  return {
+    outcome: "may lose writes",
+    region_id: best.regionId,
+    start_key: region.start,
+    end_key: region.end,
+    tables: tablesOf(region),
+    store_id: best.storeId,
+    is_learner: ownPeer(best)?.role === "learner",
+    last_index: best.lastIndex,
+    unconfirmed_entries: best.lastIndex - best.commit,
+    missing_entries: committed === 0 ? null : Math.max(0, committed - best.lastIndex),
+  };
+}
+
+export function lostRange(gap: KeyRange, storeId: StoreId, lastKnown: LastKnown): LostRange {
+  const former = lastKnown(gap);
+  const isMeasured = former.length > 0 && former.every(({ approximateSize }) => approximateSize > 0);
+  const sum = (of: (region: RegionView) => number) => (isMeasured ? former.reduce((total, region) => total + of(region), 0) : null);
+  return {
+    outcome: "lost",
+    region_id: null,
+    start_key: gap.start,
+    end_key: gap.end,
+    tables: tablesOf(gap),
+    store_id: storeId,
+    former_region_ids: former.map(({ meta }) => meta.id),
+    approximate_bytes: sum(({ approximateSize }) => approximateSize * 2 ** 20),
+    approximate_keys: sum(({ approximateKeys }) => approximateKeys),
+  };
+}
+
+/** What a plan's hash covers. The store of an empty region is left out: it follows a healthy neighbour, which may move. */
+export function decisionOf(loss: Loss): string {
+  return `${loss.start_key}-${loss.end_key} ${loss.outcome === "lost" ? "lost" : `${loss.region_id}@${loss.store_id}`}`;
+}
+
+/** The first loss that is worse than what the operator approved. `approved` is in key order. */
+export function beyondPlan(approved: readonly Loss[], losses: readonly Loss[]): Loss | undefined {
+  const untouched = gapsOf(approved.map(rangeOf));
+  const kept = gapsOf(approved.filter(({ outcome }) => outcome === "lost").map(rangeOf));
+  return losses.find((loss) => overlapsAny(loss.outcome === "lost" ? kept : untouched, rangeOf(loss)));
+}
+
+export function idList(ids: Iterable<number>): string {
+  return [...new Set(ids)].sort((a, b) => a - b).join(", ");
+}
+
+export function tablesText({ first, last }: TableSpan): string {
+  if (first === null) return `up to ${last}`;
+  if (last === null) return `${first} and above`;
+  return first === last ? `${first}` : `${first} to ${last}`;
+}
+
+/** The details of the last stage. */
+export function lossSummary(losses: readonly Loss[]): string[] {
+  const spans = losses.flatMap(({ tables }) => tables ?? []);
+  const wider = new Set(spans.filter(({ first, last }) => first !== last).map(tablesText));
+  const regionIds = (test: (loss: Loss) => boolean) => idList(losses.filter(test).flatMap(({ region_id }) => region_id ?? []));
+  const lines = {
+    "Affected table ids": idList(spans.flatMap(({ first }) => first ?? [])),
+    "Affected meta regions": regionIds((loss) => holdsSqlMeta(rangeOf(loss))),
+    "Affected regions also span table ids": [...wider].join(", "),
+  };
+  const created = regionIds(({ outcome }) => outcome === "lost");
+  return [
+    ...Object.entries(lines).flatMap(([title, ids]) => (ids === "" ? [] : `${title}: ${ids}`)),
+    created === "" ? "No newly created empty regions" : `Newly created empty regions: ${created}`,
+  ];
+}

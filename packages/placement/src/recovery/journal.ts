@@ -1,0 +1,129 @@
+/**
+ * Recoveries in the metastore. A run has a small record and lists that grow with the number of regions. Lists are stored in pages;
+ * the record is written last and says how many pages count, so an interrupted write leaves no trace.
+ */
+import type { StoreId } from "../core/model.ts";
+import { pdErrors } from "../errors.ts";
+import type { Metadata } from "../server/services.ts";
+import { decisionOf, type Loss } from "./core/losses.ts";
+
+/** An element of `show`. */
+export interface StageOutput {
+  readonly info: string;
+  readonly time?: string;
+  readonly actions?: Readonly<Record<string, readonly string[]>>;
+  readonly details?: readonly string[];
+}
+
+export interface Lists {
+  readonly stages: readonly StageOutput[];
+  readonly losses: readonly Loss[];
+  /** The dry run that the operator confirmed by its hash. */
+  readonly approved: readonly Loss[];
+}
+
+export interface RunRecord {
+  readonly id: number;
+  readonly state: "running" | "finished" | "failed";
+  readonly failedStores: readonly StoreId[];
+  readonly isAutoDetect: boolean;
+  readonly planHash: string | null;
+  readonly timeoutMs: number;
+  readonly startedMs: number;
+  readonly endedMs: number | null;
+  /** A run that is still running with an error only winds down. */
+  readonly error: string | null;
+  readonly pages: Readonly<Record<keyof Lists, number>>;
+}
+
+const runsMax = 32;
+const pageBytes = 256 * 1024;
+const removedKey = "unsafe_recovery/removed_stores";
+const runsPrefix = "unsafe_recovery/runs/";
+const runKey = (id: number) => `${runsPrefix}${String(id).padStart(20, "0")}`;
+const pagesPrefix = (id: number) => `unsafe_recovery/pages/${id}/`;
+
+export class Journal {
+  readonly #metadata: Metadata;
+  /** Oldest first. */
+  runs: readonly RunRecord[] = [];
+  /** Kept for ever: tombstones can be forgotten, and these stores must still not return. */
+  removedStores: readonly StoreId[] = [];
+
+  constructor(metadata: Metadata) {
+    this.#metadata = metadata;
+  }
+
+  async load(): Promise<void> {
+    this.runs = (await this.#metadata.list(runsPrefix)).map(({ key, value }) => parse(key, value) as RunRecord);
+    const removed = await this.#metadata.get(removedKey);
+    if (removed !== null) this.removedStores = parse(removedKey, removed) as StoreId[];
+  }
+
+  async addRemovedStores(ids: Iterable<StoreId>): Promise<void> {
+    const all = [...new Set([...this.removedStores, ...ids])];
+    if (all.length === this.removedStores.length) return;
+    await this.#metadata.put(removedKey, JSON.stringify(all));
+    this.removedStores = all;
+  }
+
+  /** Saves the newest run and appends to its lists, all or nothing. */
+  async save(run: RunRecord, added: Partial<Lists>): Promise<RunRecord> {
+    const pages = { ...run.pages };
+    for (const list of ["stages", "losses", "approved"] as const) {
+      const items = added[list] ?? [];
+      if (items.length === 0) continue;
+      // The pages of a list add up to a JSON array without its brackets.
+      const bytes = Buffer.from(`${pages[list] === 0 ? "" : ","}${JSON.stringify(items).slice(1, -1)}`);
+      for (let at = 0; at < bytes.length; at += pageBytes)
+        await this.#metadata.put(`${pagesPrefix(run.id)}${list}/${pages[list]++}`, bytes.subarray(at, at + pageBytes));
+    }
+    const saved = { ...run, pages };
+    const runs = [...this.runs.filter(({ id }) => id !== run.id), saved];
+    const expired = runs.splice(0, runs.length - runsMax).flatMap(({ id }) => [runKey(id), pagesPrefix(id)]);
+    await this.#metadata.transaction(
+      [],
+      [
+        { op: "put", key: this.#metadata.keyOf(runKey(run.id)), value: JSON.stringify(saved) },
+        ...expired.map((prefix) => ({ op: "delete" as const, select: { prefix: this.#metadata.keyOf(prefix) } })),
+      ],
+    );
+    this.runs = runs;
+    return saved;
+  }
+
+  async read<List extends keyof Lists>(run: RunRecord, list: List): Promise<Lists[List]> {
+    const prefix = `${pagesPrefix(run.id)}${list}/`;
+    const pages: Uint8Array[] = [];
+    for (let at = 0; at < run.pages[list]; at++) {
+      const page = await this.#metadata.get(`${prefix}${at}`);
+      if (page === null) throw pdErrors.malformedRecord([`${prefix}${at}`]);
+      pages.push(page);
+    }
+    return parse(prefix, Buffer.concat([Buffer.from("["), ...pages, Buffer.from("]")])) as Lists[List];
+  }
+
+  /** A lost range is recorded again when its empty region had to be ordered again; the last order is the one that took effect. */
+  async manifest(run: RunRecord): Promise<Loss[]> {
+    const byDecision = new Map<string, Loss>();
+    for (const loss of await this.read(run, "losses")) {
+      const key = decisionOf(loss);
+      const first = byDecision.get(key);
+      byDecision.set(key, first?.outcome === "lost" ? { ...first, region_id: loss.region_id, store_id: loss.store_id } : loss);
+    }
+    return [...byDecision.values()];
+  }
+}
+
+/** UTC. */
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString().slice(0, 23).replace("T", " ");
+}
+
+function parse(key: string, bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch (error) {
+    throw pdErrors.malformedRecord([key], error);
+  }
+}

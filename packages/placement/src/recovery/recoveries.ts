@@ -1,0 +1,154 @@
+/** Unsafe recovery while this member leads: checks requests, makes dry runs, and starts or resumes one run at a time. */
+import { createHash } from "node:crypto";
+import type { Input } from "@skein/rpc";
+import { isDisconnected } from "../cluster/core/store-state.ts";
+import type { StoreId, StoreMeta } from "../core/model.ts";
+import type { PdServices } from "../server/services.ts";
+import type * as pdpb from "../wire/pdpb.ts";
+import { type Failure, failedStoresOf, lastKnownIn } from "./cluster-facts.ts";
+import { decisionOf, expectedLosses, idList, type Loss } from "./core/losses.ts";
+import { surveyOf } from "./core/survey.ts";
+import { recoveryErrors } from "./errors.ts";
+import { Exchange } from "./exchange.ts";
+import { Journal, type RunRecord, type StageOutput, timeText } from "./journal.ts";
+import { isTiFlash } from "./messages.ts";
+import { Run } from "./run.ts";
+
+export interface RecoveryRequest extends Failure {
+  readonly timeoutMs: number;
+  readonly planHash: string | null;
+}
+
+export interface DryRun {
+  readonly hash: string;
+  readonly failed_stores: readonly StoreId[];
+  readonly healthy_regions: number;
+  readonly ranges: readonly Loss[];
+}
+
+/** Two store heartbeats, and less than pd-ctl waits for an answer. */
+const dryRunMsMax = 25_000;
+
+export class Recoveries {
+  readonly journal: Journal;
+  readonly #pd: PdServices;
+  readonly #lead: AbortSignal;
+  #run: Run | null = null;
+  /** Of the request that is being answered. */
+  #admitted: Exchange | null = null;
+
+  constructor(pd: PdServices, lead: AbortSignal) {
+    this.#pd = pd;
+    this.#lead = lead;
+    this.journal = new Journal(pd.metadata);
+  }
+
+  get isRunning(): boolean {
+    return this.#run !== null;
+  }
+
+  /** What the operator must do before the run can continue. */
+  get warnings(): string[] {
+    const exchange = this.#run?.exchange;
+    return exchange?.disconnected.map((store) => exchange.adviceFor(store)) ?? [];
+  }
+
+  async resume(): Promise<void> {
+    await this.journal.load();
+    const last = this.journal.runs.at(-1);
+    if (last?.state !== "running") return;
+    const info = "Unsafe recovery resumes under a new placement driver leader";
+    this.#launch(await this.journal.save(last, { stages: [{ info, time: timeText(this.#pd.cluster.nowMs) }] }));
+  }
+
+  dryRun(failure: Failure, signal: AbortSignal): Promise<DryRun> {
+    return this.#admit(failure, (exchange) => this.#plan(exchange, failure, signal));
+  }
+
+  /** Resolves when the run is durable. */
+  start(request: RecoveryRequest, signal: AbortSignal): Promise<void> {
+    return this.#admit(request, async (exchange) => {
+      const { planHash, failedStores, isAutoDetect } = request;
+      const plan = planHash === null ? null : await this.#plan(exchange, request, signal);
+      if (planHash !== null && plan?.hash !== planHash) throw recoveryErrors.planChanged([planHash]);
+      const startedMs = this.#pd.cluster.nowMs;
+      const id = (this.journal.runs.at(-1)?.id ?? 0) + 1;
+      const pages = { stages: 0, losses: 0, approved: 0 };
+      const info = `Unsafe recovery enters collect report stage: failed stores ${isAutoDetect ? "are detected automatically" : idList(failedStores)}`;
+      const record = await this.journal.save(
+        { ...request, id, state: "running", startedMs, endedMs: null, error: null, pages },
+        { stages: [{ info, time: timeText(startedMs) }], approved: plan?.ranges ?? [] },
+      );
+      this.#launch(record);
+    });
+  }
+
+  async abort(): Promise<void> {
+    if (this.#run === null) throw recoveryErrors.invalidInput(["no ongoing unsafe recovery"]);
+    await this.#run.abort();
+  }
+
+  async show(): Promise<readonly StageOutput[]> {
+    const last = this.journal.runs.at(-1);
+    if (last === undefined) return [{ info: "No on-going recovery." }];
+    const progress = last.state === "running" ? this.#run?.exchange.progress() : undefined;
+    const stages = await this.journal.read(last, "stages");
+    if (progress === undefined) return stages;
+    const { info, ...rest } = progress;
+    return [...stages, { info, time: timeText(this.#pd.cluster.nowMs), ...rest }];
+  }
+
+  answerHeartbeat(storeId: StoreId, report: pdpb.StoreReport | null): Input<pdpb.RecoveryPlan> | null {
+    if (this.#run?.exchange.failedStores.includes(storeId)) this.#run.stop(`Receive heartbeat from failed store ${storeId}`);
+    return (this.#run?.exchange ?? this.#admitted)?.answer(storeId, report) ?? null;
+  }
+
+  async #admit<T>(failure: Failure, work: (exchange: Exchange) => Promise<T>): Promise<T> {
+    if (this.#run !== null || this.#admitted !== null) throw recoveryErrors.isRunning([]);
+    this.#check(failure);
+    const exchange = new Exchange(this.#pd, failure.failedStores);
+    if (exchange.survivors.every(isTiFlash)) throw recoveryErrors.invalidInput(["no store would be left; start a new store first"]);
+    this.#admitted = exchange;
+    try {
+      return await work(exchange);
+    } finally {
+      this.#admitted = null;
+    }
+  }
+
+  #check({ failedStores, isAutoDetect }: Failure): void {
+    const { cluster } = this.#pd;
+    if (failedStores.length === 0 && !isAutoDetect) throw recoveryErrors.invalidInput(["no store specified"]);
+    for (const id of failedStores) {
+      if (this.journal.removedStores.includes(id)) continue;
+      const store = cluster.store(id)?.meta;
+      if (store === undefined) throw recoveryErrors.invalidInput([`store ${id} doesn't exist`]);
+      if (store.state !== "tombstone" && !isDisconnected(store, cluster.nowMs))
+        throw recoveryErrors.invalidInput([`store ${id} is up and connected`]);
+    }
+  }
+
+  async #plan(exchange: Exchange, failure: Failure, signal: AbortSignal): Promise<DryRun> {
+    const { cluster, world, clusterId } = this.#pd;
+    const noReport = (stores: readonly StoreMeta[]) =>
+      recoveryErrors.noReport([stores.map((store) => exchange.adviceFor(store)).join(" ")]);
+    if (exchange.disconnected.length > 0) throw noReport(exchange.disconnected);
+    const late = new AbortController();
+    const timer = world.clock.timer(dryRunMsMax, () => late.abort(noReport(exchange.awaited)));
+    const reports = await exchange.round(() => ({}), AbortSignal.any([signal, this.#lead, late.signal])).finally(() => timer.cancel());
+    this.#check(failure); // a store may have returned meanwhile
+    const failed = failedStoresOf(cluster, failure, reports);
+    const survey = surveyOf(reports, (id) => failed.includes(id) || this.journal.removedStores.includes(id));
+    const ranges = expectedLosses(survey, lastKnownIn(cluster));
+    const digest = createHash("sha256").update(`${clusterId} ${idList(failed)}`);
+    for (const loss of ranges) digest.update(`\n${decisionOf(loss)}`);
+    const healthy = survey.regions.filter(({ hasQuorum }) => hasQuorum).length;
+    return { hash: digest.digest("hex").slice(0, 16), failed_stores: failed, healthy_regions: healthy, ranges };
+  }
+
+  #launch(record: RunRecord): void {
+    this.#pd.log.warn("unsafe recovery is running; scheduling is paused", { run: record.id, failedStores: idList(record.failedStores) });
+    this.#run = new Run(this.#pd, this.journal, record);
+    void this.#run.drive(this.#lead).then(() => (this.#run = null));
+  }
+}
