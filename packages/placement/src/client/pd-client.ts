@@ -5,7 +5,7 @@
 import type { TlsFiles, World } from "@skein/base";
 import { type Input, isRpcError, type RpcClient } from "@skein/rpc";
 import type { DownPeer, Peer, PeerId, RegionId, RegionMeta, StoreId, StoreMeta } from "../core/model.ts";
-import { type metapb, pdpb, peerOf, regionMessage, regionOf, type replication_modepb, storeMessage, storeOf } from "../wire/index.ts";
+import { dr, type metapb, pdpb, peerOf, regionMessage, regionOf, type replication_modepb, storeMessage, storeOf } from "../wire/index.ts";
 import { Connections } from "./connections.ts";
 import { pdClientErrors } from "./errors.ts";
 import { openRegionHeartbeats, type RegionHeartbeatListener, type RegionHeartbeatStream } from "./region-heartbeats.ts";
@@ -61,6 +61,8 @@ export interface PdClient extends Disposable {
   ): Promise<{ readonly isFirst: boolean; readonly replicationStatus: replication_modepb.ReplicationStatus | null }>;
   putStore(store: StoreMeta): Promise<replication_modepb.ReplicationStatus | null>;
   storeHeartbeat(request: Omit<Input<pdpb.StoreHeartbeatRequest>, "header">): Promise<pdpb.StoreHeartbeatResponse>;
+  /** Reports what the store follows of DR Auto-Sync, and returns what it must follow now. */
+  exchangeReplication(report: dr.Report): Promise<dr.Order>;
   regionHeartbeats(listener: RegionHeartbeatListener): RegionHeartbeatStream;
   /** Ids for the `count` regions that `region` gains by a split. */
   askBatchSplit(region: RegionMeta, count: number): Promise<readonly SplitIds[]>;
@@ -159,6 +161,18 @@ export function createPdClient(world: World, options: PdClientOptions): PdClient
         .replication_status,
     storeHeartbeat: (request) =>
       call("a store's heartbeat", (client, header) => client.request(methods.StoreHeartbeat, { ...request, header })),
+    exchangeReplication: async (report) => {
+      try {
+        const answer = await call("the replication state", (client, header) =>
+          client.request(dr.replication.methods.Exchange, { ...report, header }),
+        );
+        return answer.order ?? dr.majorityOrder;
+      } catch (error) {
+        // A placement driver without this service never reports `sync`.
+        if (isRpcError(error, "unimplemented")) return dr.majorityOrder;
+        throw error;
+      }
+    },
     regionHeartbeats: (listener) => openRegionHeartbeats(world, connections, listener),
     askBatchSplit: async (region, count) => {
       const answer = await call("ids for a split", (client, header) =>

@@ -1,6 +1,7 @@
 /** All commands of pd-ctl. */
 
 import { unsafeCommand } from "../recovery/control.ts";
+import { drCommand } from "../replication/control.ts";
 import { placementRulesCommand } from "../rules/control.ts";
 import type { Command } from "./command.ts";
 import {
@@ -44,6 +45,7 @@ export const rootCommand: Command = {
     clusterCommand,
     completionCommand(() => rootCommand),
     configCommand([placementRulesCommand]),
+    drCommand,
     gcStateCommand,
     healthCommand,
     hotCommand,

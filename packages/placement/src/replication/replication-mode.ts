@@ -1,70 +1,83 @@
-/**
- * The replication mode as stores and operators are told it. With `dr-auto-sync` the state is `sync_recover`: nothing has proved yet that
- * the second data centre has every write, and the status never says more than is known.
- */
-import type { DynamicConfig } from "../server/config/core/items.ts";
+/** DR Auto-Sync as a component of the placement driver: its answers to stores, its routes and its metrics. */
+import { pdErrors } from "../errors.ts";
+import type { RuleSet } from "../rules/core/rule-set.ts";
+import { api, json } from "../server/http-routes.ts";
+import { textOf } from "../server/metrics.ts";
 import type { PdComponent, PdServices } from "../server/services.ts";
+import { drStatus, recoveryPoint, standardStatus } from "./core/reports.ts";
+import { stateName } from "./core/state.ts";
+import { DrDriver } from "./dr-driver.ts";
 
-const statusKey = "replication_mode/dr-auto-sync";
-/** Seconds; what the field's stores expect. */
+/** A constant of the standard protocol, in seconds. */
 const waitSyncTimeoutHint = 60;
+const wireStates = { sync: "SYNC", async_wait: "ASYNC_WAIT", async: "ASYNC", sync_recover: "SYNC_RECOVER" } as const;
+const stateNumbers = { majority: 0, sync: 1, async_wait: 2, async: 3, sync_recover: 4 } as const;
 
-export function createReplicationMode(): PdComponent {
-  let services: PdServices | null = null;
-  /** Null until it is durable. */
-  let stateId: number | null = null;
+/** `rules` returns null while placement rules are off. */
+export function createReplicationMode(rules: () => RuleSet | null = () => null): PdComponent {
+  let term: { readonly driver: DrDriver; readonly pd: PdServices } | null = null;
+  const driver = () => {
+    if (term === null) throw pdErrors.notLeader([]);
+    return term.driver;
+  };
+  const isSplitPaused = () =>
+    term?.pd.config.current.replicationMode.drAutoSync.pauseRegionSplit === true && !["majority", "sync"].includes(driver().state.phase);
   return {
     name: "replication-mode",
-    start: async (given, signal) => {
-      services = given;
-      stateId = null;
-      const { config, ids, log, metadata } = given;
-      let queue: Promise<unknown> = Promise.resolve();
-      const begin = () => {
-        queue = queue
-          .then(async () => {
-            const next = await ids.alloc();
-            await metadata.put(statusKey, JSON.stringify({ state: "sync_recover", state_id: next }));
-            stateId = next;
-          })
-          .catch((error: unknown) => {
-            if (!signal.aborted) log.error("the state of the replication mode is not kept", { error });
-          });
-        return queue;
-      };
-      const stop = config.onChange((now, before) => {
-        if (now.replicationMode.mode === "dr-auto-sync" && placesOf(now) !== placesOf(before)) void begin();
-      });
-      signal.addEventListener("abort", stop, { once: true });
-      const kept = await metadata.get(statusKey);
-      if (kept !== null) stateId = stateIdOf(kept);
-      if (stateId === null && config.current.replicationMode.mode === "dr-auto-sync") await begin();
+    start: async (pd, signal) => {
+      const started = new DrDriver(pd, rules);
+      await started.load();
+      signal.throwIfAborted();
+      term = { driver: started, pd };
+      signal.addEventListener("abort", () => (term = null), { once: true });
+      void started.run(signal);
     },
+    routes: () => [
+      { method: "GET", path: `${api}/replication_mode/status`, handle: () => json(standardStatus(driver().situation())) },
+      { method: "GET", path: `${api}/dr/status`, handle: () => json(drStatus(driver().situation())) },
+    ],
+    // A store that is too old to follow orders still counts as alive, and holds the cluster in sync_recover.
+    onStoreHeartbeat: (store) => term?.driver.heard(store.meta.id),
+    exchangeReplication: (report) => {
+      if (term?.pd.cluster.store(report.store_id) !== null) driver().heard(report.store_id, report);
+      return driver().order();
+    },
+    refuseSplit: () => (isSplitPaused() ? "region split is paused by replication mode" : null),
     replicationStatus: () => {
-      if (services === null || stateId === null) return null;
-      const { mode, drAutoSync } = services.config.current.replicationMode;
-      if (mode !== "dr-auto-sync") return null;
+      if (term === null || term.pd.config.current.replicationMode.mode === "majority") return null;
+      const { phase, id, centres, available } = term.driver.situation().state;
+      const name = stateName(phase);
+      if (name === "majority") return null;
       return {
         mode: "DR_AUTO_SYNC",
         dr_auto_sync: {
-          label_key: drAutoSync.labelKey,
-          state: "SYNC_RECOVER",
-          state_id: stateId,
+          label_key: centres.labelKey,
+          state: wireStates[name],
+          state_id: id,
           wait_sync_timeout_hint: waitSyncTimeoutHint,
-          available_stores: [],
-          pause_region_split: drAutoSync.pauseRegionSplit,
+          available_stores: available,
+          pause_region_split: isSplitPaused(),
         },
       };
     },
+    metrics: () => (term === null ? "" : metrics(term.driver)),
   };
 }
 
-/** What a state rests on: a change of it begins anew, for stores pass over an update with an id that they know. */
-function placesOf({ replicationMode: { mode, drAutoSync } }: DynamicConfig): string {
-  return JSON.stringify([mode, drAutoSync.labelKey, drAutoSync.primary, drAutoSync.dr]);
-}
-
-function stateIdOf(kept: Uint8Array): number | null {
-  const value = JSON.parse(Buffer.from(kept).toString("utf8")) as { readonly state_id?: unknown };
-  return typeof value.state_id === "number" ? value.state_id : null;
+function metrics(driver: DrDriver): string {
+  const situation = driver.situation();
+  const { state, progress } = situation;
+  const point = recoveryPoint(situation);
+  const sample = (name: string, help: string, value: number, kind: "gauge" | "counter" = "gauge") =>
+    textOf({ name: `pd_replication_dr_${name}`, help, kind, values: [[{}, value]] });
+  return [
+    sample("state", "0 majority, 1 sync, 2 async_wait, 3 async, 4 sync_recover", stateNumbers[stateName(state.phase)]),
+    sample("state_id", "id of the replication state", state.id),
+    sample("recovered_region", "regions that have confirmed the current step of sync_recover", progress.confirmed),
+    sample("recover_progress", "progress of the current step of sync_recover, from 0 to 1", state.phase === "sync" ? 1 : progress.fraction),
+    sample("tick_total", "evaluations of the replication state", driver.tickCount, "counter"),
+    sample("lag_entries", "committed log entries that the DR centre lacks", point.entries),
+    sample("lag_bytes", "size of the entries that the DR centre lacks", point.bytes),
+    sample("lag_seconds", "age of the oldest entry that the DR centre lacks", point.seconds),
+  ].join("");
 }

@@ -9,5 +9,10 @@ import type { PdComponent } from "./services.ts";
 export function pdComponents(): readonly PdComponent[] {
   const rules = createRulesComponent();
   const recovery = createUnsafeRecovery();
-  return [rules, recovery, createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning), createReplicationMode()];
+  return [
+    rules,
+    recovery,
+    createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning),
+    createReplicationMode(() => rules.manager.set),
+  ];
 }

@@ -222,17 +222,6 @@ function clusterRoutes({ pd, startedS, members, leaderStarts, residentBytes }: A
     },
     {
       method: "GET",
-      path: `${api}/replication_mode/status`,
-      handle: () => {
-        const sync = pd.replicationStatus()?.dr_auto_sync ?? null;
-        if (sync === null) return json({ mode: "majority", "dr-auto-sync": { label_key: "", state: "", acid_consistent: false } });
-        const { label_key, state, state_id } = sync;
-        const shownSync = { label_key, state: state.toLowerCase(), state_id, acid_consistent: state !== "SYNC_RECOVER" };
-        return json({ mode: "dr-auto-sync", "dr-auto-sync": shownSync });
-      },
-    },
-    {
-      method: "GET",
       path: `${api}/min-resolved-ts`,
       handle: ({ query }) => {
         const scope = query.get("scope") ?? "";

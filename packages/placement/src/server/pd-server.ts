@@ -5,7 +5,6 @@
  *   port:   gRPC pdpb.PD · gRPC etcd v3 · gRPC health · HTTP/1
  *   lead:   campaign ─▶ read ─▶ serve ─▶ lost, resigned or broken ─▶ campaign …
  */
-import { request as httpRequest } from "node:http";
 import { isAbort, type Logger, type LogLevel, TaskGroup, type TlsFiles, type World } from "@skein/base";
 import { etcdServices, type MemberStore, type Metastore, metastoreErrors } from "@skein/metastore";
 import { createServer, type RpcServer } from "@skein/rpc";
@@ -14,6 +13,7 @@ import { type PdConfig, warningOf } from "./config/process-config.ts";
 import { processRoutes } from "./http-api.ts";
 import { createHttpRouter } from "./http-router.ts";
 import { campaignForLead, type Leadership, leaderKey } from "./leadership.ts";
+import { callMember, MemberFiles } from "./member-calls.ts";
 import { type Member, Members } from "./members.ts";
 import { metaServices } from "./meta-services.ts";
 import { u64Bytes, u64Of } from "./metadata.ts";
@@ -47,7 +47,6 @@ export interface PdServer {
 const clusterIdKey = "/pd/cluster_id";
 /** How long a request waits for an election. */
 const leaderWaitMs = 1000;
-const probeMs = 2000;
 const retryMs = 200;
 
 export async function startPdServer(world: World, options: PdServerOptions): Promise<PdServer> {
@@ -73,6 +72,7 @@ class PdProcess implements PdServer {
   #servers: RpcServer[] = [];
   #services: readonly Disposable[] = [];
   #pd: Pd | null = null;
+  #files: MemberFiles | null = null;
   #leaderStarts = 0;
   /** Ends the present lead. */
   #round: AbortController | null = null;
@@ -112,6 +112,7 @@ class PdProcess implements PdServer {
       file: config.dynamic,
       storage: this.#storage,
       folder: config.dataDir,
+      publishFile: (name, text) => void this.#files?.publish(name, text),
       components: this.#options.components,
       tsoUpdateIntervalMs: config.tsoUpdateIntervalMs,
       tsoWindowMs: config.tsoSaveIntervalMs,
@@ -136,6 +137,7 @@ class PdProcess implements PdServer {
         git_hash: "None",
       },
     });
+    this.#files = new MemberFiles(world, tls, members, config.dataDir);
     const router = createHttpRouter({
       world,
       log: this.#log,
@@ -206,6 +208,7 @@ class PdProcess implements PdServer {
     this.#log.info("the placement driver stops");
     this.#group.abort(new DOMException("the placement driver is closed", "AbortError"));
     await this.#group[Symbol.asyncDispose]();
+    await this.#files?.close();
     for (const server of this.#servers) await server.close(500);
     for (const service of this.#services) service[Symbol.dispose]();
     this.#storage?.[Symbol.dispose]();
@@ -274,45 +277,7 @@ class PdProcess implements PdServer {
   }
 
   async #isHealthy(members: Members, member: Member): Promise<boolean> {
-    if (member.member_id === members.selfId) return true;
-    for (const url of member.client_urls) if (await this.#answers(url)) return true;
-    return false;
-  }
-
-  async #answers(url: string): Promise<boolean> {
-    const { hostname, port, protocol } = new URL(url);
-    const { tls } = this.#options;
-    try {
-      const connection = await this.#world.network.connect({
-        host: hostname,
-        port: Number(port),
-        timeoutMs: probeMs,
-        ...(protocol === "https:" && tls !== undefined ? { tls } : {}),
-      });
-      return await new Promise<boolean>((resolve) => {
-        const timer = this.#world.clock.timer(probeMs, () => connection.destroy());
-        const asked = httpRequest(
-          {
-            path: "/pd/api/v1/ping",
-            headers: { host: `${hostname}:${port}`, connection: "close" },
-            createConnection: () => connection,
-          },
-          (answer) => {
-            answer.resume();
-            resolve(answer.statusCode === 200);
-          },
-        );
-        asked.once("error", () => resolve(false));
-        asked.once("close", () => {
-          timer.cancel();
-          connection.destroy();
-          resolve(false);
-        });
-        asked.end();
-      });
-    } catch {
-      return false;
-    }
+    return member.member_id === members.selfId || (await callMember(this.#world, this.#options.tls, member, "ping"));
   }
 }
 

@@ -1,6 +1,7 @@
 /** The placement driver's gRPC services, assembled from the groups of methods in `grpc/`. */
 import type { Metastore } from "@skein/metastore";
 import { type Implementation, implement } from "@skein/rpc";
+import * as dr from "../wire/dr.ts";
 import * as pdpb from "../wire/pdpb.ts";
 import { createGlobalConfig } from "./global-config.ts";
 import { type CallsOptions, createCalls } from "./grpc/calls.ts";
@@ -31,9 +32,12 @@ export function pdServices(options: PdServiceOptions): readonly (Implementation 
     LoadGlobalConfig: (request) => globalConfig.load(request),
     WatchGlobalConfig: (call) => globalConfig.watch(call),
   });
+  const replication = implement(dr.replication, {
+    Exchange: calls.unary(dr.replication.methods.Exchange, (report) => ({ header: calls.header, order: pd.exchangeReplication(report) })),
+  });
   const alive = implement(health, {
     Check: () => ({ status: "SERVING" }),
     Watch: (call) => ({ message: () => void call.send({ status: "SERVING" }) }),
   });
-  return [placement, alive].map((implementation) => ({ ...implementation, [Symbol.dispose]: calls.close }));
+  return [placement, replication, alive].map((implementation) => ({ ...implementation, [Symbol.dispose]: calls.close }));
 }

@@ -27,6 +27,7 @@ import { pdErrors } from "../errors.ts";
 import { createIdAllocator, type ResettableIds } from "../tso/id-allocator.ts";
 import { startTso, type TsoSource } from "../tso/tso-driver.ts";
 import { peerMessage, storeMessage } from "../wire/convert.ts";
+import * as dr from "../wire/dr.ts";
 import * as metapb from "../wire/metapb.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import { createConfigStore, type PdConfigStore } from "./config/config-store.ts";
@@ -56,6 +57,7 @@ export interface PdOptions {
   readonly storage: RegionStorage;
   /** Where components keep what may be lost; default: nowhere. */
   readonly folder?: string;
+  readonly publishFile?: PdServices["publishFile"];
   readonly components: readonly PdComponent[];
   readonly tsoUpdateIntervalMs: number;
   readonly tsoWindowMs: number;
@@ -172,6 +174,10 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
     let sum = 0;
     for (const streams of this.#streams.values()) sum += streams.size;
     return sum;
+  }
+
+  publishFile(name: "DR_STATE", text: string): void {
+    if (this.isLeader) this.#options.publishFile?.(name, text);
   }
 
   // ── the lead ──
@@ -530,6 +536,10 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
       if (status !== undefined && status !== null) return status;
     }
     return { mode: "MAJORITY", dr_auto_sync: null };
+  }
+
+  exchangeReplication(report: dr.Report): dr.Order {
+    return this.components.find((each) => each.exchangeReplication !== undefined)?.exchangeReplication?.(report) ?? dr.majorityOrder;
   }
 
   /** What the leader shall do; null for nothing. Throws `pdErrors`. */

@@ -9,6 +9,7 @@ import type { Comparison, Operation } from "@skein/metastore";
 import type { Input } from "@skein/rpc";
 import type { ClusterView, Label, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
+import type * as dr from "../wire/dr.ts";
 import type * as metapb from "../wire/metapb.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import type * as replication_modepb from "../wire/replication_modepb.ts";
@@ -34,6 +35,8 @@ export interface PdServices {
   readonly leaderSinceMs: number;
   /** A folder of this member's own, for what may be lost with it; "" when it has none. */
   readonly folder: string;
+  /** Writes a file to that folder on every member that can be reached, without waiting. */
+  publishFile(name: "DR_STATE", text: string): void;
 }
 
 /** Metadata under `/pd/<cluster id>/`. All writes hold only while this member leads; throws `pdErrors.notLeader` else. */
@@ -163,6 +166,8 @@ export interface PdComponent {
   ): Promise<{ readonly finishedPercentage: number; readonly regionIds: readonly number[] }>;
   /** What stores are told of the replication mode. */
   replicationStatus?(): replication_modepb.ReplicationStatus | null;
+  /** Takes a store's DR Auto-Sync report and returns the order that it must follow. */
+  exchangeReplication?(report: dr.Report): dr.Order;
   /** Lines of the Prometheus text format. */
   metrics?(): string;
 }

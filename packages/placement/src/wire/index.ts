@@ -1,5 +1,6 @@
 /** The schemas of the placement driver's services; a namespace for each package of the field's protocol, with its own names. */
 import { peerMessage, peerOf, regionMessage, regionOf, storeMessage, storeOf } from "./convert.ts";
+import * as dr from "./dr.ts";
 import * as eraftpb from "./eraftpb.ts";
 import * as keyspacepb from "./keyspacepb.ts";
 import * as meta_storagepb from "./meta_storagepb.ts";
@@ -10,6 +11,7 @@ import * as replication_modepb from "./replication_modepb.ts";
 import * as resource_manager from "./resource_manager.ts";
 
 export {
+  dr,
   eraftpb,
   keyspacepb,
   meta_storagepb,

@@ -1,5 +1,7 @@
 /** `pd-ctl config …`, but for placement rules. */
+
 import { scheduleItems } from "../../server/config/core/items.ts";
+import { modeOf } from "../../server/config/core/json-form.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { parseJson, prettyJson, wholeNumber } from "./helpers.ts";
 
@@ -68,7 +70,7 @@ async function setReplicationMode(context: CommandContext): Promise<void> {
       return context.print(`value ${value} cannot covert to number: strconv.ParseInt: parsing ${JSON.stringify(value)}: invalid syntax`);
     typed = Number(value);
   }
-  await context.post("config/replication-mode", { [mode]: { [key]: typed } });
+  await context.post("config/replication-mode", { [modeOf(mode) ?? mode]: { [key]: typed } });
 }
 
 /** `placementRules`: the commands of the rules part. */

@@ -555,6 +555,7 @@ class Model implements ModelCluster {
       },
       isServing: true,
       leaderSinceMs: this.#world.clock.nowMs(),
+      publishFile: () => {},
       folder: "/pd",
     };
   }

@@ -1,0 +1,26 @@
+/** The `dr` commands of pd-ctl. */
+import { type Command, failureText } from "../control/command.ts";
+import type { DrStatus } from "./core/reports.ts";
+import { statusText } from "./core/status-text.ts";
+
+const statusCommand: Command = {
+  usage: "status",
+  about: "show the replication state and what the DR centre lacks",
+  flags: [
+    { name: "why", kind: "bool", about: "also show the stores, the effect of each single failure, and the regions that are behind" },
+    { name: "json", kind: "bool", about: "print everything as JSON" },
+  ],
+  run: async (context) => {
+    if (context.args.length > 0) return context.usage();
+    if (context.flag("json") === "true") return context.get("dr/status");
+    const answer = await context.request("GET", "dr/status");
+    if (answer.status !== 200) return context.print(`Failed to get the DR status: ${failureText(answer)}`);
+    context.print(statusText(JSON.parse(answer.text) as DrStatus, context.flag("why") === "true"));
+  },
+};
+
+export const drCommand: Command = {
+  usage: "dr",
+  about: "replication between two data centres (DR Auto-Sync)",
+  subcommands: [statusCommand],
+};

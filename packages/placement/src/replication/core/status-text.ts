@@ -1,0 +1,56 @@
+/** The output of `pd-ctl dr status`. */
+import type { DrStatus, Shortfall } from "./reports.ts";
+import { countText } from "./words.ts";
+
+const regionsShownMax = 10;
+
+export function statusText(status: DrStatus, withWhy: boolean): string {
+  if (status.state === "majority") return "DR Auto-Sync is off (replication-mode is majority): a write may be in only one data centre.";
+  const named = (text: string) => text || "(not set)";
+  const summary = table([
+    ["State:", `${status.state} since ${status.since} (state id ${status.state_id})`],
+    ["Centres:", `primary ${named(status.primary)}, DR ${named(status.dr)}, by label ${named(status.label_key)}`],
+    ["Recovery point:", recoveryText(status)],
+    ["DR copy:", status.acid_consistent ? "consistent" : "not consistent: regions may be at different points in time"],
+    ["Reason:", status.reason],
+    ["Next:", status.next],
+    ...status.warnings.map((warning) => ["Warning:", warning]),
+  ]);
+  return [summary, ...(withWhy ? details(status) : [])].join("\n\n");
+}
+
+function recoveryText({ state, recovery_point: point }: DrStatus): string {
+  if (state === "sync" || state === "async_wait") return "0: every acknowledged write is in both centres";
+  const amount = `${countText(point.entries, "entry", "entries")}, ${point.bytes} bytes, ${point.seconds} s`;
+  const unmeasured = point.regions_unmeasured === 0 ? "" : `; ${countText(point.regions_unmeasured, "region")} not measured`;
+  return `the DR centre lacks ${atLeast(point)}${amount} in ${countText(point.regions_behind, "region")}${unmeasured}`;
+}
+
+function details(status: DrStatus): string[] {
+  const stores = status.stores.map(({ id, centre, health, silent_seconds, state_id, paused }) => [
+    String(id),
+    centre === null ? "-" : status[centre],
+    health === "up" ? "up" : `${health} (${silent_seconds} s)`,
+    state_id === status.state_id ? "yes" : "no",
+    paused ? "paused" : "on",
+  ]);
+  const failures = status.failures.map(({ of, writes, may_lose_data }) => [of, may_lose_data ? "MAY BE LOST" : "kept", writes]);
+  const regions = status.regions
+    .slice(0, regionsShownMax)
+    .map((region) => [String(region.id), `${atLeast(region)}${region.entries}`, String(region.bytes), String(region.seconds)]);
+  const tables = [
+    [["STORE", "CENTRE", "HEALTH", "CONFIRMED STATE", "REPLICATION"], ...stores],
+    [["IF YOU LOSE", "ACKNOWLEDGED WRITES", "NEW WRITES"], ...failures],
+    [["REGION BEHIND", "ENTRIES", "BYTES", "SECONDS"], ...regions],
+  ];
+  const more = status.regions.length > regions.length ? ["For more regions, run: dr status --json"] : [];
+  return [...tables.filter((rows) => rows.length > 1).map(table), ...more];
+}
+
+const atLeast = ({ partial }: Shortfall) => (partial ? "at least " : "");
+
+function table(rows: readonly (readonly string[])[]): string {
+  const width = (column: number) => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+  const line = (row: readonly string[]) => row.map((cell, column) => cell.padEnd(width(column))).join("  ");
+  return rows.map((row) => line(row).trimEnd()).join("\n");
+}
