@@ -1,6 +1,6 @@
 /** Metrics of a store, by the field's names where it has them. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import type { RaftStoreStats } from "../raftstore/raft-store.ts";
+import type { RaftStoreStats } from "../raftstore/state/runtime.ts";
 
 export interface MetricSources {
   readonly regionCount: () => number;

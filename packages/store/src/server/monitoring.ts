@@ -1,5 +1,7 @@
 /** Where the metrics and status pages of a store get their values. */
+
 import type { World } from "@skein/base";
+import { stateKindOf } from "../raftstore/core/phase.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import { configDocument } from "./config.ts";
 import { leadersOf } from "./leaders.ts";
@@ -72,7 +74,7 @@ function regionPage(store: RaftStore, id: number): Readonly<Record<string, unkno
     epoch: { conf_ver: region.confVer, version: region.version },
     peers: region.peers.map(({ id: peerId, storeId, role }) => ({ id: peerId, store_id: storeId, role })),
     peer_id: peer.id,
-    state: peer.kind,
+    state: stateKindOf[peer.phase.kind],
     role: peer.raft.role,
     term: peer.raft.term,
     applied_index: peer.applied,

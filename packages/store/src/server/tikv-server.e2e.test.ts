@@ -11,7 +11,7 @@ import { createPdClient } from "@skein/placement/client";
 import { createRpcClient } from "@skein/rpc";
 import { listeningPorts } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { peerPrefix } from "../raftstore/tcp-transport.ts";
+import { peerPrefix } from "../raftstore/transport/tcp-transport.ts";
 import { tikvpb } from "../wire/index.ts";
 
 const world = nodeWorld();

@@ -11,10 +11,10 @@
 import { TaskGroup, type TlsFiles, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
 import { createServer } from "@skein/rpc";
-import { AddressBook } from "../raftstore/address-book.ts";
 import { createPdLink } from "../raftstore/pd-link.ts";
 import { RaftStore } from "../raftstore/raft-store.ts";
-import { createTcpTransport, peerPrefix, type TcpTransport } from "../raftstore/tcp-transport.ts";
+import { AddressBook } from "../raftstore/transport/address-book.ts";
+import { createTcpTransport, peerPrefix, type TcpTransport } from "../raftstore/transport/tcp-transport.ts";
 import { RawKv } from "../raw/raw-kv.ts";
 import { limitLargeReads } from "../service/large-reads.ts";
 import { createTikvServices } from "../service/tikv-service.ts";

@@ -1,7 +1,7 @@
 /** What stores may expect of what carries their messages; run over TCP, and in simulations. */
 import { expect, test } from "vitest";
 import type { Envelope } from "../raftstore/core/codec.ts";
-import type { StoreTransport, TransportHandlers } from "../raftstore/transport.ts";
+import type { StoreTransport, TransportHandlers } from "../raftstore/transport/transport.ts";
 
 export interface TransportBench extends AsyncDisposable {
   /** Of a store that has the handlers; what is not given does nothing. */

@@ -1,9 +1,9 @@
 import { nodeWorld } from "@skein/base";
 import { Simulation } from "@skein/sim";
 import { describe } from "vitest";
-import { createTcpTransport, type TcpTransport } from "../raftstore/tcp-transport.ts";
 import { SimMessages } from "../raftstore/testing/sim-transport.ts";
-import type { TransportHandlers } from "../raftstore/transport.ts";
+import { createTcpTransport, type TcpTransport } from "../raftstore/transport/tcp-transport.ts";
+import type { TransportHandlers } from "../raftstore/transport/transport.ts";
 import { transportContract } from "./transport-contract.ts";
 
 const quiet: TransportHandlers = { onMessage: () => {}, onSnapshot: async () => {}, onUnreachable: () => {} };

@@ -21,7 +21,7 @@ async function started(seed: number, hears = true) {
   const stores = cluster.machines.map(({ store }) => store).filter((store): store is RaftStore => store !== null);
   const [first, second, third] = stores.map((store) => {
     if (!hears) Object.assign(store, { onReplicaRead: () => {} });
-    const { clock } = store.world;
+    const { clock } = store.layers.runtime.world;
     const options = { kv: store, clock, detector: new LeaderDetector({ clock }), timestamp: () => Promise.resolve(10n) };
     return new Transactions({ ...options, signal: new AbortController().signal });
   });

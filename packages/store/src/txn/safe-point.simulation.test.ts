@@ -23,7 +23,7 @@ async function started(seed: number, replicas: number) {
   const transactions = (machine: Machine): Transactions => {
     const { store } = machine;
     assert(store !== null, `${machine.name} runs`);
-    const { clock } = store.world;
+    const { clock } = store.layers.runtime.world;
     const there = made.get(store);
     if (there !== undefined) return there;
     const it = new Transactions({

@@ -162,3 +162,7 @@ export function splitRegion(
 export function sameEpoch(a: Epoch, b: Epoch): boolean {
   return a.version === b.version && a.confVer === b.confVer;
 }
+
+export function epochOf({ confVer, version }: Region): Epoch {
+  return { confVer, version };
+}

@@ -9,10 +9,11 @@ import { MemoryPlatter } from "../../engine/memory-engine.ts";
 import { RegionError } from "../../region-kv.ts";
 import { encodeKey, versionKey } from "../../txn/core/keys.ts";
 import { type Region } from "../core/region.ts";
-import { replicaHash } from "../hash.ts";
+import type { RaftStoreConfig } from "../layers.ts";
 import type { RaftStoreOptions } from "../options.ts";
-import type { Peer } from "../peer.ts";
-import { createRaftStore, type RaftStore, type RaftStoreConfig } from "../raft-store.ts";
+import { replicaHash } from "../orders/hash.ts";
+import { createRaftStore, type RaftStore } from "../raft-store.ts";
+import type { Peer } from "../state/peer.ts";
 import { History } from "./history.ts";
 import { PdModel } from "./pd-model.ts";
 import { SimMessages } from "./sim-transport.ts";
@@ -170,7 +171,7 @@ export class StoreCluster {
     for (let i = 0; i < 1000; i++) {
       let best: { store: RaftStore; peer: Peer } | null = null;
       for (const { store } of this.up) {
-        const peer = store.ranges.at(key);
+        const peer = store.layers.replicas.ranges.at(key);
         if (peer?.isLeader !== true || !peer.hasAppliedOwnTerm || compareBytes(peer.region.startKey, key) !== 0) continue;
         if (best === null || peer.region.version > best.peer.region.version) best = { store, peer };
       }
@@ -214,7 +215,7 @@ export class StoreCluster {
         if (store === null) return `${name} (${storeId}) down`;
         const peers = [...store.peers.values()].map(
           (peer) =>
-            `  ${peer.regionId}/${peer.id} ${peer.raft.role}${peer.isAsleep ? " asleep" : ""} ${peer.kind}${peer.isInstalling ? " installing" : ""} t${peer.raft.term} c${peer.raft.committed} a${peer.applied} l${peer.raft.lastIndex} tr${peer.truncated.index} v${peer.region.version}/${peer.region.confVer} [${text(peer.region.startKey)},${text(peer.region.endKey)}) ${peer.region.peers.map(({ id, storeId: at, role }) => `${id}@${at}${role[0]}`).join(" ")} queue ${peer.applyQueue.length}`,
+            `  ${peer.regionId}/${peer.id} ${peer.raft.role}${peer.isAsleep ? " asleep" : ""} ${peer.phase.kind} t${peer.raft.term} c${peer.raft.committed} a${peer.applied} l${peer.raft.lastIndex} tr${peer.truncated.index} v${peer.region.version}/${peer.region.confVer} [${text(peer.region.startKey)},${text(peer.region.endKey)}) ${peer.region.peers.map(({ id, storeId: at, role }) => `${id}@${at}${role[0]}`).join(" ")} queue ${peer.applyQueue.length}`,
         );
         return `${name} (${storeId})\n${peers.join("\n")}`;
       })
@@ -246,7 +247,7 @@ export class StoreCluster {
   /** A store of whom the client believes that it leads the key's region: mostly right. */
   #route(key: string, random: Random): { readonly store: RaftStore; readonly peer: Peer } | null {
     const candidates = this.up.flatMap(({ store }) => {
-      const peer = store.ranges.at(rowOf(key));
+      const peer = store.layers.replicas.ranges.at(rowOf(key));
       return peer === undefined || store.peers.get(peer.region.id) !== peer || peer.region.peers.length === 0 ? [] : [{ store, peer }];
     });
     const leaders = candidates.filter(({ peer }) => peer.isLeader);
@@ -283,7 +284,7 @@ export class StoreCluster {
     const replicaRead = random.chance(0.2);
     if (replicaRead) {
       const followers = this.up.flatMap(({ store }) => {
-        const peer = store.ranges.at(rowOf(key));
+        const peer = store.layers.replicas.ranges.at(rowOf(key));
         return peer === undefined || store.peers.get(peer.region.id) !== peer || peer.region.peers.length === 0 ? [] : [{ store, peer }];
       });
       at = random.pick(followers);
@@ -382,7 +383,7 @@ export class StoreCluster {
       }
       case "split": {
         const key = bytes(`k${String(random.below(100)).padStart(3, "0")}`);
-        const at = leaders.find((leader) => leader.store.ranges.at(key) === leader.peer);
+        const at = leaders.find((leader) => leader.store.layers.replicas.ranges.at(key) === leader.peer);
         if (at !== undefined && compareBytes(at.peer.region.startKey, key) !== 0) this.quietly(at.store.split(at.peer.regionId, [key]));
         return;
       }
@@ -417,7 +418,7 @@ export class StoreCluster {
         return;
       }
       case "merge": {
-        const neighbours = [...store.ranges].filter(
+        const neighbours = [...store.layers.replicas.ranges].filter(
           ({ region }) =>
             (region.endKey.length > 0 && compareBytes(region.endKey, peer.region.startKey) === 0) ||
             (peer.region.endKey.length > 0 && compareBytes(peer.region.endKey, region.startKey) === 0),
@@ -444,15 +445,16 @@ export class StoreCluster {
     await this.until(
       "all regions have leaders, cover the key space, and are at rest",
       () => {
-        for (const { store } of this.up) for (const peer of store.peers.values()) if (peer.kind === "merging") store.wake(peer);
+        for (const { store } of this.up)
+          for (const peer of store.peers.values()) if (peer.phase.kind === "merging") store.layers.sleep.wake(peer);
         const cover = this.cover();
         return (
           cover !== null &&
           cover.every(({ peer }) => {
-            if (peer.kind !== "normal" || peer.raft.applied !== peer.raft.lastIndex) return false;
+            if (peer.phase.kind !== "normal" || peer.raft.applied !== peer.raft.lastIndex) return false;
             return peer.region.peers.every(({ id, storeId }) => {
               const there = this.up.find(({ machine }) => machine.storeId === storeId)?.store.peers.get(peer.regionId);
-              return there?.id === id && there.applied === peer.applied && there.kind === "normal";
+              return there?.id === id && there.applied === peer.applied && there.phase.kind === "normal";
             });
           })
         );
@@ -525,6 +527,7 @@ export async function storm(
   await cluster.settle(keys);
   // Crashes take only what was not durable: no replica lacks what it had acknowledged.
   for (const { machine, store } of cluster.up)
-    if (store.damaged.size > 0) throw new Error(`seed ${config.seed}: ${machine.name} gave up replicas of ${[...store.damaged].join()}`);
+    if (store.layers.replicas.damaged.size > 0)
+      throw new Error(`seed ${config.seed}: ${machine.name} gave up replicas of ${[...store.layers.replicas.damaged].join()}`);
   return cluster;
 }

@@ -3,7 +3,7 @@ import { copyBytes, type Random } from "@skein/base";
 import type { VirtualClock } from "@skein/sim";
 import { Decoder, Encoder } from "../../raftlog/core/encoder.ts";
 import { decodeEnvelope, encodeEnvelope } from "../core/codec.ts";
-import type { StoreTransport, TransportHandlers } from "../transport.ts";
+import type { StoreTransport, TransportHandlers } from "../transport/transport.ts";
 
 export interface MessageFaults {
   loss: number;

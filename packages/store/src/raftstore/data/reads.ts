@@ -1,0 +1,129 @@
+/** Reads of clients: served at once under the leader's lease, else after a round of heartbeats (SPEC S8). */
+import type { Ready } from "@skein/raft";
+import type { EngineReader } from "../../engine/engine.ts";
+import { type RegionContext, RegionError, type RegionSnapshot } from "../../region-kv.ts";
+import { CountedReader } from "../read-load.ts";
+import { busy, type Peer } from "../state/peer.ts";
+import type { ReadSnapshots } from "../state/read-snapshots.ts";
+import type { Replicas } from "../state/replicas.ts";
+import type { Runtime } from "../state/runtime.ts";
+import type { Sleep } from "../turn/sleep.ts";
+import type { Turn } from "../turn/turn.ts";
+import type { ReplicaReads } from "./replica-reads.ts";
+
+interface Uses {
+  readonly runtime: Runtime;
+  readonly replicas: Replicas;
+  readonly readSnapshots: ReadSnapshots;
+  readonly turn: Turn;
+  readonly sleep: Sleep;
+  readonly replicaReads: ReplicaReads;
+}
+
+export class Reads {
+  readonly #life: string;
+  #nextRead = 0;
+  readonly #uses: Uses;
+
+  constructor(uses: Uses) {
+    this.#uses = uses;
+    this.#life = `${uses.runtime.world.clock.nowMs()}.${uses.runtime.life}`;
+  }
+
+  async snapshot(context: RegionContext): Promise<RegionSnapshot> {
+    const { runtime, replicas, readSnapshots } = this.#uses;
+    const peer = replicas.find(context);
+    const { isLeader } = peer;
+    if (!isLeader && !context.replicaRead) throw peer.notLeader();
+    // Who knows more than this peer has applied waits for it: an epoch that is older than the client's is an error to some clients.
+    const isBehind = context.version > peer.region.version;
+    if (!isBehind) replicas.checkVersion(peer, context.version);
+    if (peer.phase.kind === "merging") throw peer.merging();
+    if (isLeader && !isBehind && peer.mayLeaseRead(runtime.world.clock.monotonicMs(), (runtime.options.leaseMs * 2) / 3))
+      runtime.stats.leaseReads++;
+    else {
+      await this.#awaitReadIndex(peer, context.version, context.readTs ?? 0n);
+      if (peer.region.version !== context.version) replicas.checkVersion(peer, context.version);
+      if (isLeader && !peer.isLeader) throw peer.notLeader();
+    }
+    const { region } = peer;
+    const { term } = peer.raft;
+    const shared = readSnapshots.take();
+    let reader: EngineReader = shared.snapshot;
+    if (context.reads !== undefined) {
+      if (context.reads === "get") peer.reads.gets++;
+      else peer.reads.scans++;
+      reader = new CountedReader(reader, peer.reads);
+    }
+    return { region, term, reader, [Symbol.dispose]: once(() => shared.release()) };
+  }
+
+  #awaitReadIndex(peer: Peer, version: number, readTs: bigint): Promise<void> {
+    const { runtime, turn, sleep } = this.#uses;
+    runtime.stats.readIndexReads++;
+    return new Promise((resolve, reject) => {
+      peer.readsNew.push({ version, readTs, resolve, reject, deadlineTick: runtime.tick + runtime.options.electionTicks });
+      sleep.wake(peer);
+      turn.markDirty(peer);
+    });
+  }
+
+  /** The reads of one turn share a question to the leader. */
+  askQueued(peer: Peer): void {
+    if (peer.readsNew.length === 0) return;
+    const reads = peer.readsNew;
+    peer.readsNew = [];
+    if (peer.raft.leader === 0) {
+      for (const read of reads) read.reject(peer.isLeader ? busy("no leader") : peer.notLeader());
+      return;
+    }
+    const context = `${peer.id}/${this.#life}/${++this.#nextRead}${this.#uses.replicaReads.mark(reads)}`;
+    peer.readsAsked.set(context, reads);
+    peer.raft.readIndex(context);
+  }
+
+  answered(peer: Peer, answers: Ready["reads"]): void {
+    for (const { index, context } of answers) {
+      const reads = peer.readsAsked.get(context);
+      if (reads === undefined) continue;
+      peer.readsAsked.delete(context);
+      peer.readsReady.push({ index, reads });
+    }
+    this.serve(peer);
+  }
+
+  /** Releases the reads whose index is applied. */
+  serve(peer: Peer): void {
+    let done = 0;
+    for (const { index, reads } of peer.readsReady) {
+      if (index > peer.applied) break;
+      for (const { resolve } of reads) resolve();
+      done++;
+    }
+    if (done > 0) peer.readsReady.splice(0, done);
+  }
+
+  tick(peer: Peer): void {
+    const { runtime } = this.#uses;
+    for (const [context, reads] of peer.readsAsked) {
+      const isLate = reads.some(({ deadlineTick }) => deadlineTick <= runtime.tick);
+      if (isLate) {
+        peer.readsAsked.delete(context);
+        const error = new RegionError(
+          { kind: "readIndexNotReady", regionId: peer.regionId, reason: "no answer of the leader" },
+          "no answer of the leader",
+        );
+        for (const { reject } of reads) reject(error);
+      } else if ((reads[0]?.deadlineTick ?? 0) - runtime.tick === runtime.options.electionTicks - 4) peer.raft.readIndex(context); // it may have been lost
+    }
+  }
+}
+
+function once(run: () => void): () => void {
+  let isDone = false;
+  return () => {
+    if (isDone) return;
+    isDone = true;
+    run();
+  };
+}

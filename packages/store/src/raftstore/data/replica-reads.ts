@@ -1,0 +1,56 @@
+/**
+ * Reads of transactions at replicas. The leader must hear of a read's timestamp before it says up to which index the replica has to be:
+ * no commit may then choose a time at or before it, and those that chose one are in the log. The timestamp comes in the name of the
+ * question, behind an `@`.
+ */
+import type { Message } from "@skein/raft";
+import type { RegionDescription } from "../../region-kv.ts";
+import type { Peer } from "../state/peer.ts";
+import type { Runtime } from "../state/runtime.ts";
+import type { Turn } from "../turn/turn.ts";
+
+export type ReplicaReadListener = (region: RegionDescription, readTs: bigint) => Promise<void> | null;
+
+interface Uses {
+  readonly runtime: Runtime;
+  readonly turn: Turn;
+}
+
+export class ReplicaReads {
+  readonly #listeners: ReplicaReadListener[] = [];
+  readonly #uses: Uses;
+
+  constructor(uses: Uses) {
+    this.#uses = uses;
+  }
+
+  listen(listener: ReplicaReadListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** The end of a question's name, for the latest of the timestamps that it is asked for; 0: of no transaction. */
+  mark(reads: readonly { readonly readTs: bigint }[]): string {
+    const latest = reads.reduce((ts, { readTs }) => (readTs > ts ? readTs : ts), 0n);
+    return latest === 0n ? "" : `@${latest}`;
+  }
+
+  /** A question of a replica, at the leader. */
+  step(peer: Peer, message: Message, context: string): void {
+    const digits = /@(\d{1,20})$/.exec(context)?.[1];
+    const waits = digits === undefined ? [] : this.#listeners.flatMap((listener) => listener(peer.region, BigInt(digits)) ?? []);
+    if (waits.length === 0) peer.raft.step(message);
+    else this.#uses.runtime.background(this.#stepAfter(peer, message, waits));
+  }
+
+  async #stepAfter(peer: Peer, message: Message, waits: readonly Promise<void>[]): Promise<void> {
+    const { runtime, turn } = this.#uses;
+    try {
+      await Promise.all(waits);
+    } catch {
+      return; // not answered: the replica says so
+    }
+    if (peer.isDestroyed || runtime.isClosed) return;
+    peer.raft.step(message);
+    turn.markDirty(peer);
+  }
+}

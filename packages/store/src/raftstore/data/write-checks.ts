@@ -1,0 +1,35 @@
+/** What a write must be for a region to take it. */
+import { compareBytes } from "@skein/base";
+import { type RegionDescription, RegionError, type RegionWrite } from "../../region-kv.ts";
+import { containsKey } from "../core/region.ts";
+
+/** Bytes that it takes in an entry of the log. */
+export function bytesOf(writes: readonly RegionWrite[]): number {
+  let bytes = 16;
+  for (const write of writes)
+    bytes +=
+      write.kind === "put"
+        ? write.key.length + write.value.length + 12
+        : write.kind === "delete"
+          ? write.key.length + 6
+          : write.start.length + write.end.length + 11;
+  return bytes;
+}
+
+/**
+ * Throws `keyNotInRegion`. The store's engine would take a key of anywhere, and acknowledge it; but whoever owns it never hears of
+ * the write. With the region's version, which is checked again when it is applied, its range stays the same until then. The
+ * timestamp behind a transaction's key keeps it between the same boundaries.
+ */
+export function checkKeys(writes: readonly RegionWrite[], region: RegionDescription): void {
+  for (const write of writes) {
+    const key = write.kind === "deleteRange" ? write.start : write.key;
+    if (!containsKey(region, key)) throw notInRegion(key, region);
+    if (write.kind !== "deleteRange" || region.endKey.length === 0) continue;
+    if (write.end.length === 0 || compareBytes(write.end, region.endKey) > 0) throw notInRegion(write.end, region);
+  }
+}
+
+function notInRegion(key: Uint8Array, region: RegionDescription): RegionError {
+  return new RegionError({ kind: "keyNotInRegion", key, region }, `a key of the write is not in region ${region.id}`);
+}

@@ -1,0 +1,187 @@
+/** What the placement driver is told: of each region that is led here, and of the store. */
+import type { PdLink, PeerReads, StoreReport } from "../pd-link.ts";
+import { noReads, readsSince } from "../read-load.ts";
+import type { Installer } from "../snapshots/installer.ts";
+import type { SnapshotReceiver } from "../snapshots/snapshot-receiver.ts";
+import type { SnapshotSender } from "../snapshots/snapshot-sender.ts";
+import type { Peer } from "../state/peer.ts";
+import type { Replicas } from "../state/replicas.ts";
+import type { Runtime } from "../state/runtime.ts";
+
+/** Of reports that fail one after the other. */
+const saidEvery = 6;
+/** Regions whose reads a store names; the driver looks at far fewer. */
+const peerReadsMax = 1000;
+
+interface Uses {
+  readonly runtime: Runtime;
+  readonly replicas: Replicas;
+  readonly pd: PdLink;
+  readonly snapshotSender: SnapshotSender;
+  readonly snapshotReceiver: SnapshotReceiver;
+  readonly installer: Installer;
+}
+
+/** Snapshots that are under way. */
+export interface SnapshotCounts {
+  readonly sending: number;
+  readonly receiving: number;
+  readonly installing: number;
+}
+
+export class Reports {
+  /** Those whose turn has not come in this round. */
+  #reportQueue: Iterator<Peer, undefined> = ([] as Peer[]).values();
+  #nextReport = 0;
+  /** Those that have something to tell, in the order in which it happened. */
+  readonly #waiting = new Set<Peer>();
+  readonly #traffic = { bytesWritten: 0, keysWritten: 0 };
+  #startS = 0;
+  #reportedAtS = 0;
+  #failedInRow = 0;
+  readonly #uses: Uses;
+
+  constructor(uses: Uses) {
+    this.#uses = uses;
+  }
+
+  get snapshots(): SnapshotCounts {
+    const { snapshotSender, snapshotReceiver, installer } = this.#uses;
+    return { sending: snapshotSender.sending, receiving: snapshotReceiver.receiving, installing: installer.installing };
+  }
+
+  /** For a placement driver that has just taken the lead: it counts stores as disconnected until they report. */
+  all(): void {
+    const { runtime, replicas } = this.#uses;
+    for (const peer of replicas.peers.values()) if (peer.isLeader) this.region(peer);
+    if (runtime.tick > 1) runtime.background(this.store()); // the first tick sends the first report
+  }
+
+  tick(): void {
+    const { runtime, replicas } = this.#uses;
+    // A part of the leaders with each tick, so that all are told of within an interval, asleep or not.
+    this.sendWaiting();
+    const leaders = replicas.peers.size;
+    if (leaders === 0) return;
+    this.#nextReport += leaders / runtime.options.regionHeartbeatTicks;
+    const count = Math.floor(this.#nextReport);
+    this.#nextReport -= count;
+    for (let i = 0; i < count; i++) {
+      let next = this.#reportQueue.next();
+      if (next.done === true) {
+        this.#reportQueue = [...replicas.peers.values()].values();
+        next = this.#reportQueue.next();
+      }
+      if (next.done === true) return;
+      if (!next.value.isDestroyed && next.value.isLeader) this.region(next.value);
+    }
+  }
+
+  /** A report that is not taken is told as soon as there is room: until then nobody would find a region that is new. */
+  region(peer: Peer): void {
+    this.#waiting.add(peer);
+    this.sendWaiting();
+  }
+
+  sendWaiting(): void {
+    for (const peer of this.#waiting) {
+      if (!peer.isDestroyed && peer.isLeader && !this.#send(peer)) return;
+      this.#waiting.delete(peer);
+    }
+  }
+
+  #send(peer: Peer): boolean {
+    const { runtime, pd } = this.#uses;
+    const nowS = Math.floor(runtime.world.clock.nowMs() / 1000);
+    const { options } = runtime;
+    const downPeers: { peerId: number; downSeconds: number }[] = [];
+    const pendingPeers: number[] = [];
+    for (const { id } of peer.region.peers) {
+      if (id === peer.id) continue;
+      const silent = peer.isAsleep ? 0 : runtime.tick - (peer.heardAt?.get(id) ?? runtime.tick);
+      if (silent >= options.peerDownTicks) downPeers.push({ peerId: id, downSeconds: Math.floor((silent * options.tickMs) / 1000) });
+      if (isPending(peer, id)) pendingPeers.push(id);
+    }
+    const isTaken = pd.regionHeartbeat({
+      region: peer.region,
+      leaderPeerId: peer.id,
+      term: peer.raft.term,
+      downPeers,
+      pendingPeers,
+      approximateBytes: peer.isMeasured ? peer.approximateBytes + peer.bytesSinceCheck : 0,
+      approximateKeys: peer.approximateKeys,
+      bytesWritten: peer.bytesWritten,
+      keysWritten: peer.keysWritten,
+      reads: readsSince(peer.reads, peer.readsTold),
+      intervalStartS: peer.reportedAtS === 0 ? nowS : peer.reportedAtS,
+      intervalEndS: nowS,
+    });
+    if (!isTaken) return false;
+    peer.pendingTold = pendingPeers;
+    peer.reportedAtS = nowS;
+    this.#traffic.bytesWritten += peer.bytesWritten;
+    this.#traffic.keysWritten += peer.keysWritten;
+    peer.bytesWritten = 0;
+    peer.keysWritten = 0;
+    peer.readsTold = { ...peer.reads };
+    return true;
+  }
+
+  async store(): Promise<void> {
+    const { runtime, replicas, pd } = this.#uses;
+    const nowS = Math.floor(runtime.world.clock.nowMs() / 1000);
+    if (this.#startS === 0) this.#startS = this.#reportedAtS = nowS;
+    const { sending, receiving, installing } = this.snapshots;
+    const report = {
+      storeId: runtime.storeId,
+      startTimeS: this.#startS,
+      regionCount: replicas.peers.size,
+      sendingSnapCount: sending,
+      receivingSnapCount: receiving,
+      applyingSnapCount: installing,
+      // It is to get no more leaders then.
+      isBusy: !runtime.hasRoom,
+      bytesWritten: this.#traffic.bytesWritten,
+      keysWritten: this.#traffic.keysWritten,
+      ...this.#reads(),
+      intervalStartS: this.#reportedAtS,
+      intervalEndS: nowS,
+      damagedRegionIds: [...replicas.damaged],
+    };
+    this.#traffic.bytesWritten = 0;
+    this.#traffic.keysWritten = 0;
+    this.#reportedAtS = nowS;
+    // A placement driver that cannot be reached hears of it with the next one.
+    const { log } = runtime.world;
+    try {
+      await pd.storeHeartbeat(report);
+      if (this.#failedInRow > 0) log.info("the placement driver hears of this store again");
+      this.#failedInRow = 0;
+    } catch (error) {
+      if (runtime.isClosed) return;
+      if (this.#failedInRow++ % saidEvery === 0)
+        log.warn("the placement driver hears nothing of this store, which serves on by what it knows", { error });
+    }
+  }
+
+  /** Since the last time. What replicas that follow serve is told here only. */
+  #reads(): Pick<StoreReport, "reads" | "peerReads"> {
+    const reads = { ...noReads };
+    let peerReads: PeerReads[] = [];
+    for (const peer of this.#uses.replicas.peers.values()) {
+      const since = readsSince(peer.reads, peer.readsToldOfStore);
+      if (since.gets === 0 && since.scans === 0 && since.keys === 0) continue;
+      peer.readsToldOfStore = { ...peer.reads };
+      for (const what of ["bytes", "keys", "gets", "scans"] as const) reads[what] += since[what];
+      peerReads.push({ regionId: peer.regionId, ...since });
+    }
+    if (peerReads.length > peerReadsMax) peerReads = peerReads.sort((a, b) => b.bytes + b.keys - a.bytes - a.keys).slice(0, peerReadsMax);
+    return { reads, peerReads };
+  }
+}
+
+/** The leader cannot give it the log alone any more: it waits for a snapshot, or takes one. */
+export function isPending(leader: Peer, id: number): boolean {
+  const progress = leader.raft.progress.get(id);
+  return progress !== undefined && (progress.match < leader.truncated.index || progress.state.kind === "snapshot");
+}

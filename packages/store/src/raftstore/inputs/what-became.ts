@@ -1,0 +1,53 @@
+/** What became of the region of a replica that hears of no leader, by what the placement driver knows. */
+import { compareBytes } from "@skein/base";
+import { peerById, type Region, sameEpoch } from "../core/region.ts";
+import type { Lifecycle } from "../data/lifecycle.ts";
+import type { PdLink } from "../pd-link.ts";
+import type { Peer } from "../state/peer.ts";
+import type { Runtime } from "../state/runtime.ts";
+
+interface Uses {
+  readonly runtime: Runtime;
+  readonly pd: PdLink;
+  readonly lifecycle: Lifecycle;
+}
+
+/** More than a region is split into in the time between two questions. */
+const ownersMax = 256;
+
+/**
+ * A region that it does not know, and whose keys all have newer owners, was merged: then this replica makes room for others. It stays
+ * until one comes, for a neighbour on this store may still need its log to take it in.
+ */
+export async function askWhatBecame({ runtime, pd, lifecycle }: Uses, peer: Peer): Promise<void> {
+  const { region } = peer;
+  let known: Region | null;
+  let owner: Region | null = null;
+  try {
+    known = await pd.regionById(region.id);
+    if (known === null) owner = await newerOwner(pd, region);
+  } catch (error) {
+    runtime.world.log.debug("the placement driver does not say what became of a region", { region: region.id, error }); // it is asked again
+    return;
+  }
+  if (peer.isDestroyed || !sameEpoch(region, peer.region)) return;
+  if (known !== null && known.confVer > region.confVer && peerById(known, peer.id) === undefined) await lifecycle.destroy(peer);
+  if (owner !== null) peer.mergedInto = owner.id;
+}
+
+/**
+ * Of the first key; null while any key has none. Such a part may be the region's yet: a region that was split is not known between the
+ * first report of its other half and its own, and a majority may need this replica.
+ */
+async function newerOwner(pd: PdLink, { id, startKey, endKey, version }: Region): Promise<Region | null> {
+  let first: Region | null = null;
+  let key = startKey;
+  for (let asked = 0; asked < ownersMax; asked++) {
+    const owner = await pd.regionByKey(key);
+    if (owner === null || owner.id === id || owner.version <= version) return null;
+    first ??= owner;
+    if (owner.endKey.length === 0 || (endKey.length > 0 && compareBytes(owner.endKey, endKey) >= 0)) return first;
+    key = owner.endKey;
+  }
+  return null;
+}

@@ -1,0 +1,96 @@
+/** A store that runs on an older copy of its own data. */
+import { expect, test } from "vitest";
+import type { Region } from "../core/region.ts";
+import { backUp, restore } from "../testing/backup.ts";
+import { type Machine, StoreCluster } from "../testing/cluster.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+test("P7: a replica that lacks what it had acknowledged is given up, and a new one comes in its place", async () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
+    await cluster.start(3);
+    const { id } = cluster.pd.firstRegion as Region;
+    const put = async (key: string) => {
+      await cluster.until("somebody leads", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
+      const { store, peer } = cluster.leader(id) as NonNullable<ReturnType<typeof cluster.leader>>;
+      const { confVer, version } = peer.region;
+      const context = { regionId: id, confVer, version, peerId: 0, storeId: 0, replicaRead: false };
+      await cluster.sim.complete(
+        store.write(context, peer.raft.term, [{ kind: "put", family: "default", key: bytes(key), value: bytes("v") }]),
+      );
+    };
+    await put("a");
+    const leader = cluster.leader(id);
+    const [old, third] = cluster.machines.filter(({ store }) => store !== leader?.store) as [Machine, Machine];
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    for (let i = 0; i < 5; i++) await put(`b${i}`);
+    await cluster.until("it has all", () => old.store?.peers.get(id)?.applied === cluster.leader(id)?.peer.applied);
+    cluster.crash(old, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    const before = cluster.leader(id)?.peer.region.peers.find(({ storeId }) => storeId === old.storeId)?.id;
+    await cluster.boot(old);
+    await cluster.until(
+      "it is out of the region",
+      () => cluster.leader(id)?.peer.region.peers.some((peer) => peer.id === before) === false,
+    );
+    expect([...(old.store?.layers.replicas.damaged ?? [])]).toEqual([id]);
+    const { store } = cluster.leader(id) as NonNullable<ReturnType<typeof cluster.leader>>;
+    await cluster.until("a new one has the data", () => {
+      const there = old.store?.peers.get(id);
+      if (there === undefined && cluster.leader(id)?.peer.proposals.size === 0)
+        cluster.quietly(store.changePeers(id, [{ kind: "addVoter", peerId: cluster.pd.nextId(), storeId: old.storeId }]));
+      return there?.isInitialized === true;
+    });
+    // Now it counts: one of the others may go.
+    cluster.crash(third, "kill");
+    await put("c");
+    await cluster.settle(0);
+    for (const { store: each } of cluster.up) expect(each.engine.get("default", bytes("b4"))).toEqual(Buffer.from("v"));
+  }
+});
+
+test("P7: a replica that came after the copy was made is replaced, too", async () => {
+  for (let seed = 1; seed <= 4; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 4, options: { hibernate: false } });
+    await cluster.start(3);
+    const { id } = cluster.pd.firstRegion as Region;
+    const old = cluster.machines[3] as Machine;
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    const peerId = cluster.pd.nextId();
+    await cluster.until("it has a replica", () => {
+      const leader = cluster.leader(id);
+      if (leader !== null && leader.peer.proposals.size === 0 && leader.peer.region.peers.length === 3)
+        cluster.quietly(leader.store.changePeers(id, [{ kind: "addVoter", peerId, storeId: old.storeId }]));
+      return (
+        old.store?.peers.get(id)?.isInitialized === true && leader?.peer.raft.progress.get(peerId)?.match === leader?.peer.raft.lastIndex
+      );
+    });
+    cluster.crash(old, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    await cluster.boot(old);
+    await cluster.until("it is out of the region", () => cluster.leader(id)?.peer.region.peers.length === 3);
+  }
+});
+
+test("a folder whose parts were copied at different moments is refused, in words", async () => {
+  const cluster = new StoreCluster({ seed: 1, stores: 1 });
+  await cluster.start(1);
+  const { id } = cluster.pd.firstRegion as Region;
+  const [machine] = cluster.machines as [Machine];
+  const copy = async () => {
+    cluster.crash(machine, "kill");
+    return cluster.sim.complete(backUp(cluster, machine));
+  };
+  await cluster.until("it leads", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
+  const early = await copy();
+  await cluster.boot(machine);
+  await cluster.until("it leads again", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
+  const late = await copy();
+  await cluster.sim.complete(restore(cluster, machine, { pairs: late.pairs, files: early.files }));
+  await expect(cluster.boot(machine)).rejects.toMatchObject({ code: 72111 });
+});

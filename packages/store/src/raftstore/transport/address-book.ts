@@ -1,0 +1,100 @@
+/**
+ * Where other stores take messages. The placement driver knows; what it said last is kept in the store's own data, so that stores
+ * that lost their connections find each other while it is away.
+ *
+ *   not known ──▶ asked, once
+ *   known ──▶ asked, for a moment ─┬─ an answer: kept
+ *                                  └─ none: the last one is used, and it is asked until it answers; whoever has moved is told of
+ */
+import type { World } from "@skein/base";
+import type { Engine, EngineWrite } from "../../engine/engine.ts";
+import { addressKey } from "../core/codec.ts";
+
+export interface AddressBookOptions {
+  readonly engine: Engine;
+  /** The placement driver's answer; null: it knows no such store, or the store was removed. Rejects when there is none. */
+  readonly ask: (storeId: number) => Promise<string | null>;
+  /** The address that was used is not the store's any more: another one may be there. */
+  readonly moved: (storeId: number) => void;
+}
+
+/** Null: there was none. */
+type Answer = { readonly address: string | null } | null;
+
+/** For the placement driver to answer before the last known address is used. */
+const patienceMs = 1_000;
+const againMs = 2_000;
+
+export class AddressBook implements Disposable {
+  readonly #world: Pick<World, "clock" | "log">;
+  readonly #options: AddressBookOptions;
+  readonly #closing = new AbortController();
+  /** Stores whose last known address is used until there is an answer. */
+  readonly #unconfirmed = new Set<number>();
+
+  constructor(world: Pick<World, "clock" | "log">, options: AddressBookOptions) {
+    this.#world = world;
+    this.#options = options;
+  }
+
+  /** Null when nobody knows it. Rejects when the placement driver does not answer, and never said it. */
+  async resolve(storeId: number): Promise<string | null> {
+    const known = this.#known(storeId);
+    if (known === null) return this.#learn(storeId, await this.#options.ask(storeId));
+    if (this.#unconfirmed.has(storeId)) return known;
+    const answer = this.#answer(storeId);
+    const inTime = await Promise.race([answer, this.#world.clock.sleep(patienceMs).then(() => null)]);
+    if (inTime !== null) return this.#learn(storeId, inTime.address);
+    if (!this.#unconfirmed.has(storeId)) void this.#confirm(storeId, known, answer);
+    return known;
+  }
+
+  #answer(storeId: number): Promise<Answer> {
+    return this.#options.ask(storeId).then(
+      (address) => ({ address }),
+      () => null,
+    );
+  }
+
+  /** Asks until it is answered, or the store closes. */
+  async #confirm(storeId: number, used: string, first: Promise<Answer>): Promise<void> {
+    const { clock, log } = this.#world;
+    const { signal } = this.#closing;
+    this.#unconfirmed.add(storeId);
+    log.info("the placement driver does not answer: a store's last known address is used", { store: storeId, address: used });
+    for (let answer = await first; !signal.aborted; answer = await this.#answer(storeId)) {
+      if (answer === null) {
+        await clock.sleep(againMs);
+        continue;
+      }
+      await this.#learn(storeId, answer.address);
+      this.#unconfirmed.delete(storeId);
+      if (answer.address !== used) this.#options.moved(storeId);
+      return;
+    }
+  }
+
+  #known(storeId: number): string | null {
+    const bytes = this.#options.engine.get("local", addressKey(storeId));
+    return bytes === null ? null : new TextDecoder().decode(bytes);
+  }
+
+  async #learn(storeId: number, address: string | null): Promise<string | null> {
+    if (address === this.#known(storeId)) return address;
+    const key = addressKey(storeId);
+    const write: EngineWrite =
+      address === null
+        ? { kind: "delete", family: "local", key }
+        : { kind: "put", family: "local", key, value: new TextEncoder().encode(address) };
+    try {
+      await this.#options.engine.write([write], { sync: true });
+    } catch (error) {
+      this.#world.log.warn("the address of a store cannot be kept", { store: storeId, error }); // it is as good without
+    }
+    return address;
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing.abort();
+  }
+}
