@@ -9,6 +9,8 @@ const kind = (name: string, include: string[], exclude: string[], timeoutMs: num
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     pool: "forks" as const,
+    // CommonJS libraries are imported as Node imports them; the default wrapper breaks one that exports a promise.
+    deps: { interopDefault: false },
   },
 });
 

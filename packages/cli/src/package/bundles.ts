@@ -5,6 +5,10 @@ import { checkoutFolder } from "@skein/servers";
 import { type BuildOptions, build } from "esbuild";
 import { programs } from "./programs.ts";
 
+/** jq reads its WebAssembly from a file next to the bundle. */
+const jqCode = "jq.wasm";
+const jqFolder = "node_modules/jq-web/";
+
 export interface Bundles {
   /** The files that a program needs, by its name: its own, and those that it shares with others. */
   readonly filesOf: ReadonlyMap<string, readonly string[]>;
@@ -51,10 +55,14 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     banner: { js: olderModules },
   });
   await world.disk.writeFileAtomic(join(folder, "LICENSES.txt"), await licencesOf(world, Object.keys(metafile.inputs)), { mode: 0o644 });
+  await world.disk.writeFileAtomic(join(folder, jqCode), await world.disk.readFile(join(checkoutFolder, jqFolder, jqCode)), {
+    mode: 0o644,
+  });
   const outputs = new Map(Object.entries(metafile.outputs).map(([path, output]) => [relative(folder, join(checkoutFolder, path)), output]));
   const filesFrom = (name: string, seen = new Set<string>()): ReadonlySet<string> => {
     if (!seen.has(name)) {
       seen.add(name);
+      if (Object.keys(outputs.get(name)?.inputs ?? {}).some((input) => input.includes(jqFolder))) seen.add(jqCode);
       for (const { path, external } of outputs.get(name)?.imports ?? [])
         if (external !== true) filesFrom(relative(folder, join(checkoutFolder, path)), seen);
     }

@@ -99,6 +99,9 @@ test("the archive runs a region store, and the documented program writes to it a
     );
     expect(await run(process.execPath, ["hello.mjs"], project)).toBe("hello\n");
     expect(await typed).toBe("");
+    const query = ["-u", await endpoint.promise, "store", "--jq", ".stores | type"];
+    for (const program of ["skein/bin/pd-ctl", "pd-ctl/pd-ctl"]) expect(await run(...onHost(program, query))).toBe('"array"\n');
+    expect(await run("npx", ["pd-ctl", ...query], project)).toBe('"array"\n');
   } finally {
     playground.kill("SIGINT");
   }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { JqError, jqText, runJq } from "./jq.ts";
+import { goJson } from "../server/json.ts";
+import { JqError, runJq } from "./jq.ts";
 
 const regions = {
   count: 3,
@@ -10,11 +11,14 @@ const regions = {
   ],
 };
 
-const lines = (expression: string, input: unknown = regions) => runJq(expression, input).map(jqText).join("\n");
+const lines = (expression: string) => runJq(expression, goJson(regions));
 
 describe("expressions that runbooks have", () => {
   test.each([
     [".count", "3"],
+    ["empty", ""],
+    ["reduce .regions[].size as $size (0; . + $size)", "15"],
+    [String.raw`"région \(.regions[0].id)"`, '"région 1"'],
     [".regions[0].id, .regions[-1].id", "1\n18446744073709551615"],
     [".regions[] | {id, leader: .leader.store_id}", '{"id":1,"leader":1}\n{"id":2,"leader":30}\n{"id":18446744073709551615,"leader":null}'],
     [
@@ -40,14 +44,14 @@ describe("expressions that runbooks have", () => {
     ['{"a b": 1}."a b"', "1"],
     [".regions[].leader?.store_id?", "1\n30\nnull"],
     ['"abc" | test("b."), startswith("b")', "true\nfalse"],
-  ])("%s", (expression, expected) => {
-    expect(lines(expression)).toBe(expected);
+  ])("%s", async (expression, expected) => {
+    expect(await lines(expression)).toBe(expected);
   });
 
-  test.each([".a | ", ".[", "nosuch", "@", "{a:", "if . then 1", ".count | .x", "$x", "(".repeat(500)])(
-    "%s is a mistake that is told",
-    (expression) => {
-      expect(() => runJq(expression, regions)).toThrow(JqError);
+  test.each([".a | ", ".[", "nosuch", "@", "{a:", "if . then 1", ".count | .x", "$x", "--help", "(".repeat(500)])(
+    "%s is reported as an error",
+    async (expression) => {
+      await expect(lines(expression)).rejects.toThrow(JqError);
     },
   );
 });

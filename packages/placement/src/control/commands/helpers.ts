@@ -1,7 +1,7 @@
 /** What commands share: numbers, keys in their three forms, answers that are filtered. */
 import { goJson, parseGoJson } from "../../server/json.ts";
 import { type CommandContext, failureText, type PdAnswer } from "../command.ts";
-import { JqError, jqText, runJq } from "../jq.ts";
+import { JqError, runJq } from "../jq.ts";
 
 export const wholeNumber = /^\d+$/;
 
@@ -11,22 +11,18 @@ export async function getOr(context: CommandContext, path: string, what: string)
 }
 
 /** GET that is printed whole, or through `--jq` one value a line. */
-export async function getFiltered(
-  context: CommandContext,
-  path: string,
-  what: string,
-  change: (value: unknown) => unknown = (value) => value,
-): Promise<void> {
+export async function getFiltered(context: CommandContext, path: string, what: string): Promise<void> {
   const answer = await context.request("GET", path);
   if (answer.status !== 200) return context.print(`Failed to ${what}: ${failureText(answer)}`);
   const expression = context.flag("jq");
   if (expression === "") return context.print(answer.text);
-  printFiltered(context, change(parseJson(answer)), expression);
+  await printFiltered(context, answer.text, expression);
 }
 
-export function printFiltered(context: CommandContext, value: unknown, expression: string): void {
+export async function printFiltered(context: CommandContext, json: string, expression: string): Promise<void> {
   try {
-    for (const each of runJq(expression, value)) context.print(jqText(each));
+    const lines = await runJq(expression, json);
+    if (lines !== "") context.print(lines);
   } catch (error) {
     if (!(error instanceof JqError)) throw error;
     context.print(`Failed to filter: ${error.message}`);

@@ -63,10 +63,10 @@ async function scan(context: CommandContext): Promise<void> {
     if (last === undefined || last.end_key === "" || page.length < 1024) break;
     key = escapeBytes(keyBytes(last.end_key, "hex") as Uint8Array);
   }
-  const whole = { count: regions.length, regions };
+  const whole = goJson({ count: regions.length, regions }, true);
   const expression = context.flag("jq");
   if (expression !== "") return printFiltered(context, whole, expression);
-  context.print(goJson(whole, true));
+  context.print(whole);
 }
 
 /** `--why` is answered by the rules part, in sentences. */

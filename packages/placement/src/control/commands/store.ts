@@ -21,10 +21,10 @@ function withoutState(value: unknown): unknown {
 async function show(context: CommandContext, path: string): Promise<void> {
   const answer = await context.request("GET", path);
   if (answer.status !== 200) return context.print(`Failed to get store: ${failureText(answer)}`);
-  const value = withoutState(parseJson(answer));
+  const json = prettyJson(withoutState(parseJson(answer)));
   const expression = context.flag("jq");
-  if (expression === "") context.print(prettyJson(value));
-  else printFiltered(context, value, expression);
+  if (expression === "") context.print(json);
+  else await printFiltered(context, json, expression);
 }
 
 function isId(context: CommandContext, text: string | undefined): text is string {
