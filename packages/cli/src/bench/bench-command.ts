@@ -4,9 +4,11 @@ import { pathToFileURL } from "node:url";
 import { checkoutFolder, makePrivateFolder } from "@skein/servers";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
-import type { BenchCase, BenchContext, Benchmark } from "./benchmark.ts";
+import { compareCommits, findBaseline } from "./against/compare-commits.ts";
+import type { BenchCase, BenchContext, Benchmark, RunOptions } from "./benchmark.ts";
 import { type CaseSummary, type ContenderRuns, renderCase, summarise } from "./core/summary.ts";
 import { describeHardware, probeHardware } from "./hardware.ts";
+import { saveResult } from "./results.ts";
 import { longestTurn, watchTurns } from "./turn-watch.ts";
 
 const benchFolder = join(checkoutFolder, "bench");
@@ -17,6 +19,7 @@ export const benchCommand: Command = {
     const { values, positionals } = parseFlags(context.args, {
       runs: { type: "string" },
       scale: { type: "string" },
+      against: { type: "string" },
       case: { type: "string" },
     });
     const runs = numberFlag("runs", values.runs, { byDefault: 5, min: 1, max: 50 });
@@ -24,6 +27,7 @@ export const benchCommand: Command = {
     const { io, world } = context;
     const names = (await world.disk.list(benchFolder)).filter((file) => file.endsWith(".ts")).map((file) => file.slice(0, -3));
     const [wanted] = positionals;
+    if (wanted === undefined && values.against !== undefined) throw new UsageError("--against needs the name of a benchmark, or all");
     if (wanted === undefined)
       return async () => {
         for (const name of names) io.out(`${name.padEnd(12)} ${(await loadBenchmark(name)).describe}`);
@@ -31,10 +35,15 @@ export const benchCommand: Command = {
       };
     if (wanted !== "all" && !names.includes(wanted))
       throw new UsageError(`no benchmark is called ${wanted}; there are ${names.join(", ")}`);
+    const chosen = wanted === "all" ? names : [wanted];
+    const options = { runs, scale, caseText: values.case ?? "" };
+    if (values.against !== undefined) {
+      const baseline = await findBaseline(world, checkoutFolder, values.against, chosen);
+      return () => compareCommits(context, baseline, options).then(() => 0);
+    }
     return async () => {
       let missed = 0;
-      for (const name of wanted === "all" ? names : [wanted])
-        missed += await runBenchmark(context, await loadBenchmark(name), { runs, scale, caseText: values.case ?? "" });
+      for (const name of chosen) missed += await runBenchmark(context, await loadBenchmark(name), options);
       return missed === 0 ? 0 : 1;
     };
   },
@@ -46,11 +55,7 @@ async function loadBenchmark(name: string): Promise<Benchmark> {
 }
 
 /** Gives the count of goals that were missed. */
-async function runBenchmark(
-  { io, world, signal }: CommandContext,
-  benchmark: Benchmark,
-  options: { readonly runs: number; readonly scale: number; readonly caseText: string },
-): Promise<number> {
+async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Benchmark, options: RunOptions): Promise<number> {
   const folder = await makePrivateFolder(world, `bench-${benchmark.name}`);
   try {
     const hardware = await probeHardware(world, folder);
@@ -74,21 +79,8 @@ async function runBenchmark(
       summaries.push(summary);
       for (const line of renderCase(summary, benchCase.metrics)) io.out(line);
     }
-    const resultFolder = join(benchFolder, "results");
-    await world.disk.makeFolder(resultFolder);
-    const time = new Date(startedMs).toISOString().replaceAll(":", "-").slice(0, 19);
-    const resultFile = join(resultFolder, `${benchmark.name}-${time}.json`);
-    const result = {
-      benchmark: benchmark.name,
-      time: new Date(startedMs).toISOString(),
-      scale: options.scale,
-      hardware,
-      facts: prepared.facts,
-      cases: summaries,
-      runs: allRuns,
-    };
-    await world.disk.writeFileAtomic(resultFile, `${JSON.stringify(result, null, 2)}\n`, { mode: 0o644 });
-    io.out(`kept in ${resultFile.slice(checkoutFolder.length + 1)}`);
+    const result = { scale: options.scale, hardware, facts: prepared.facts, cases: summaries, runs: allRuns };
+    io.out(`kept in ${await saveResult(world, checkoutFolder, benchmark.name, startedMs, result)}`);
     return summaries.flatMap(({ verdicts }) => verdicts).filter(({ reached }) => !reached).length;
   } finally {
     await world.disk.remove(folder, { recursive: true });

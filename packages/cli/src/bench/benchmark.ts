@@ -62,3 +62,10 @@ export interface BenchContext {
   /** A line of progress for the person who waits. */
   say(line: string): void;
 }
+
+/** From the command line. */
+export interface RunOptions {
+  readonly runs: number;
+  readonly scale: number;
+  readonly caseText: string;
+}

@@ -1,7 +1,7 @@
 import type { World } from "@skein/base";
 
 /** Runs a tool to its end; throws with what it said when it failed. */
-export async function mustRun(world: World, command: string, args: readonly string[]): Promise<void> {
-  const { code, stdout, stderr } = await world.processes.run(command, args);
+export async function mustRun(world: World, ...[command, args, options]: Parameters<World["processes"]["run"]>): Promise<void> {
+  const { code, stdout, stderr } = await world.processes.run(command, args, options);
   if (code !== 0) throw new Error(`${command} ended with code ${code}: ${`${stdout}${stderr}`.trim()}`);
 }

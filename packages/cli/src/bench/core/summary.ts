@@ -36,18 +36,10 @@ export function median(values: readonly number[]): number {
 
 export function summarise(benchCase: Pick<BenchCase, "name" | "metrics" | "goals" | "limits">, all: readonly ContenderRuns[]): CaseSummary {
   const headline = benchCase.metrics[0];
-  const figuresOf = (runs: ContenderRuns["runs"]) => {
-    const figures: Record<string, MetricSummary> = {};
-    for (const { name } of benchCase.metrics) {
-      const values = runs.map((run) => run[name]).filter((value) => value !== undefined);
-      if (values.length > 0) figures[name] = { median: median(values), min: Math.min(...values), max: Math.max(...values) };
-    }
-    return figures;
-  };
   const ours = all.find(({ isOurs }) => isOurs);
-  const oursFigures = figuresOf(ours?.runs ?? []);
+  const oursFigures = summariseRuns(benchCase.metrics, ours?.runs ?? []);
   const contenders = all.map((contender) => {
-    const figures = figuresOf(contender.runs);
+    const figures = summariseRuns(benchCase.metrics, contender.runs);
     const ratio = headline === undefined || contender.isOurs ? undefined : ratioOf(headline, oursFigures, figures);
     return {
       name: contender.name,
@@ -82,7 +74,16 @@ export function summarise(benchCase: Pick<BenchCase, "name" | "metrics" | "goals
   return { name: benchCase.name, contenders, verdicts };
 }
 
-function ratioOf(
+export function summariseRuns(metrics: readonly Metric[], runs: ContenderRuns["runs"]): Record<string, MetricSummary> {
+  const figures: Record<string, MetricSummary> = {};
+  for (const { name } of metrics) {
+    const values = runs.map((run) => run[name]).filter((value) => value !== undefined);
+    if (values.length > 0) figures[name] = { median: median(values), min: Math.min(...values), max: Math.max(...values) };
+  }
+  return figures;
+}
+
+export function ratioOf(
   metric: Metric,
   ours: Readonly<Record<string, MetricSummary>>,
   peer: Readonly<Record<string, MetricSummary>>,
@@ -101,21 +102,37 @@ export function formatFigure(value: number): string {
 }
 
 export function renderCase(summary: CaseSummary, metrics: readonly Metric[]): string[] {
-  const header = ["", ...metrics.map(({ name, unit }) => (name === unit ? name : `${name} [${unit}]`)), "ours is better by"];
+  const header = ["", ...metrics.map(titleOf), "ours is better by"];
   const rows = summary.contenders.map((contender) =>
     contender.missing === undefined
       ? [
           contender.isOurs ? `${contender.name} (ours)` : contender.name,
-          ...metrics.map(({ name }) => {
-            const figure = contender.figures[name];
-            if (figure === undefined) return "-";
-            const spread = figure.min === figure.max ? "" : ` (${formatFigure(figure.min)} – ${formatFigure(figure.max)})`;
-            return `${formatFigure(figure.median)}${spread}`;
-          }),
+          ...metrics.map(({ name }) => figureText(contender.figures[name])),
           contender.ratio === undefined ? "" : `${contender.ratio.toFixed(2)} ×`,
         ]
       : [contender.name, `not run: ${contender.missing}`],
   );
+  return [
+    `── ${summary.name}`,
+    ...renderTable(header, rows),
+    ...summary.verdicts.map(
+      ({ goal, reached, aimReached }) =>
+        `${reached ? "✓" : "✗"} ${goal}${aimReached === null ? "" : aimReached ? ", aim reached" : ", aim not reached"}`,
+    ),
+  ];
+}
+
+export function titleOf({ name, unit }: Metric): string {
+  return name === unit ? name : `${name} [${unit}]`;
+}
+
+export function figureText(figure: MetricSummary | undefined): string {
+  if (figure === undefined) return "-";
+  const spread = figure.min === figure.max ? "" : ` (${formatFigure(figure.min)} – ${formatFigure(figure.max)})`;
+  return `${formatFigure(figure.median)}${spread}`;
+}
+
+export function renderTable(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const widths = header.map((_, column) =>
     Math.max(...[header, ...rows].map((row) => (row.length === header.length ? (row[column] ?? "").length : 0))),
   );
@@ -124,13 +141,5 @@ export function renderCase(summary: CaseSummary, metrics: readonly Metric[]): st
       .map((cell, column) => cell.padEnd(widths[column] ?? 0))
       .join("   ")
       .trimEnd();
-  return [
-    `── ${summary.name}`,
-    line(header),
-    ...rows.map(line),
-    ...summary.verdicts.map(
-      ({ goal, reached, aimReached }) =>
-        `${reached ? "✓" : "✗"} ${goal}${aimReached === null ? "" : aimReached ? ", aim reached" : ", aim not reached"}`,
-    ),
-  ];
+  return [header, ...rows].map(line);
 }
