@@ -289,7 +289,7 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
     const now = this.world.clock.nowMs();
     const meta = putStore([], storeOf(store), this.#rules());
     const raftKey = this.metadata.keyOf("raft");
-    const bootstrapTimeNs = BigInt(now) * 1_000_000n;
+    const bootstrapTimeNs = BigInt(Math.floor(now)) * 1_000_000n;
     const isFirst = await this.metadata.transaction(
       [{ key: raftKey, target: "createRevision", is: "=", value: 0 }],
       [

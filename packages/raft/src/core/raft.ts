@@ -961,6 +961,7 @@ export class Raft {
     this.#membership = membership;
     if (this.#role !== "leader") return;
     const peers = new Set(peersOf(membership));
+    if (this.isForced) peers.add(this.id); // removed by its own log, it must be able to propose its return
     for (const peer of this.#progress.keys()) if (!peers.has(peer)) this.#progress.delete(peer);
     for (const peer of peers) if (!this.#progress.has(peer)) this.#progress.set(peer, new Progress(peer, this.#log.lastIndex + 1));
     if (this.#transferee !== 0 && !isVoter(membership, this.#transferee)) this.#transferee = 0;

@@ -2,6 +2,7 @@
  * Builds the parts of a store from the bottom up. Each folder imports only those below it; news travels up through the callbacks here.
  *
  *   inputs/     messages, ticks, the placement driver, the start
+ *   recovery/   unsafe recovery: forced leaders, plans and reports
  *   orders/     splits, merges, membership, leadership, log compaction
  *   snapshots/  sending, receiving, installing
  *   data/       writes, reads, applying entries, the life of replicas
@@ -10,6 +11,7 @@
  *   transport/  connections between stores
  *   core/       formats and pure decisions
  */
+
 import type { World } from "@skein/base";
 import type { KeySpan } from "../engine/core/level-files.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -31,6 +33,8 @@ import { Merging } from "./orders/merging.ts";
 import { Orders } from "./orders/orders.ts";
 import { RegionChecks } from "./orders/region-checks.ts";
 import type { PdLink } from "./pd-link.ts";
+import { ForcedLeaders } from "./recovery/forced-leaders.ts";
+import { UnsafeRecovery } from "./recovery/unsafe-recovery.ts";
 import { Installer } from "./snapshots/installer.ts";
 import { Pace } from "./snapshots/pace.ts";
 import { SnapshotFiles } from "./snapshots/snapshot-files.ts";
@@ -141,7 +145,10 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
   const regionChecks = new RegionChecks({ runtime, orders });
   const logGc = new LogGc({ runtime, logWriter, orders }, config.segmentsMax ?? 8);
 
-  const reports = new Reports(snapshots);
+  const forcedLeaders = new ForcedLeaders({ ...data, orders }, { onRecovered: announceLeader });
+  const unsafeRecovery = new UnsafeRecovery({ ...data, forcedLeaders });
+
+  const reports = new Reports({ ...snapshots, unsafeRecovery });
   const all = { ...snapshots, orders, merging, regionChecks, logGc, reports };
   return { ...all, inbox: new Inbox(all), duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
 

@@ -1,8 +1,11 @@
 /** What the region peers need of the placement driver. `createPdLink` makes it of a client; tests have a model. */
+
 import type { RegionMeta, StoreMeta } from "@skein/placement";
-import type { PdClient } from "@skein/placement/client";
-import { type eraftpb, type pdpb, regionMessage, regionOf } from "@skein/placement/wire";
+import { type PdClient, pdClientErrors } from "@skein/placement/client";
+import { type eraftpb, type metapb, type pdpb, regionMessage, regionOf } from "@skein/placement/wire";
+import type { Input } from "@skein/rpc";
 import type { Epoch, PeerChange, Region, SplitPart } from "./core/region.ts";
+import { raftstoreErrors } from "./errors.ts";
 import type { ReadLoad } from "./read-load.ts";
 
 /** What the placement driver wants done with a region, in answer to its leader's heartbeat. */
@@ -16,6 +19,7 @@ export interface RegionReport {
   readonly region: Region;
   readonly leaderPeerId: number;
   readonly term: number;
+  readonly committedIndex: number;
   readonly downPeers: readonly { readonly peerId: number; readonly downSeconds: number }[];
   readonly pendingPeers: readonly number[];
   /** Bytes; 0 when it was not measured yet. */
@@ -66,7 +70,10 @@ export interface PdLink {
   storeAddress(storeId: number): Promise<string | null>;
   askBatchSplit(region: Region, count: number): Promise<readonly SplitPart[]>;
   reportBatchSplit(regions: readonly Region[]): void;
-  storeHeartbeat(report: StoreReport): Promise<void>;
+  /** Rejects with `storeTombstone` when the store was removed from the cluster. */
+  storeHeartbeat(report: StoreReport): Promise<{ readonly isRecovering: boolean }>;
+  /** Returns the next plan of an unsafe recovery, or null when none runs. An empty report only asks for it. */
+  recoveryReport(storeId: number, report: Input<pdpb.StoreReport>): Promise<pdpb.RecoveryPlan | null>;
   /** What is said in answer reaches `onRegionAction`. False: it was not taken, because nobody listens or too much is on its way. */
   regionHeartbeat(report: RegionReport): boolean;
   onRegionAction(listener: (action: RegionAction) => void): void;
@@ -90,6 +97,9 @@ function metaOf({ id, startKey, endKey, confVer, version, peers }: Region): Regi
 function descriptionOf({ id, startKey, endKey, epoch, peers }: RegionMeta): Region {
   return { id, startKey, endKey, ...epoch, peers: peers.map((peer) => ({ id: peer.id, storeId: peer.storeId, role: peer.role })) };
 }
+
+export const regionToWire = (region: Region): Input<metapb.Region> => regionMessage(metaOf(region));
+export const regionFromWire = (region: metapb.Region): Region => descriptionOf(regionOf(region));
 
 const changeKinds: Readonly<Record<eraftpb.ConfChangeType, PeerChange["kind"] | null>> = {
   AddNode: "addVoter",
@@ -125,7 +135,7 @@ export function actionOf(response: pdpb.RegionHeartbeatResponse): RegionAction |
   }
   if (response.split_region !== null) return { kind: "split", regionId, epoch, keys: response.split_region.keys };
   const target = response.merge?.target ?? null;
-  return target === null ? null : { kind: "merge", regionId, epoch, target: descriptionOf(regionOf(target)) };
+  return target === null ? null : { kind: "merge", regionId, epoch, target: regionFromWire(target) };
 }
 
 export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink & Disposable {
@@ -162,7 +172,7 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
     reportBatchSplit: (regions) => void client.reportBatchSplit(regions.map(metaOf)).catch(() => {}), // heartbeats say it, too
     storeHeartbeat: async (report) => {
       const { capacity, available, usedSize } = await options.space();
-      await client.storeHeartbeat({
+      const sent = client.storeHeartbeat({
         stats: {
           store_id: report.storeId,
           capacity,
@@ -189,14 +199,22 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
           damaged_regions_id: report.damagedRegionIds,
         },
       });
+      const answer = await sent.catch((error: unknown) => {
+        const isTombstone = pdClientErrors.refused.is(error) && error.detail.includes("STORE_TOMBSTONE");
+        throw isTombstone ? raftstoreErrors.storeTombstone([report.storeId]) : error;
+      });
+      return { isRecovering: answer.recovery_plan !== null };
     },
+    recoveryReport: async (storeId, report) =>
+      (await client.storeHeartbeat({ stats: { store_id: storeId }, store_report: report })).recovery_plan,
     regionHeartbeat: (report) => {
-      const region = regionMessage(metaOf(report.region));
+      const region = regionToWire(report.region);
       const peerOf = (id: number) => region.peers?.find((peer) => peer.id === id) ?? null;
       return heartbeats.send({
         region,
         leader: peerOf(report.leaderPeerId),
         term: report.term,
+        committed_index: report.committedIndex,
         down_peers: report.downPeers.map(({ peerId, downSeconds }) => ({ peer: peerOf(peerId), down_seconds: downSeconds })),
         pending_peers: report.pendingPeers.flatMap((id) => peerOf(id) ?? []),
         bytes_written: report.bytesWritten,

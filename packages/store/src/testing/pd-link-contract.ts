@@ -27,6 +27,7 @@ const reportOf = (region: Region, term = 6): RegionReport => ({
   region,
   leaderPeerId: region.id + 1,
   term,
+  committedIndex: 0,
   downPeers: [],
   pendingPeers: [],
   approximateBytes: 1,

@@ -8,7 +8,7 @@ import { Simulation } from "@skein/sim";
 import { composeTso, type OracleTime } from "../../tso/core/oracle.ts";
 import { defaultReplicationMode, defaultsOf, pdServerForm, replicationForm, scheduleForm } from "../config/core/json-form.ts";
 import { campaignForLead, type Leadership } from "../leadership.ts";
-import { Pd } from "../pd.ts";
+import { Pd, type PdOptions } from "../pd.ts";
 import type { RegionStorage } from "../region-storage.ts";
 
 export interface TermOptions {
@@ -29,7 +29,15 @@ const leaseS = 3;
 const clusterId = 77n;
 /** The longest freeze and what follows it, and a lease. */
 const quietMs = 14_000;
-const noRegions: RegionStorage = {
+export const defaultConfig: PdOptions["file"] = {
+  schedule: defaultsOf(scheduleForm),
+  replication: defaultsOf(replicationForm),
+  pdServer: defaultsOf(pdServerForm),
+  clusterVersion: "0.0.0",
+  labelProperty: {},
+  replicationMode: defaultReplicationMode,
+};
+export const noRegions: RegionStorage = {
   save: () => {},
   delete: () => {},
   load: async () => {},
@@ -187,14 +195,7 @@ async function lead(world: World, member: Member, store: Metastore, options: Ter
     world,
     store,
     clusterId,
-    file: {
-      schedule: defaultsOf(scheduleForm),
-      replication: defaultsOf(replicationForm),
-      pdServer: defaultsOf(pdServerForm),
-      clusterVersion: "0.0.0",
-      labelProperty: {},
-      replicationMode: defaultReplicationMode,
-    },
+    file: defaultConfig,
     storage: noRegions,
     components: [],
     tsoUpdateIntervalMs: 50,

@@ -477,6 +477,7 @@ export const bootstrapKey = new Uint8Array([1, 2]);
 export const folderAgeKey = new Uint8Array([1, 7]);
 /** The greatest safe point up to which any region here was collected. */
 export const safePointKey = new Uint8Array([1, 5]);
+export const removedStoresKey = new Uint8Array([1, 16]);
 
 /** What belongs to a region or a store, by its id. */
 function idKey(space: number, id: number, suffix: number): Uint8Array {

@@ -35,8 +35,10 @@ interface Batch {
   readonly writes: EngineWrite[];
   readonly parts: { readonly peer: Peer; readonly results: readonly ApplyResult[]; readonly last: Entry }[];
   bytes: number;
-  /** It changes a region. A second such entry waits for the next batch, as it may concern the same range. */
+  /** It changes a region in another way than its members. A second such entry waits for the next batch, as it may concern the same range. */
   hasStructure: boolean;
+  /** Membership changes concern only their own regions, so any number of them share one sync. */
+  hasMembership: boolean;
 }
 
 const batchBytesMax = 4 * 1024 * 1024;
@@ -72,7 +74,7 @@ export class Applier {
   start(): void {
     const { runtime } = this.#uses;
     if (this.#isWriting || runtime.isClosed || !this.hasWork) return;
-    const batch: Batch = { writes: [], parts: [], bytes: 0, hasStructure: false };
+    const batch: Batch = { writes: [], parts: [], bytes: 0, hasStructure: false, hasMembership: false };
     for (const peer of this.#due) {
       if (batch.bytes > batchBytesMax) break;
       if (peer.isDestroyed || peer.isInstalling || !this.#fill(batch, peer)) this.#due.delete(peer);
@@ -80,7 +82,7 @@ export class Applier {
     if (batch.parts.length === 0) return;
     this.#isWriting = true;
     // A region that a split made writes its own log from now on, so it must exist after a crash (SPEC S3).
-    runtime.engine.write(batch.writes, { sync: batch.hasStructure }).then(
+    runtime.engine.write(batch.writes, { sync: batch.hasStructure || batch.hasMembership }).then(
       () => {
         this.#isWriting = false;
         runtime.guard(() => this.#applied(batch));
@@ -104,7 +106,8 @@ export class Applier {
       results.push(result);
       batch.bytes += entry.data.length;
       if (result.effect !== null && result.effect.kind !== "compacted") {
-        batch.hasStructure = true;
+        if (result.effect.kind === "peersChanged") batch.hasMembership = true;
+        else batch.hasStructure = true;
         break;
       }
       if (batch.bytes > batchBytesMax) break;

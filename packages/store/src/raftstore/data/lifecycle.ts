@@ -159,11 +159,12 @@ export class Lifecycle {
     const { outbox, turn, sleep } = this.#uses;
     const before = peer.region;
     peer.setRegion(region);
-    if (peerById(region, peer.id) === undefined) return this.destroySoon(peer);
+    if (peerById(region, peer.id) === undefined && !peer.raft.isForced) return this.destroySoon(peer);
     peer.raft.setMembership(membershipOf(region));
     sleep.wake(peer);
     if (!peer.isLeader) return;
-    for (const old of before.peers) if (peerById(region, old.id) === undefined) outbox.notify(peer, old, { kind: "removed" });
+    for (const old of before.peers)
+      if (old.id !== peer.id && peerById(region, old.id) === undefined) outbox.notify(peer, old, { kind: "removed" });
     this.#events.onRegionChanged(peer);
     turn.markDirty(peer);
   }

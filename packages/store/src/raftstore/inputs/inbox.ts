@@ -41,7 +41,7 @@ export class Inbox {
   deliver(envelope: Envelope): void {
     const { runtime, replicas, outbox, turn, sleep, rollCall, lifecycle } = this.#uses;
     const { content, regionId, from, to, epoch } = envelope;
-    if (runtime.isClosed || to.storeId !== runtime.storeId) return;
+    if (runtime.isClosed || to.storeId !== runtime.storeId || runtime.removedStores.has(from.storeId)) return;
     replicas.silentStores.delete(from.storeId);
     const peer = replicas.peers.get(regionId) ?? this.#create(envelope);
     if (peer === undefined) return;
@@ -49,7 +49,7 @@ export class Inbox {
       case "raft":
         return this.#step(peer, envelope, content);
       case "removed":
-        if (peer.id === to.id && peer.region.confVer < epoch.confVer) lifecycle.destroySoon(peer);
+        if (peer.id === to.id && peer.region.confVer < epoch.confVer && !peer.raft.isForced) lifecycle.destroySoon(peer);
         return;
       case "gone":
         return this.#replaceGone(peer, from.id);

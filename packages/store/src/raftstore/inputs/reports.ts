@@ -1,6 +1,9 @@
 /** What the placement driver is told: of each region that is led here, and of the store. */
+
+import { raftstoreErrors } from "../errors.ts";
 import type { PdLink, PeerReads, StoreReport } from "../pd-link.ts";
 import { noReads, readsSince } from "../read-load.ts";
+import type { UnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import type { Installer } from "../snapshots/installer.ts";
 import type { SnapshotReceiver } from "../snapshots/snapshot-receiver.ts";
 import type { SnapshotSender } from "../snapshots/snapshot-sender.ts";
@@ -20,6 +23,7 @@ interface Uses {
   readonly snapshotSender: SnapshotSender;
   readonly snapshotReceiver: SnapshotReceiver;
   readonly installer: Installer;
+  readonly unsafeRecovery: UnsafeRecovery;
 }
 
 /** Snapshots that are under way. */
@@ -85,7 +89,7 @@ export class Reports {
 
   sendWaiting(): void {
     for (const peer of this.#waiting) {
-      if (!peer.isDestroyed && peer.isLeader && !this.#send(peer)) return;
+      if (!peer.isDestroyed && peer.isLeader && !peer.raft.isForced && !this.#send(peer)) return;
       this.#waiting.delete(peer);
     }
   }
@@ -106,6 +110,7 @@ export class Reports {
       region: peer.region,
       leaderPeerId: peer.id,
       term: peer.raft.term,
+      committedIndex: peer.raft.committed,
       downPeers,
       pendingPeers,
       approximateBytes: peer.isMeasured ? peer.approximateBytes + peer.bytesSinceCheck : 0,
@@ -154,11 +159,14 @@ export class Reports {
     // A placement driver that cannot be reached hears of it with the next one.
     const { log } = runtime.world;
     try {
-      await pd.storeHeartbeat(report);
+      const { isRecovering } = await pd.storeHeartbeat(report);
+      if (isRecovering) this.#uses.unsafeRecovery.join();
       if (this.#failedInRow > 0) log.info("the placement driver hears of this store again");
       this.#failedInRow = 0;
     } catch (error) {
       if (runtime.isClosed) return;
+      // Its regions continue without it. With others like it, it could still acknowledge writes that nobody will ever read.
+      if (raftstoreErrors.storeTombstone.is(error) && replicas.peers.size > 0) return runtime.fatal(error);
       if (this.#failedInRow++ % saidEvery === 0)
         log.warn("the placement driver hears nothing of this store, which serves on by what it knows", { error });
     }

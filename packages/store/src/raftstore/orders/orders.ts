@@ -31,6 +31,15 @@ export class Orders {
 
   /** Proposes and waits until it is applied. Rejects with a `RegionError`. */
   propose(peer: Peer, command: AdminCommand): Promise<void> {
+    return peer.raft.isForced ? Promise.reject(peer.inRecovery()) : this.#propose(peer, command);
+  }
+
+  /** The only way into the log of a forced leader. The caller watches the region for the outcome. */
+  proposeForced(peer: Peer, command: AdminCommand): void {
+    this.#propose(peer, command).catch(() => {});
+  }
+
+  #propose(peer: Peer, command: AdminCommand): Promise<void> {
     const { runtime, turn, sleep } = this.#uses;
     return new Promise((resolve, reject) => {
       sleep.wake(peer);
@@ -55,7 +64,7 @@ export class Orders {
   }
 
   #proposeChange(peer: Peer, command: Extract<AdminCommand, { kind: "changePeers" }>, data: Uint8Array) {
-    const next = changePeers(peer.region, command.changes, peer.id);
+    const next = changePeers(peer.region, command.changes, command.leaderId);
     if ("refused" in next) return "busy" as const;
     return peer.raft.proposeMembership(membershipOf(next.region), data);
   }

@@ -39,7 +39,7 @@ export class SnapshotReceiver {
     const { runtime, pace, snapshotFiles } = this.#uses;
     const { disk } = runtime.world;
     const header = decodeHeader(headerBytes);
-    this.#answerOld(header);
+    if (!runtime.removedStores.has(header.from.storeId)) this.#answerOld(header);
     this.#check(header);
     await this.#arrive();
     const temporary = `${snapshotFiles.pathOf(header)}.${header.raftTerm}-${this.#next++}.tmp`;
@@ -97,12 +97,13 @@ export class SnapshotReceiver {
   }
 
   /** Throws when this store has no place for it (now). */
-  #check({ to, region, index }: SnapshotHeader): void {
+  #check({ from, to, region, index }: SnapshotHeader): void {
     const { runtime, replicas, rollCall } = this.#uses;
     const refuse = (reason: string): never => {
       throw new Error(`the snapshot of region ${region.id} is refused: ${reason}`);
     };
     if (runtime.isClosed || to.storeId !== runtime.storeId) refuse("it is for another store");
+    if (runtime.removedStores.has(from.storeId)) refuse("an unsafe recovery removed its sender");
     if (!runtime.hasRoom) refuse("the disk is full");
     const peer = replicas.peers.get(region.id);
     if (peer === undefined) {

@@ -265,6 +265,10 @@ export class Peer {
     );
   }
 
+  inRecovery(): RegionError {
+    return new RegionError({ kind: "recoveryInProgress", regionId: this.regionId }, `region ${this.regionId} is in an unsafe recovery`);
+  }
+
   merging(): RegionError {
     return new RegionError({ kind: "proposalInMergingMode", regionId: this.regionId }, `region ${this.regionId} is being merged`);
   }

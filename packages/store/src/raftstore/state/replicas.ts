@@ -54,6 +54,7 @@ export class Replicas {
         `the request is for peer ${peerId} of region ${regionId}, this is peer ${peer.id}`,
       );
     if (!peer.hasData) throw new RegionError({ kind: "regionNotInitialized", regionId }, `region ${regionId} has no data here yet`);
+    if (peer.raft.isForced) throw peer.inRecovery();
     return peer;
   }
 

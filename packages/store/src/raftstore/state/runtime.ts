@@ -1,9 +1,11 @@
 /** What every layer stands on: the world, the disk, the store's identity, and the owner of its background work. */
+
 import { assert, type World } from "@skein/base";
 import type { Engine } from "../../engine/engine.ts";
 import type { RaftLogStore } from "../../raftlog/raft-log-store.ts";
 import { failureOf } from "../errors.ts";
 import type { RaftStoreOptions } from "../options.ts";
+import { RemovedStores } from "./removed-stores.ts";
 
 /** Counters since the start. */
 export class RaftStoreStats {
@@ -27,6 +29,7 @@ export class Runtime {
   readonly world: World;
   readonly engine: Engine;
   readonly options: RaftStoreOptions;
+  readonly removedStores: RemovedStores;
   readonly stats = new RaftStoreStats();
   /** Distinguishes this process from earlier ones of the store, whose questions may be answered late. */
   readonly life: number;
@@ -43,6 +46,7 @@ export class Runtime {
   constructor(world: World, engine: Engine, options: RaftStoreOptions, events: Events) {
     this.world = world;
     this.engine = engine;
+    this.removedStores = new RemovedStores(engine);
     this.options = options;
     this.#events = events;
     this.life = 1 + world.random.below(2 ** 31 - 1);

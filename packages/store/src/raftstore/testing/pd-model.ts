@@ -105,7 +105,9 @@ export class PdModel {
       storeHeartbeat: async (report) => {
         up();
         this.stores.set(report.storeId, report);
+        return { isRecovering: false };
       },
+      recoveryReport: async () => (up(), null),
       regionHeartbeat: (report) => {
         if (this.isDown || !this.takes(report)) return false;
         const known = this.regions.get(report.region.id);

@@ -30,7 +30,7 @@ export class Outbox {
   send(peer: Peer, message: Message): void {
     if (message.kind === "snapshot") return this.#events.onSnapshotNeeded(peer, message.to);
     const storeId = peer.storeOf.get(message.to);
-    if (storeId === undefined) return;
+    if (storeId === undefined || this.#uses.runtime.removedStores.has(storeId)) return;
     const { from: _from, to, term, ...body } = message;
     const sleep = (body.kind === "heartbeat" && peer.wantsSleep) || (body.kind === "heartbeatAnswer" && peer.isAsleep && !peer.isLeader);
     this.#uses.transport.send(this.#envelope(peer, { id: to, storeId }, { kind: "raft", term, body, sleep }));

@@ -1,0 +1,42 @@
+/** The state of every replica on this store, from which the placement driver plans an unsafe recovery. */
+import type { pdpb } from "@skein/placement/wire";
+import type { Input } from "@skein/rpc";
+import { decodeCommand, decodeRegionState, isAdministrative, regionStates } from "../core/codec.ts";
+import { regionToWire } from "../pd-link.ts";
+import type { Peer } from "../state/peer.ts";
+import type { Replicas } from "../state/replicas.ts";
+import type { Runtime } from "../state/runtime.ts";
+import { awaitReplicas } from "./await-replicas.ts";
+import { isForcedLeader } from "./forced-leaders.ts";
+
+export async function replicaReport(runtime: Runtime, { peers }: Replicas): Promise<Input<pdpb.StoreReport>> {
+  // Committed splits, merges and membership changes must show. Later commits are not awaited: healthy regions never stop.
+  const committed = new Map([...peers.values()].map((peer) => [peer, peer.raft.committed]));
+  await awaitReplicas(runtime, committed.keys(), (peer) => !peer.isInstalling && peer.applied >= (committed.get(peer) ?? 0));
+  const retired: pdpb.RetiredPeer[] = [];
+  for await (const block of runtime.engine.scan("local", regionStates))
+    for (const { value } of block) {
+      const { kind, region, peerId } = decodeRegionState(value);
+      if (kind === "tombstone") retired.push({ region_id: region.id, peer_id: peerId });
+    }
+  return { retired_peers: retired, peer_reports: [...peers.values()].filter((peer) => peer.isInitialized).map(peerReport) };
+}
+
+function peerReport(peer: Peer): Input<pdpb.PeerReport> {
+  const { raft, phase } = peer;
+  const mergeSources = peer.log.entries(peer.applied + 1, peer.log.lastIndex + 1, Number.POSITIVE_INFINITY).flatMap(({ data }) => {
+    const command = isAdministrative(data) ? decodeCommand(data) : null;
+    return command?.kind === "commitMerge" ? command.source.id : [];
+  });
+  const region = regionToWire(peer.region);
+  return {
+    raft_state: { hard_state: { term: raft.term, commit: raft.committed }, last_index: raft.lastIndex },
+    region_state:
+      phase.kind === "merging" ? { region, state: "Merging", merge_state: { target: regionToWire(phase.merge.target) } } : { region },
+    is_force_leader: isForcedLeader(peer),
+    has_commit_merge: mergeSources.length > 0,
+    applied_index: peer.applied,
+    last_term: raft.lastTerm,
+    merge_sources: mergeSources,
+  };
+}
