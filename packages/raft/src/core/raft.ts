@@ -268,8 +268,8 @@ export class Raft {
   }
 
   /**
-   * The process of the leader of `term` ended: it leads that term no more, and no lease of its rests on this peer's promise. `term` is what
-   * the leader's next life began with: a life never leads the term that it began with, so late word of it unseats nobody.
+   * No lease of the leader of `term` rests on this peer's promise any more: its process ended, or the lease is known to have run out.
+   * News about another term is ignored, so late news unseats nobody.
    */
   leaderGone(leader: PeerId, term: number): void {
     if (this.#role === "follower" && this.#leader === leader && this.#term === term) this.#leader = 0;

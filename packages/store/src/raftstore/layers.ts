@@ -24,6 +24,7 @@ import { ReplicaReads } from "./data/replica-reads.ts";
 import { Writes } from "./data/writes.ts";
 import { Duties } from "./inputs/duties.ts";
 import { Inbox } from "./inputs/inbox.ts";
+import { Liveness } from "./inputs/liveness.ts";
 import { PdActions } from "./inputs/pd-actions.ts";
 import { Reports } from "./inputs/reports.ts";
 import { Startup } from "./inputs/startup.ts";
@@ -149,7 +150,7 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
   const unsafeRecovery = new UnsafeRecovery({ ...data, forcedLeaders });
 
   const reports = new Reports({ ...snapshots, unsafeRecovery });
-  const all = { ...snapshots, orders, merging, regionChecks, logGc, reports };
+  const all = { ...snapshots, orders, merging, regionChecks, logGc, reports, liveness: new Liveness(turns) };
   return { ...all, inbox: new Inbox(all), duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
 
   function announceLeader(peer: Peer): void {

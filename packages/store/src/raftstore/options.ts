@@ -17,6 +17,8 @@ export interface RaftStoreOptions {
   readonly queuedBytesMax: number;
   /** `raft-store-max-leader-lease`; a third of it is left to the drift of clocks. 0: no leases. */
   readonly leaseMs: number;
+  /** `store-liveness-lease`: leaders of a store that is silent for this long are replaced. 0: after an election timeout. */
+  readonly storeLeaseMs: number;
   readonly logGcTicks: number;
   /** `raft-log-gc-threshold`: entries. */
   readonly logGcThreshold: number;
@@ -69,6 +71,7 @@ export const defaultRaftStoreOptions: RaftStoreOptions = {
   entryShareBytes: 256 * 1024,
   queuedBytesMax: 64 * mebibyte,
   leaseMs: 9_000,
+  storeLeaseMs: 2_000,
   logGcTicks: 3,
   logGcThreshold: 50,
   logGcCountMax: 196_608,

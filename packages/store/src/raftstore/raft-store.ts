@@ -64,6 +64,7 @@ export class RaftStore implements RegionKv, AsyncDisposable {
     pd.onConnected(() => reports.all());
     pd.onRoom(() => reports.sendWaiting());
     startup.findLeaders();
+    this.layers.liveness.start();
     runtime.every(runtime.options.tickMs, () => duties.tick());
   }
 

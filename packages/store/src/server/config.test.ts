@@ -101,6 +101,7 @@ wait-for-lock-timeout = "2s"
     ['[server]\nlabels = { zone = "a b" }', "server.labels"],
     ['[raftstore]\nraft-base-tick-interval = "fast"', "raft-base-tick-interval"],
     ["[raftstore]\nraft-election-timeout-ticks = 2", "must be greater than raft-heartbeat-ticks"],
+    ['[raftstore]\nstore-liveness-lease = "2ms"', "store-liveness-lease"],
     ['[raftstore]\nraft-store-max-leader-lease = "20s"', "raft-store-max-leader-lease"],
     ['[raftstore]\nraft-entry-max-size = "big"', "is not a size"],
     ["[raftstore]\nprevote = 1", "neither true nor false"],

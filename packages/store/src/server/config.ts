@@ -205,6 +205,8 @@ function finish(
       refuse("raftstore.raft-store-max-leader-lease", `must not be over the election timeout less a tick, ${leaseMax}ms`);
     values.set("raftstore.raft-store-max-leader-lease", leaseMax);
   }
+  const storeLeaseMs = integer("raftstore.store-liveness-lease");
+  if (storeLeaseMs > 0 && storeLeaseMs < 500) refuse("raftstore.store-liveness-lease", 'must be at least "500ms", or "0s" to turn it off');
   const splitBytes = integer("coprocessor.region-split-size");
   const maxBytes = integer("coprocessor.region-max-size");
   if (maxBytes === 0) values.set("coprocessor.region-max-size", Math.floor(splitBytes * 1.5));

@@ -103,6 +103,7 @@ export const keys: Readonly<Record<string, Key>> = {
   "raftstore.raft-log-reserve-max-ticks": integer(6, 1),
   "raftstore.raft-entry-cache-life-time": idle(duration("30s")),
   "raftstore.raft-store-max-leader-lease": duration("9s"),
+  "raftstore.store-liveness-lease": duration("2s"),
   "raftstore.hibernate-regions": bool(true),
   "raftstore.max-peer-down-duration": duration("10m", 1000),
   "raftstore.peer-stale-state-check-interval": duration("5m", 1000),

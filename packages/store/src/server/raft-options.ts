@@ -15,6 +15,7 @@ export function raftOptionsOf(config: ServerConfig): Partial<RaftStoreOptions> {
     inflightMax: raft("raft-max-inflight-msgs"),
     entryBytesMax: raft("raft-entry-max-size"),
     leaseMs: raft("raft-store-max-leader-lease"),
+    storeLeaseMs: raft("store-liveness-lease"),
     logGcTicks: ticks("raft-log-gc-tick-interval"),
     logGcThreshold: raft("raft-log-gc-threshold"),
     logGcCountMax: raft("raft-log-gc-count-limit"),

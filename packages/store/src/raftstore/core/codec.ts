@@ -306,6 +306,8 @@ export type EnvelopeBody =
   | { readonly kind: "removed" }
   /** The sender's peer was destroyed, and must be replaced by one with another id. */
   | { readonly kind: "gone" }
+  /** From store to store, with region 0: no read at the sender rests on a heartbeat that is older than `leaseMs`. */
+  | { readonly kind: "alive"; readonly leaseMs: number }
   /** Wakes a sleeping leader. */
   | { readonly kind: "wake" }
   /** The addressee's region was taken in by another one, for good: its group is no more. `epoch` is the one at which it was. */
@@ -343,6 +345,8 @@ const code = {
   wake: 22,
   merged: 23,
   began: 24,
+  // Sent as `began` of region 0, which 0.1.0 ignores. An unknown code would make it close the connection.
+  alive: 24,
 } as const;
 const sleepBit = 0x80;
 
@@ -358,6 +362,7 @@ export function encodeEnvelope(out: Encoder, envelope: Envelope): void {
   if (content.kind !== "raft") {
     head(code[content.kind]);
     if (content.kind === "merged") out.varint(content.targetId);
+    if (content.kind === "alive") out.varint(content.leaseMs).varint(0).varint(0);
     if (content.kind === "began") out.varint(content.life).varint(content.answers).varint(content.term);
     return;
   }
@@ -415,7 +420,10 @@ export function decodeEnvelope(input: Decoder): Envelope {
   if (kind === code.gone) return simple({ kind: "gone" });
   if (kind === code.wake) return simple({ kind: "wake" });
   if (kind === code.merged) return simple({ kind: "merged", targetId: input.varint() });
-  if (kind === code.began) return simple({ kind: "began", life: input.varint(), answers: input.varint(), term: input.varint() });
+  if (kind === code.began) {
+    const [life, answers, term] = [input.varint(), input.varint(), input.varint()];
+    return simple(regionId === 0 ? { kind: "alive", leaseMs: life } : { kind: "began", life, answers, term });
+  }
   const term = input.varint();
   return simple({ kind: "raft", term, body: decodeBody(input, kind), sleep: first !== kind });
 }

@@ -22,11 +22,15 @@ interface Uses {
 
 export class Reads {
   readonly #life: string;
+  readonly #leaseMs: number;
   #nextRead = 0;
   readonly #uses: Uses;
 
   constructor(uses: Uses) {
     this.#uses = uses;
+    const { leaseMs, storeLeaseMs } = uses.runtime.options;
+    // A third is left for the drift of clocks.
+    this.#leaseMs = (Math.min(leaseMs, storeLeaseMs === 0 ? leaseMs : storeLeaseMs) * 2) / 3;
     this.#life = `${uses.runtime.world.clock.nowMs()}.${uses.runtime.life}`;
   }
 
@@ -39,8 +43,7 @@ export class Reads {
     const isBehind = context.version > peer.region.version;
     if (!isBehind) replicas.checkVersion(peer, context.version);
     if (peer.phase.kind === "merging") throw peer.merging();
-    if (isLeader && !isBehind && peer.mayLeaseRead(runtime.world.clock.monotonicMs(), (runtime.options.leaseMs * 2) / 3))
-      runtime.stats.leaseReads++;
+    if (isLeader && !isBehind && this.#useLease(peer)) runtime.stats.leaseReads++;
     else {
       await this.#awaitReadIndex(peer, context.version, context.readTs ?? 0n);
       if (peer.region.version !== context.version) replicas.checkVersion(peer, context.version);
@@ -56,6 +59,18 @@ export class Reads {
       reader = new CountedReader(reader, peer.reads);
     }
     return { region, term, reader, [Symbol.dispose]: once(() => shared.release()) };
+  }
+
+  /** The lease may be shorter than the interval of heartbeats, so a region that is read renews it halfway. */
+  #useLease(peer: Peer): boolean {
+    const { runtime, turn } = this.#uses;
+    const nowMs = runtime.world.clock.monotonicMs();
+    if (!peer.mayLeaseRead(nowMs, this.#leaseMs)) return false;
+    if (nowMs > peer.leaseFromMs + this.#leaseMs / 2 && peer.rounds.length === 0 && !peer.isAsleep) {
+      peer.raft.ping();
+      turn.markDirty(peer);
+    }
+    return true;
   }
 
   #awaitReadIndex(peer: Peer, version: number, readTs: bigint): Promise<void> {

@@ -1,4 +1,5 @@
 /** Delivers the messages of other stores, and handles those whose replica is gone, not there yet, or asleep. */
+
 import type { Message } from "@skein/raft";
 import type { Envelope, EnvelopeBody } from "../core/codec.ts";
 import { isFromRemovedPeer, needsReplica, repliesOfTombstone } from "../core/messages.ts";
@@ -15,6 +16,7 @@ import type { Outbox } from "../turn/outbox.ts";
 import type { RollCall } from "../turn/roll-call.ts";
 import type { Sleep } from "../turn/sleep.ts";
 import type { Turn } from "../turn/turn.ts";
+import type { Liveness } from "./liveness.ts";
 import { isPending, type Reports } from "./reports.ts";
 
 interface Uses {
@@ -28,6 +30,7 @@ interface Uses {
   readonly lifecycle: Lifecycle;
   readonly snapshotSender: SnapshotSender;
   readonly orders: Orders;
+  readonly liveness: Liveness;
   readonly reports: Reports;
 }
 
@@ -39,10 +42,12 @@ export class Inbox {
   }
 
   deliver(envelope: Envelope): void {
-    const { runtime, replicas, outbox, turn, sleep, rollCall, lifecycle } = this.#uses;
+    const { runtime, replicas, outbox, turn, sleep, rollCall, lifecycle, liveness } = this.#uses;
     const { content, regionId, from, to, epoch } = envelope;
     if (runtime.isClosed || to.storeId !== runtime.storeId || runtime.removedStores.has(from.storeId)) return;
     replicas.silentStores.delete(from.storeId);
+    liveness.heard(envelope);
+    if (content.kind === "alive") return;
     const peer = replicas.peers.get(regionId) ?? this.#create(envelope);
     if (peer === undefined) return;
     switch (content.kind) {
@@ -67,8 +72,9 @@ export class Inbox {
   }
 
   unreachable(storeId: number): void {
-    const { replicas, sleep, snapshotSender } = this.#uses;
+    const { replicas, sleep, snapshotSender, liveness } = this.#uses;
     replicas.silentStores.add(storeId);
+    liveness.unreachable(storeId);
     snapshotSender.unreachable(storeId);
     for (const peer of replicas.peers.values()) {
       const there = peerOn(peer.region, storeId);

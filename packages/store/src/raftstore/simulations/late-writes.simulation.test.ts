@@ -56,7 +56,8 @@ test("S7: a write that another leader replaced does not come back when its store
     slow.engineMs = 20 + seed * 20;
     cluster.messages.heal();
     await cluster.until("the first one leads again", () => {
-      const now = leading();
+      const now = cluster.leader(id);
+      if (now === null) return false;
       if (now.store !== first.store) now.store.transferLeader(id, first.peer.id);
       return now.store === first.store && now.peer.hasAppliedOwnTerm;
     });

@@ -283,7 +283,7 @@ describe("a rule that is taken out turns runs red", () => {
 
   /** A leader is cut off while clients read from it; another one is elected and takes a write. Says what the old one answers. */
   async function readAtOldLeader(seed: number, leaseMs: number): Promise<"stale" | "fresh" | "refused" | "no two leaders"> {
-    const cluster = await started(seed, { options: { leaseMs, hibernate: false } });
+    const cluster = await started(seed, { options: { leaseMs, storeLeaseMs: 0, hibernate: false } });
     await put(cluster, "k001", "old");
     await cluster.sim.pass(cluster.random.below(2_000));
     const old = cluster.leader(first(cluster));

@@ -38,6 +38,7 @@ export interface ClusterConfig {
 const quick: Partial<RaftStoreOptions> = {
   tickMs: 100,
   leaseMs: 900,
+  storeLeaseMs: 600,
   logGcTicks: 5,
   logGcThreshold: 10,
   logReserveRounds: 3,

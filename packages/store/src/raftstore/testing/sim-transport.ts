@@ -14,19 +14,27 @@ export interface MessageFaults {
 export class SimMessages {
   readonly #clock: VirtualClock;
   readonly #random: Random;
+  /** A stream of its own, so that the steady beat of the stores does not shift the fate of other messages. */
+  readonly #beatRandom: Random;
   readonly #stores = new Map<number, TransportHandlers>();
   readonly #cuts = new Set<string>();
   faults: MessageFaults = { loss: 0, duplication: 0, delayMsMax: 2 };
+  /** Messages of regions; the signs of life of stores do not count. */
   sent = 0;
   readonly #sending = new Set<{ readonly to: number; readonly broken: (error: Error) => void }>();
 
   constructor(clock: VirtualClock, random: Random) {
     this.#clock = clock;
     this.#random = random;
+    this.#beatRandom = random.fork("beats");
   }
 
-  cut(a: number, b: number): void {
+  /** Loses all messages between two stores, and neither is notified. */
+  mute(a: number, b: number): void {
     this.#cuts.add(`${Math.min(a, b)}-${Math.max(a, b)}`);
+  }
+  cut(a: number, b: number): void {
+    this.mute(a, b);
     this.#stores.get(a)?.onUnreachable(b);
     this.#stores.get(b)?.onUnreachable(a);
   }
@@ -47,15 +55,14 @@ export class SimMessages {
   transport(started: (storeId: number) => void, isDead: () => boolean): StoreTransport {
     let storeId = 0;
     const out = new Encoder();
-    const waiting: { readonly to: number; readonly bytes: Uint8Array }[] = [];
-    const post = (to: number, bytes: Uint8Array): void => {
+    const waiting: { readonly to: number; readonly bytes: Uint8Array; readonly random: Random }[] = [];
+    const post = (to: number, bytes: Uint8Array, random: Random): void => {
       if (isDead()) return;
-      this.sent++;
       const from = storeId;
-      if (this.#isCut(from, to) || this.#random.chance(this.faults.loss)) return;
-      const copies = this.#random.chance(this.faults.duplication) ? 2 : 1;
+      if (this.#isCut(from, to) || random.chance(this.faults.loss)) return;
+      const copies = random.chance(this.faults.duplication) ? 2 : 1;
       for (let i = 0; i < copies; i++)
-        this.#clock.schedule(this.#random.float() * this.faults.delayMsMax, () => {
+        this.#clock.schedule(random.float() * this.faults.delayMsMax, () => {
           if (!this.#isCut(from, to)) this.#stores.get(to)?.onMessage(decodeEnvelope(new Decoder(bytes)));
         });
     };
@@ -72,12 +79,13 @@ export class SimMessages {
       },
       // As over TCP: it is as it was now, and what nobody flushes never goes out.
       send: (envelope) => {
+        if (envelope.regionId !== 0) this.sent++;
         out.clear();
         encodeEnvelope(out, envelope);
-        waiting.push({ to: envelope.to.storeId, bytes: out.take() });
+        waiting.push({ to: envelope.to.storeId, bytes: out.take(), random: envelope.regionId === 0 ? this.#beatRandom : this.#random });
       },
       flush: () => {
-        for (const { to, bytes } of waiting.splice(0)) post(to, bytes);
+        for (const { to, bytes, random } of waiting.splice(0)) post(to, bytes, random);
       },
       sendSnapshot: async (to, header, chunks, signal) => {
         const link = async () => {
