@@ -14,7 +14,7 @@ await runProcess({
     "dm-master -master-addr 127.0.0.1:8261 -data-dir ./master",
     "dm-master -config dm-master.toml",
   ]),
-  // A leader ends its lease, its last calls and its etcd: half a second each at the most.
+  // A leader releases its lease, finishes its calls and stops etcd, in at most half a second each.
   stopMsMax: 2_000,
   start: (world, config) => {
     const tls = readTls(config.tls, readPemFile);

@@ -16,7 +16,7 @@ await runProcess({
     "dm-worker -name w1 -worker-addr 127.0.0.1:8262 -join 127.0.0.1:8261",
     "dm-worker -config dm-worker.toml",
   ]),
-  // Subtasks write what they have read and their checkpoints; a target that is away is not waited for longer.
+  // Subtasks flush their changes and checkpoints. This limits the wait for an unreachable target.
   stopMsMax: 15_000,
   start: (world, config) => {
     const tls = readTls(config.tls, readPemFile);

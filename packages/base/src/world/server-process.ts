@@ -63,6 +63,8 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
   });
   const failed = (what: string, error: unknown) => {
     process.stderr.write(`${what}${error instanceof Error ? error.message : String(error)}\n`);
+    // A failed start is reported once, even if the log also goes to standard error.
+    if (what !== "" && options.log(launch.config).file === "") return;
     world.log.fatal(what === "" ? "the process cannot go on" : "fail to start", { error });
   };
   let server: RunningServer;

@@ -154,13 +154,13 @@ const commonFlags: readonly FlagDefinition[] = [
   { name: "log-level", kind: "text", help: "the same as -L" },
   { name: "log-file", kind: "text", help: "log to this file instead of standard error" },
   { name: "log-format", kind: "text", help: "text or json", defaultText: "text" },
-  { name: "ssl-ca", kind: "text", help: "path of the CA certificates that others are checked by" },
+  { name: "ssl-ca", kind: "text", help: "path of the CA certificates used to verify peers" },
   { name: "ssl-cert", kind: "text", help: "path of this node's certificate" },
   { name: "ssl-key", kind: "text", help: "path of this node's key" },
   { name: "cert-allowed-cn", kind: "list", help: "common names that may connect" },
-  { name: "advertise-addr", kind: "text", help: "address that is given to others, host:port" },
+  { name: "advertise-addr", kind: "text", help: "address to advertise, host:port" },
   { name: "name", kind: "text", help: "name of this member, unique in the cluster" },
-  { name: "join", kind: "text", help: "client addresses of the cluster's masters, with commas" },
+  { name: "join", kind: "text", help: "comma-separated addresses of the masters; a worker waits until one answers" },
 ];
 
 export const masterFlags: readonly FlagDefinition[] = [
@@ -169,7 +169,7 @@ export const masterFlags: readonly FlagDefinition[] = [
   { name: "data-dir", kind: "text", help: "folder of this master's data", defaultText: "default.<name>" },
   { name: "initial-cluster", kind: "text", help: "members of a new cluster: name=peer-url,…" },
   { name: "peer-urls", kind: "text", help: "addresses for the other masters", defaultText: "http://127.0.0.1:8291" },
-  { name: "advertise-peer-urls", kind: "text", help: "peer addresses that are given to others" },
+  { name: "advertise-peer-urls", kind: "text", help: "peer addresses to advertise" },
   { name: "max-txn-ops", kind: "number", help: "operations of one transaction in the metadata store", defaultText: "2048" },
   { name: "max-request-bytes", kind: "number", help: "bytes of one request to the metadata store" },
   { name: "auto-compaction-mode", kind: "text", help: "periodic or revision", defaultText: "periodic" },
@@ -186,7 +186,7 @@ export const workerFlags: readonly FlagDefinition[] = [
   {
     name: "keepalive-ttl",
     kind: "number",
-    help: "seconds without a sign of life after which the worker counts as gone",
+    help: "seconds without a keepalive before the worker is considered offline",
     defaultText: "60",
   },
   { name: "relay-keepalive-ttl", kind: "number", help: "the same for a worker that pulls relay logs", defaultText: "1800" },

@@ -210,7 +210,7 @@ class MasterProcess implements Master {
   }
 
   async close(): Promise<void> {
-    this.#log.info("master stops");
+    if (this.#server !== null) this.#log.info("master stops");
     this.#group.abort(new DOMException("the master is closed", "AbortError"));
     const ended = this.#group[Symbol.asyncDispose]();
     const patience = new AbortController();
@@ -221,7 +221,7 @@ class MasterProcess implements Master {
     // A store whose other members are gone answers nothing more: its end ends those who wait for it.
     await this.#store?.close();
     await ended;
-    this.#log.info("master stopped");
+    if (this.#server !== null) this.#log.info("master stopped");
   }
 
   async #campaignOn(store: Metastore, signal: AbortSignal): Promise<void> {

@@ -135,13 +135,13 @@ class WorkerProcess implements Worker {
   }
 
   async close(): Promise<void> {
-    this.#log.info("worker stops");
+    if (this.#server !== null) this.#log.info("worker stops");
     // Leaving the lease's scope stops the source gracefully, then revokes the lease.
     this.#group.abort(new DOMException("the worker is closed", "AbortError"));
     await this.#group[Symbol.asyncDispose]();
     await (await this.#store).close();
     await this.#server?.close(1000);
-    this.#log.info("worker stopped");
+    if (this.#server !== null) this.#log.info("worker stopped");
   }
 
   async #live(signal: AbortSignal): Promise<void> {

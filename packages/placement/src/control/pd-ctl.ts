@@ -93,6 +93,7 @@ async function readLines(world: World, options: PdCtlOptions, root: Command, fla
 /** A first word that is no command is a mistake; later ones are arguments. */
 function lineOf(root: Command, argv: readonly string[]): ParsedLine<Command> {
   const line = parseLine(root, argv);
+  if (line.path.length === 1 && line.args[0] === "help") return { ...lineOf(root, line.args.slice(1)), isHelp: true };
   if (line.path.length === 1 && line.args.length > 0 && !line.isHelp)
     throw new CommandLineError(`unknown command ${JSON.stringify(line.args[0])} for "${nameOf(root)}"`);
   return line;

@@ -205,7 +205,7 @@ class PdProcess implements PdServer {
   }
 
   async close(): Promise<void> {
-    this.#log.info("the placement driver stops");
+    if (this.#servers.length > 0) this.#log.info("the placement driver stops");
     this.#group.abort(new DOMException("the placement driver is closed", "AbortError"));
     await this.#group[Symbol.asyncDispose]();
     await this.#files?.close();
@@ -213,7 +213,7 @@ class PdProcess implements PdServer {
     for (const service of this.#services) service[Symbol.dispose]();
     this.#storage?.[Symbol.dispose]();
     await this.#parts?.close();
-    this.#log.info("the placement driver has stopped");
+    if (this.#servers.length > 0) this.#log.info("the placement driver has stopped");
   }
 
   async #campaignOn(store: Metastore, pd: Pd, members: Members, signal: AbortSignal): Promise<void> {

@@ -63,14 +63,14 @@ Usage:
 
 Flags:
   -A, --addr <host:port>                 address to listen on (default 127.0.0.1:20160)
-      --advertise-addr <host:port>       address that is given to others (default: --addr)
+      --advertise-addr <host:port>       address to advertise (default: --addr)
       --status-addr <host:port>          address of the status pages; "" for none (default 127.0.0.1:20180)
       --advertise-status-addr <host:port>
-      --pd, --pd-endpoints <list>        addresses of placement drivers, with commas
-  -s, --data-dir <path>                  folder of this store alone (default ./)
-      --labels <k=v,…>                   where the store stands: zone=east,host=h1
-      --capacity <size>                  of the disk that may be used; 0: all of it
-  -C, --config <path>                    configuration file (TOML); flags win over it
+      --pd, --pd-endpoints <list>        comma-separated addresses of placement drivers
+  -s, --data-dir <path>                  data folder, one per store (default ./)
+      --labels <k=v,…>                   location of the store: zone=east,host=h1
+      --capacity <size>                  disk space to use; 0 means the whole disk
+  -C, --config <path>                    configuration file (TOML); flags override it
       --config-check                     check the configuration and exit
       --print-sample-config              print all options with an effect, and their defaults, and exit
   -L, --log-level <level>                debug, info, warn, error, fatal (default info)
