@@ -86,7 +86,7 @@ export {
 } from "./logger.ts";
 export { isAbort, TaskGroup } from "./task-group.ts";
 export { unlessAborted } from "./unless-aborted.ts";
-export { type Build, builtFrom, isInstalled, skeinFolder } from "./world/build.ts";
+export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } from "./world/build.ts";
 export { freePort, isPortFree } from "./world/free-port.ts";
 export { logFile } from "./world/log-file.ts";
 export { nodeClock, nodeDisk, nodeWorld } from "./world/node-world.ts";

@@ -39,7 +39,7 @@ read_arguments() {
         option=${1%%=*}
         kind=$(kind_of_option "$option")
         case $kind:$1 in
-          :*) refuse "unknown option: $option" ;;
+          :*) refuse_unknown "$option" ;;
           switch:*=*) refuse "$option takes no value" ;;
           switch:*) options="$options $option" ;;
           *=*) read_value "${1#*=}" ;;
@@ -77,7 +77,7 @@ read_word() {
       find "$root/packages" "$root/tests" -name '*.test.ts' | grep -iF -e "${filter%:[0-9]*}" >/dev/null ||
         refuse "no test file has \"$1\" in its path"
       ;;
-    *) refuse "unknown option: $1" ;;
+    *) refuse_unknown "$1" ;;
   esac
   words="$words $1"
 }
@@ -96,6 +96,13 @@ is_among() {
     [ "$member" != "$1" ] || return 0
   done
   return 1
+}
+
+refuse_unknown() {
+  if is_among "${1#--}" "$(sed -n '/^ctl commands/,/^$/s/^  \([a-z-]*\).*/\1/p' "$pages/$command.txt")"; then
+    refuse "$1 is for a running $command: ./skein $command ctl ${1#--} …"
+  fi
+  refuse "unknown option: $1"
 }
 
 refuse() {

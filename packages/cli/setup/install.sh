@@ -67,23 +67,22 @@ provide_tools() {
     unlock
   fi
   require "$1"
-  missing=$(missing_of "$2")
-  [ -z "$missing" ] || say "continuing without$missing; $(remedy "$missing")"
+  [ -z "$(missing_of "$2")" ] || say "continuing, although optional $(remedy "$2")"
 }
 
 require() {
-  missing=$(missing_of "$1")
-  [ -z "$missing" ] || die "not ready: missing$missing; $(remedy "$missing")"
+  [ -z "$(missing_of "$1")" ] || die "not ready: $(remedy "$1")"
 }
 
 remedy() {
   packages=$(missing_packages_of "$1")
   if [ -z "$packages" ]; then
+    printf 'test servers are missing:%s; ' "$(missing_of "$1")"
     if can_write; then echo "see $setup_log"; else echo "$root is not writable, so run ./skein setup --all as its owner"; fi
   elif command -v apt-get >/dev/null; then
-    echo "run as root: apt-get update && apt-get install --no-install-recommends$packages"
+    echo "packages are missing; run as root: apt-get update && apt-get install --no-install-recommends$packages"
   else
-    echo "these are Debian's package names, so install your system's equivalents"
+    echo "packages are missing; install your system's equivalents of Debian's$packages"
   fi
 }
 
@@ -128,7 +127,7 @@ install_libraries() {
 install_packages() {
   packages=$(missing_packages_of "$1")
   if [ -z "$packages" ] || ! can_use_apt; then return 0; fi
-  say "installing$packages with apt-get (progress: .cache/setup.log)"
+  say "installing$packages with apt-get (may take a minute or more; progress: .cache/setup.log)"
   echo "$packages" >>"$unfinished"
   : >"$setup_log"
   if ! apt_install $packages; then

@@ -24,7 +24,7 @@ export interface Io {
   out(line: string): void;
   /** A line to standard error. */
   err(line: string): void;
-  /** Text as it is to standard output, for views that are drawn over. */
+  /** Raw text to standard output, for views that are redrawn. */
   write(text: string): void;
   readonly isTerminal: boolean;
   /** Width of the terminal at the moment; 100 when it is not known. */

@@ -1,4 +1,4 @@
-/** Flags of the front door's commands: `node:util` parses, this gives types and messages. */
+/** Flag parsing by `node:util`, with types and short error messages. */
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { UsageError } from "./command.ts";
 

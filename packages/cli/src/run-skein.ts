@@ -23,12 +23,12 @@ export async function runSkein(commands: readonly Command[]): Promise<void> {
   const interrupted = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(name, () => {
-      if (interrupted.signal.aborted) process.exit(130); // asked twice: at once; children and temporary folders go with this process
+      if (interrupted.signal.aborted) process.exit(130); // second signal; children and temporary folders are cleaned up on exit
       io.err("skein: stopping …");
       interrupted.abort(new DOMException(`ended by ${name}`, "AbortError"));
     });
 
-  // whoever read the output has gone (`… | head`): nobody is left to work for
+  // Stop when the reader of the output has gone, as in `… | head`.
   for (const stream of [process.stdout, process.stderr])
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code !== "EPIPE") throw error;

@@ -10,9 +10,9 @@ import { launchServer, type ServerProcess } from "./server-process.ts";
 import { openSql, type SqlRow, sql } from "./sql.ts";
 
 export interface DatabaseServerOptions {
-  /** Kept at the end, and used again when it holds data. Unless given: a temporary folder that is removed at the end. */
+  /** Kept afterwards, and reused if it holds data. Default: a temporary folder. */
   readonly dataFolder?: string;
-  /** Over the defaults (`core/settings.ts`): `{ "binlog-format": "ROW" }`. */
+  /** Override the defaults in `core/settings.ts`: `{ "binlog-format": "ROW" }`. */
   readonly settings?: ServerSettings;
   readonly gtid?: boolean;
   /** Default utf8mb4. */
@@ -21,11 +21,11 @@ export interface DatabaseServerOptions {
   readonly password?: string;
   readonly port?: number;
   readonly serverId?: number;
-  /** Which of the family's servers; `releases.ts` has the usual ones. */
+  /** The defaults are in `releases.ts`. */
   readonly release?: ServerRelease;
   /** Another unpacked tree to take the server from. */
   readonly tree?: string;
-  /** Ends the start. */
+  /** Aborts the start. */
   readonly signal?: AbortSignal;
 }
 
@@ -35,7 +35,7 @@ export interface DatabaseServer extends ServerProcess {
   /** An account with all privileges. */
   readonly user: string;
   readonly password: string;
-  /** Statements on a connection of their own, with a client that is not the house's. */
+  /** Runs statements on a new connection, with a client that is independent of Skein's own. */
   sql(text: string, options?: { readonly database?: string }): Promise<SqlRow[]>;
 }
 
@@ -80,7 +80,7 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
       await world.disk.writeFileAtomic(credentialsFile, password);
       await world.disk.writeFileAtomic(firstFile, firstStatements(user, password));
     }
-    await world.disk.makeFolder(temporaryFolder); // who makes a data folder takes its own one away again
+    await world.disk.makeFolder(temporaryFolder); // initialising the data folder removed it
   } catch (error) {
     await cleanUp();
     throw error;
@@ -90,7 +90,7 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
     ...asRoot(),
     ...baseFolder(program),
     `--datadir=${dataFolder}`,
-    // Its own: a MariaDB that starts deletes the temporary tables of all servers that share the folder, and they crash.
+    // Private, because a starting MariaDB deletes the temporary tables of all servers that share the folder, which crashes them.
     tmpdirFlag(temporaryFolder),
     ...serverArguments({
       family,
@@ -141,7 +141,7 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
 
 const signalOf = ({ signal }: DatabaseServerOptions) => (signal === undefined ? {} : { signal });
 
-/** Seen from the data folder, where servers run: they take a whole path for a list when it has a colon. */
+/** Relative to the data folder, because servers read a path that contains a colon as a list. */
 const tmpdirFlag = (temporaryFolder: string) => `--tmpdir=../${basename(temporaryFolder)}`;
 
 /** Settings that can only be chosen when the data folder is made. */
@@ -166,7 +166,7 @@ async function createDataFolder(
 /**
  * A fresh data folder takes a server seconds to make; a copy of one takes a fraction. The first one of each server is kept
  * as a template in the cache; it is put there by a rename, so that others see it whole or not at all.
- * Null where nothing can be kept: a checkout that is read-only, or another user's.
+ * Returns null if the cache cannot be written.
  */
 async function findTemplate(
   world: World,
@@ -244,8 +244,8 @@ function mysqlInitialiser(program: Program): Initialiser {
 }
 
 /**
- * What `mariadb-install-db` feeds to the server. That script itself splits paths at their spaces, and starts programs by their paths,
- * where a tree's loader has to be in between.
+ * Feeds the server the same input as `mariadb-install-db`. That script cannot be used: it splits paths at spaces, and
+ * bypasses the loader of an unpacked tree.
  */
 async function mariadbInitialiser(world: World, program: Program): Promise<Initialiser> {
   const share = join(program.basedir ?? "/usr", "share");
@@ -274,7 +274,7 @@ async function firstFile(world: World, paths: readonly string[]): Promise<string
 /** Below `share/`; it depends on the release and on who packed it. */
 const mariadbSystemFolders = ["mariadb", "mysql", ""];
 
-/** Statements of the release that make its system tables; the texts of HELP are left out. Since MariaDB 11 the names begin with its own. */
+/** Scripts that create the system tables, without the HELP texts. Their prefix is `mariadb_` since MariaDB 11, `mysql_` before. */
 const mariadbSystemFiles = [
   "system_tables.sql",
   "performance_tables.sql",

@@ -23,7 +23,7 @@ export const serverErrors = {
     class: "servers",
     scope: "internal",
     level: "high",
-    message: (folder: string) => `no folder can be made in ${folder}`,
-    workaround: "Let TMPDIR name a folder that exists, can be written, and has 2 GB to spare.",
+    message: (folder: string) => `cannot create a folder in ${folder}`,
+    workaround: "Set TMPDIR to a writable folder with 2 GB of free space.",
   }),
 } as const;

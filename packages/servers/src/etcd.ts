@@ -14,7 +14,7 @@ export interface EtcdServer extends ServerProcess {
 }
 
 export interface EtcdOptions {
-  /** Kept at the end. Unless given: a temporary folder that is removed at the end. */
+  /** Kept afterwards. Default: a temporary folder. */
   readonly dataFolder?: string;
   readonly name?: string;
   readonly port?: number;

@@ -5,8 +5,8 @@ import type { Child, World } from "@skein/base";
 import { serverErrors } from "./errors.ts";
 
 /**
- * A new folder under the system's temporary one, for this user only. It is removed when this process ends in any way. Its name tells
- * whose it is: those that are left all the same, as after a loss of power, are removed by the next one.
+ * Creates a private temporary folder that is removed however this process ends. The name contains the process id, so that a
+ * later run can remove folders left by a power failure.
  */
 export async function makePrivateFolder(world: World, what: string): Promise<string> {
   const path = join(tmpdir(), `skein-${what}-${process.pid}-${Buffer.from(world.random.bytes(6)).toString("hex")}`);
@@ -21,16 +21,16 @@ export async function makePrivateFolder(world: World, what: string): Promise<str
 }
 
 /**
- * Reads folders until its input ends, as it does with the process that holds the other end, and removes them. Servers die at the same
- * moment, and may still make a file: hence the tries.
+ * Collects paths until its input closes, which happens when the parent dies, then removes them. It retries because dying
+ * servers may still create files.
  */
 const remover = `while IFS= read -r path; do set -- "$@" "$path"; done
 for try in 1 2 3 4 5 6 7 8 9 10; do rm -rf -- "$@" 2>/dev/null && exit; sleep 0.2; done`;
 let removing: Child | null = null;
 
-/** Also when this process is killed. What has been removed or renamed by then does not matter. */
+/** Works even if this process is killed. The path need not exist by then. */
 export function removeAtEnd(world: World, path: string): void {
-  // a session of its own: what a terminal or a supervisor sends to the whole group does not reach it
+  // Detached, so that signals to the process group do not reach it.
   if (removing === null) {
     removing = world.processes.spawn("sh", ["-c", remover, "sh"], { detached: true, cwd: "/" });
     removing.stdin?.on("error", () => {}); // it was killed: the next process tidies up
@@ -39,7 +39,7 @@ export function removeAtEnd(world: World, path: string): void {
 }
 
 async function removeAbandoned(world: World): Promise<void> {
-  if ((await world.disk.stat("/proc/self")) === null) return; // no Linux: who lives is not known
+  if ((await world.disk.stat("/proc/self")) === null) return; // without /proc, live processes cannot be identified
   for (const name of await world.disk.list(tmpdir())) {
     const pid = /^skein-[a-z-]+-(\d+)-[0-9a-f]{12}$/.exec(name)?.[1];
     if (pid === undefined || (await world.disk.stat(`/proc/${pid}`)) !== null) continue;

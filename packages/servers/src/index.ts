@@ -8,7 +8,7 @@ export {
 } from "./database-server.ts";
 export { serverErrors } from "./errors.ts";
 export { type EtcdOptions, type EtcdServer, startEtcd, whyNotEtcd } from "./etcd.ts";
-export { logEnd, makePrivateFolder } from "./folders.ts";
+export { logEnd, makePrivateFolder, removeAtEnd } from "./folders.ts";
 export { cpuSecondsOf, cpuSecondsOfEndedChildren, listeningPorts, memoryOf } from "./process-figures.ts";
 export { cacheFolder, checkoutFolder, endsWithUs, findProgram, findProgramInTree, type Program } from "./program.ts";
 export type { ServerRelease } from "./releases.ts";

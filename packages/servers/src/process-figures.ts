@@ -1,33 +1,33 @@
-/** What the kernel says of a process: `man 5 proc`. Linux only. */
+/** Process statistics from `/proc`. Linux only. */
 import { join } from "node:path";
 import type { World } from "@skein/base";
 
-/** Its clock ticks in these; the kernel says 100 on every machine of today. */
+/** USER_HZ, which is 100 on all supported architectures. */
 const ticksPerSecond = 100;
-/** Fields of `/proc/PID/stat` behind the name, from 0: user time, and the system's after it; the same of children that were waited for. */
+/** Indexes in `/proc/PID/stat`, counted from after the name: utime and cutime. The system time follows each. */
 const ownTimeField = 11;
 const endedChildrenField = 13;
 
-/** Processor time of all of them together, of the user's and the system's kind, in seconds. */
+/** Total user and system time of the processes, in seconds. */
 export async function cpuSecondsOf(world: World, pids: readonly number[]): Promise<number> {
   let sum = 0;
   for (const pid of pids) sum += await cpuSeconds(world, String(pid), ownTimeField);
   return sum;
 }
 
-/** The same of this process's children that have ended. */
+/** Total user and system time of this process's finished children. */
 export function cpuSecondsOfEndedChildren(world: World): Promise<number> {
   return cpuSeconds(world, "self", endedChildrenField);
 }
 
 async function cpuSeconds(world: World, pid: string, field: number): Promise<number> {
   const stat = await textOf(world, `/proc/${pid}/stat`);
-  // the name may have blanks: fields are counted behind it
+  // The name may contain spaces, so fields are counted from its end.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[field]) + Number(fields[field + 1])) / ticksPerSecond;
 }
 
-/** Resident MiB of the process now, and at most so far. Throws when it has ended. */
+/** Current and peak resident memory in MiB. Throws if the process has ended. */
 export async function memoryOf(world: World, pid: number): Promise<{ readonly nowMib: number; readonly peakMib: number }> {
   const status = await textOf(world, `/proc/${pid}/status`);
   const mib = (name: string): number => {
@@ -38,11 +38,11 @@ export async function memoryOf(world: World, pid: number): Promise<{ readonly no
   return { nowMib: mib("VmRSS"), peakMib: mib("VmHWM") };
 }
 
-/** TCP ports of IPv4 that a process listens at. */
+/** IPv4 TCP ports that a process listens on. */
 export async function listeningPorts(world: World, pid: number): Promise<number[]> {
   const folder = `/proc/${pid}/fd`;
   const open = (await world.disk.list(folder)).map((name) => join(folder, name));
-  // one that was closed meanwhile makes the program fail, and is no socket that listens
+  // The exit code is ignored: a descriptor may have been closed in the meantime.
   const { stdout } = await world.processes.run("readlink", open);
   const sockets = new Set(stdout.split("\n").map((link) => /^socket:\[(\d+)\]$/.exec(link)?.[1]));
   const lines = (await textOf(world, `/proc/${pid}/net/tcp`)).split("\n").slice(1);

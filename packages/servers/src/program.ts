@@ -1,7 +1,7 @@
 /** Where a server program is, and how it is run so that it ends with this process. */
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { isInstalled, skeinFolder, type World } from "@skein/base";
+import { isWritableCheckout, skeinFolder, type World } from "@skein/base";
 
 /** A command line without the arguments of the program itself. */
 export interface Program {
@@ -11,11 +11,11 @@ export interface Program {
   readonly basedir: string | null;
 }
 
-/** Root of the checkout; of an installation, the folder where `bin/` is, too. */
+/** Root of the checkout or installation. */
 export const checkoutFolder = skeinFolder();
 
-/** For what can be made again. An installation may belong to somebody else: its users have a folder of their own. */
-export const cacheFolder = isInstalled ? join(homedir(), ".cache", "skein") : join(checkoutFolder, ".cache");
+/** For files that can be recreated. Users of an installation or a read-only checkout each have their own. */
+export const cacheFolder = isWritableCheckout() ? join(checkoutFolder, ".cache") : join(homedir(), ".cache", "skein");
 
 const systemFolders = ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin", "/usr/libexec", "/opt/mysql/bin"];
 
@@ -29,8 +29,8 @@ export async function findProgram(world: World, name: string): Promise<Program |
 }
 
 /**
- * A program of an unpacked tree. One of Debian packages is run by the tree's own loader and libraries: it needs no chroot,
- * hence no root, and sees the machine's files. One that its makers built for every Linux (`bin/` at the root) runs as it is.
+ * Finds a program in an unpacked tree. A tree of Debian packages runs with its own loader and libraries, so it needs neither
+ * chroot nor root. A generic Linux build (`bin/` at the top) runs directly.
  * Null when the tree has no such program.
  */
 export async function findProgramInTree(world: World, tree: string, name: string): Promise<Program | null> {
@@ -54,5 +54,5 @@ export async function endsWithUs(world: World, program: Program): Promise<Progra
   return { ...program, command: guard.command, args: ["--pdeathsig", "SIGKILL", program.command, ...program.args] };
 }
 
-/** Root must name itself to the database servers; others run as who they are. */
+/** Database servers refuse to run as root without this flag. */
 export const asRoot = (): readonly string[] => (process.getuid?.() === 0 ? ["--user=root"] : []);

@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import type { ServerFamily } from "./core/settings.ts";
-import { cacheFolder, findProgram, findProgramInTree, type Program } from "./program.ts";
+import { checkoutFolder, findProgram, findProgramInTree, type Program } from "./program.ts";
 
-/** `mariadb`: the one that is installed on the machine. The others are trees that `./skein setup` unpacks. */
+/** `mariadb` is the one installed on the machine. The others are trees that `./skein setup --all` unpacks. */
 export type ServerRelease = "mariadb" | "mariadb-11" | "mysql-8" | "mysql-9";
 
 interface Release {
@@ -16,7 +16,7 @@ interface Release {
   readonly tree: string | null;
 }
 
-const tree = (name: ServerRelease): string => join(cacheFolder, name);
+const tree = (name: ServerRelease): string => join(checkoutFolder, ".cache", name);
 
 const releases: Readonly<Record<ServerRelease, Release>> = {
   mariadb: { family: "mariadb", program: "mariadbd", title: "mariadbd", tree: null },
@@ -26,7 +26,7 @@ const releases: Readonly<Record<ServerRelease, Release>> = {
 };
 
 /**
- * What a family's server is when nobody names a release: the installed MariaDB, MySQL 9. `SKEIN_MARIADB=mariadb-11` and
+ * The defaults are the installed MariaDB and MySQL 9. `SKEIN_MARIADB=mariadb-11` and
  * `SKEIN_MYSQL=mysql-8` choose others, so that every test can be run against them.
  */
 const defaultReleases: Readonly<Record<ServerFamily, ServerRelease>> = {
@@ -47,7 +47,7 @@ function chosen(variable: string, usual: ServerRelease): ServerRelease {
 export interface FoundServer {
   /** Null when it is not on this machine. */
   readonly program: Program | null;
-  /** What is missing then. */
+  /** Its name in error messages. */
   readonly title: string;
 }
 

@@ -16,7 +16,7 @@ export interface ServerProcess extends AsyncDisposable {
   readonly isRunning: boolean;
   /** Sends a signal; waits for the end of the process unless the signal only stops or continues it. */
   kill(signal: KillSignal): Promise<void>;
-  /** In order: SIGTERM, and SIGKILL when it takes longer than 60 s. The data stays. */
+  /** Sends SIGTERM, then SIGKILL after 60 s. Keeps the data. */
   stop(): Promise<void>;
   /** Stops it when it runs, then starts it on the same data and port, and waits until it answers. */
   restart(): Promise<void>;
@@ -32,9 +32,9 @@ export interface LaunchOptions {
   /** Resolves when the server answers, rejects when it does not yet. */
   readonly probe: (port: number) => Promise<void>;
   readonly readyTimeoutMs: number;
-  /** Ends the first start. */
+  /** Aborts the first start. */
   readonly signal?: AbortSignal;
-  /** Called once, after the last end of the process. */
+  /** Called once, after the process has stopped for good. */
   readonly cleanUp: () => Promise<void>;
 }
 
@@ -51,7 +51,7 @@ export async function launchServer(world: World, options: LaunchOptions): Promis
       await server.kill("SIGKILL");
       if (options.signal?.aborted === true) triesLeft = 1;
       const portTaken = /address already in use|bind on TCP\/IP port/i.test(await logEnd(world, options.logFile));
-      if (triesLeft > 1 && portTaken) continue; // somebody was quicker: the next one
+      if (triesLeft > 1 && portTaken) continue; // another process took the port; try a new one
       await options.cleanUp();
       throw error;
     }
@@ -91,7 +91,7 @@ class Launched implements ServerProcess {
     if (child === undefined) return;
     child.kill(signal);
     if (signal === "SIGSTOP" || signal === "SIGCONT" || signal === "SIGHUP") return;
-    await child.exited.catch(() => {}); // it never started: `restart` tells
+    await child.exited.catch(() => {}); // `restart` reports a failure to start
   }
 
   async stop(): Promise<void> {
@@ -108,7 +108,7 @@ class Launched implements ServerProcess {
     await this.start();
   }
 
-  /** Until it answers. */
+  /** Resolves when the server answers. */
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     const { program, logFile, dataFolder, args, probe, readyTimeoutMs } = this.#options;
@@ -141,7 +141,7 @@ class Launched implements ServerProcess {
           failure,
         );
       }
-      await this.#world.clock.sleep(50, signal); // it can only be asked
+      await this.#world.clock.sleep(50, signal); // there is no readiness event to wait for
     }
   }
 

@@ -68,7 +68,7 @@ test("the folder of a process that is killed goes with it", async () => {
   expect(signal).toBe("SIGKILL");
   const path = stdout.trim();
   expect(path).toContain("skein-test-");
-  for (let tries = 0; tries < 100 && (await world.disk.stat(path)) !== null; tries++) await world.clock.sleep(50); // it can only be asked
+  for (let tries = 0; tries < 100 && (await world.disk.stat(path)) !== null; tries++) await world.clock.sleep(50); // there is no event to wait for
   expect(await world.disk.stat(path)).toBeNull();
 });
 

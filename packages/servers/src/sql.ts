@@ -34,7 +34,7 @@ export async function openSql(endpoint: SqlEndpoint, options: { readonly databas
       return bytes === null ? null : bytes.toString(isUtf8(bytes) ? "utf8" : "latin1");
     },
   });
-  connection.on("error", () => {}); // the statement that runs rejects; there is nobody else to tell
+  connection.on("error", () => {}); // reported by the running statement
   return {
     query: async (sql) => {
       const [result] = await connection.query<RowDataPacket[]>(sql);

@@ -1,6 +1,6 @@
 /** What this program was built from, and where it lies: in a checkout, or in an installation that was packed from one. */
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { accessSync, constants } from "node:fs";
 import { join, resolve } from "node:path";
 
 export interface Build {
@@ -18,6 +18,16 @@ export const isInstalled = typeof SKEIN_BUILD !== "undefined";
 /** The folder with `bin/`. */
 export const skeinFolder = (): string => resolve(import.meta.dirname, isInstalled ? ".." : "../../../..");
 
+/** False in an installation, and in a checkout that is read-only or belongs to another user. */
+export function isWritableCheckout(): boolean {
+  try {
+    accessSync(skeinFolder(), constants.W_OK);
+    return !isInstalled;
+  } catch {
+    return false;
+  }
+}
+
 const unknown: Build = { commit: "None", time: "None" };
 let known: Build | undefined = typeof SKEIN_BUILD === "undefined" ? undefined : SKEIN_BUILD;
 
@@ -28,9 +38,8 @@ export function builtFrom(): Build {
 }
 
 function askGit(folder: string): Build {
-  if (!existsSync(join(folder, ".git"))) return unknown; // else git would tell of a repository around this folder
   try {
-    const text = execFileSync("git", ["-C", folder, "log", "-1", "--format=%H %ct"], {
+    const text = execFileSync("git", ["--git-dir", join(folder, ".git"), "log", "-1", "--format=%H %ct"], {
       encoding: "utf8",
       stdio: ["ignore", "pipe", "ignore"],
     });

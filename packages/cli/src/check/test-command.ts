@@ -49,7 +49,7 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
     const startedMs = world.clock.monotonicMs();
     if (suite.name === clientSuite) await build?.ended;
     signal.throwIfAborted();
-    using _progress = isLong ? tellProgress(context, suite.name, logFile, filters.length === 0) : null;
+    using _progress = isLong ? reportProgress(context, suite.name, logFile, filters.length === 0) : null;
     const counts = await suite.run(context, logFile);
     const seconds = ((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1);
     if (counts.passed + counts.failed + counts.notRun.length > 0 || filters.length === 0)
@@ -65,23 +65,23 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
   return failed === 0 ? 0 : 1;
 }
 
-/** A suite of a long run: when it begins, and each minute how many test files are through. */
-function tellProgress({ world, io }: CommandContext, name: string, logFile: string, isWhole: boolean): Disposable {
+/** Announces a suite of a long run, and reports its progress every minute. */
+function reportProgress({ world, io }: CommandContext, name: string, logFile: string, isWhole: boolean): Disposable {
   const minutes = isWhole ? longMinutes[name] : undefined;
   if (minutes !== undefined) io.out(`${name.padEnd(12)} begins, about ${minutes} minutes`);
   const startedMs = world.clock.monotonicMs();
   let isOver = false;
-  const tell = async () => {
+  const report = async () => {
     const { files, tests, failed } = progressOf(await logEnd(world, logFile, Number.POSITIVE_INFINITY));
     const minutesSoFar = Math.round((world.clock.monotonicMs() - startedMs) / 60_000);
     if (!isOver)
       io.out(
-        `${name.padEnd(12)} ${minutesSoFar} min: ${files} files with ${tests} tests are through${failed === 0 ? "" : `, ${failed} failed`}`,
+        `${name.padEnd(12)} ${minutesSoFar} min: ${files} files with ${tests} tests finished${failed === 0 ? "" : `, ${failed} failed`}`,
       );
   };
   const next = () =>
     world.clock.timer(progressMs, () => {
-      void tell().catch(() => {}); // it only tells: the log may not be there yet
+      void report().catch(() => {}); // the log may not exist yet
       timer = next();
     });
   let timer = next();
@@ -97,13 +97,13 @@ const clientSuite = "clients";
 const buildLogBytesMax = 64 * 1024;
 
 /**
- * Compiles the stock clients beside the other suites, on what these leave idle: at the lowest priority, so that none of them waits for
- * it. What fails here is tried again, and told, by the clients' own suite.
+ * Compiles the standard clients while the other suites run, at the lowest priority so as not to slow them down.
+ * The clients' own suite retries and reports a failed build.
  */
 function startClientBuild({ world, signal }: CommandContext): Disposable & { readonly ended: Promise<void> } {
   const program = join(checkoutFolder, "tests", "clients", "prepare.ts");
   const child = world.processes.spawn("setsid", ["nice", "-n", "19", process.execPath, program], { cwd: checkoutFolder });
-  // it reads nothing: the end of its input is its order to end, with its compilers
+  // Closing its input stops it and its compilers.
   const end = () => void child.stdin?.end();
   signal.addEventListener("abort", end, { once: true });
   let text = "";
@@ -195,7 +195,7 @@ const staticSuites: readonly Suite[] = [
   shell,
 ];
 
-/** Releases beside the usual ones (`packages/servers/src/releases.ts`), and the tests of what speaks to them. */
+/** The non-default releases (`packages/servers/src/releases.ts`), and the tests that use them. */
 const otherServers = { SKEIN_MARIADB: "mariadb-11", SKEIN_MYSQL: "mysql-8" };
 const serverTests = ["packages/servers", "packages/mysql", "packages/migration"];
 
@@ -209,8 +209,8 @@ function testSuites(filters: readonly string[], env: Readonly<Record<string, str
 }
 
 /**
- * Test files at once: as many as there are processors. Where every file starts many processes of its own, two on any machine: one at a
- * time leaves 40 % of two processors idle, as elections and restarts are waited for.
+ * One test file per processor. End-to-end files start many processes, so two run at once on any machine: one alone leaves
+ * 40 % of two processors idle while it waits for elections and restarts.
  */
 const filesAtOnce = (project: string): string => (project === "e2e" ? "2" : "100%");
 

@@ -1,5 +1,5 @@
 /**
- * Are two servers' tables equal, row by row and byte by byte? Both sides are asked with the same statements over a plain client
+ * Compares the tables of two servers row by row and byte by byte. Both get the same statements through a plain client
  * that shares no code with the migration. Nobody may write meanwhile.
  */
 import { openSql, type SqlEndpoint, type SqlSession } from "@skein/servers";
@@ -34,11 +34,11 @@ export interface TableComparison {
 
 export interface CompareOptions {
   readonly signal?: AbortSignal;
-  /** Rows of a range. */
+  /** Rows per range. */
   readonly chunkRows?: number;
-  /** Differences of a table that are kept. */
+  /** How many differences to keep per table. */
   readonly differencesMax?: number;
-  /** Columns that only the target has are no difference (routes with extracted columns make them). */
+  /** Ignore columns that only the target has, such as those extracted by routes. */
   readonly ignoreTargetColumns?: readonly string[];
   onProgress?(pair: TablePair, rows: number): void;
 }

@@ -18,12 +18,12 @@ const mariadbMissing =
 const task = "demo";
 const sourceId = "demo-source";
 const pollMs = 1_000;
-/** While copying the target's statistics are looked at more often than dmctl is asked: the kill is to come in the middle. */
+/** During the copy the target is polled more often than dmctl, so that the kill does not come too late. */
 const looksPerPoll = 4;
 /** The worker is killed when this part of the rows has arrived. */
 const killAt = 0.3;
 const stallTimeoutMs = 90_000;
-/** 24 days: as long as a timer can be. */
+/** 24 days, the longest possible timer. */
 const keepMs = 2 ** 31 - 1;
 
 export const demoCommand: Command = {
@@ -35,7 +35,7 @@ export const demoCommand: Command = {
       keep: { type: "boolean", default: false },
     });
     if (positionals.length > 0) throw new UsageError(`unknown option: ${positionals[0]}`);
-    const rows = numberFlag("rows", values.rows, { byDefault: 2_000_000, min: 1_000, max: 1_000_000_000 });
+    const rows = numberFlag("rows", values.rows, { byDefault: 1_000_000, min: 1_000, max: 1_000_000_000 });
     const seconds = numberFlag("seconds", values.seconds, { byDefault: 10, min: 0, max: 86_400 });
     return async () => {
       if ((await whyNotDatabase(context.world, "mariadb")) !== null) throw new Error(mariadbMissing);
@@ -68,10 +68,10 @@ async function runDemo(context: CommandContext, { rows, seconds, keep, folder }:
   await using target = await startMariadb(world, { ...options, dataFolder: join(folder, "target") });
 
   const tables = demoTables(rows);
-  screen.say(`making ${grouped(rows)} rows in ${tables.length} tables of ${demoSchemas.length} schemas on the source`);
+  screen.say(`generating ${grouped(rows)} rows in ${tables.length} tables of ${demoSchemas.length} schemas on the source`);
   const generateMs = world.clock.monotonicMs();
   await generate(source, tables, signal);
-  screen.say(`made in ${since(generateMs).toFixed(1)} s`);
+  screen.say(`generated in ${since(generateMs).toFixed(1)} s`);
 
   await using cluster = await startCluster(world, folder, { workers: 2 });
   screen.say("starting dm-master and two dm-workers");
@@ -86,7 +86,7 @@ async function runDemo(context: CommandContext, { rows, seconds, keep, folder }:
     const stopWriting = new AbortController();
     const progress = new Progress(world, target, tables);
     const writer = startWriter(context, group, source, tables, stopWriting.signal, (counts) => progress.wrote(counts));
-    screen.say(`the application writes from now on; starting task "${task}" (task-mode: all)`);
+    screen.say(`the application is now writing; starting task "${task}" (task-mode: all)`);
     const copyMs = world.clock.monotonicMs();
     await cluster.dmctl(["start-task", join(folder, "task.yaml")], working);
 
@@ -100,10 +100,10 @@ async function runDemo(context: CommandContext, { rows, seconds, keep, folder }:
     const copySeconds = since(copyMs);
     const copied = tables.reduce((sum, table) => sum + table.rows, 0);
     screen.say(
-      `copied ${grouped(copied)} rows in ${copySeconds.toFixed(1)} s: ${grouped(Math.round(copied / copySeconds))} rows/s${takeOver === null ? "" : ", with the take-over in between"}`,
+      `copied ${grouped(copied)} rows in ${copySeconds.toFixed(1)} s: ${grouped(Math.round(copied / copySeconds))} rows/s${takeOver === null ? "" : ", including the take-over"}`,
     );
 
-    screen.say(`following the application for ${seconds} s; a column is added meanwhile`);
+    screen.say(`replicating live changes for ${seconds} s, including an ALTER TABLE`);
     await source.sql("ALTER TABLE crm.contact ADD COLUMN rating TINYINT NOT NULL DEFAULT 3 AFTER kind");
     progress.isFollowing = true;
     await followLog({ world, cluster, screen, signal: working, view }, (nowMs, startMs) => nowMs - startMs >= seconds * 1000);
@@ -162,7 +162,7 @@ async function generate(source: DatabaseServer, tables: readonly DemoTable[], si
   const takePieces = async () => {
     await using session = await openSql(source);
     using _ended = onAbort(signal, () => session.destroy());
-    // these rows are the past: they need not be in the log that is followed
+    // The initial rows are copied, so they need not be in the binlog.
     await session.query("SET SESSION sql_log_bin = 0, SESSION time_zone = '+00:00', NAMES utf8mb4");
     for (let piece = pieces.shift(); piece !== undefined; piece = pieces.shift()) {
       signal.throwIfAborted();
@@ -172,7 +172,7 @@ async function generate(source: DatabaseServer, tables: readonly DemoTable[], si
   try {
     await Promise.all([takePieces(), takePieces()]);
   } finally {
-    signal.throwIfAborted(); // rather than what a destroyed connection says
+    signal.throwIfAborted(); // report the interruption, not the destroyed connection
   }
 }
 
@@ -206,7 +206,7 @@ async function untilReady(world: World, cluster: DmCluster, signal: AbortSignal)
     const answer = await cluster.ask(["list-member", "--worker"], signal);
     const workers = answer?.members?.flatMap(({ worker }) => worker?.workers ?? []) ?? [];
     if (workers.filter(({ stage }) => stage !== "offline").length === cluster.workers.length) return;
-    for (const each of [cluster.master, ...cluster.workers]) if (!each.isRunning) throw new Error(`${each.name} has ended by itself`);
+    for (const each of [cluster.master, ...cluster.workers]) if (!each.isRunning) throw new Error(`${each.name} exited unexpectedly`);
     if (world.clock.monotonicMs() > endMs) throw new Error("the workers did not join within 60 s");
     await world.clock.sleep(200, signal);
   }
@@ -222,7 +222,7 @@ function startWriter(
 ): Promise<WriterCounts> {
   const rowsOf = (name: string) => tables.find((table) => table.name === name)?.rows ?? 1;
   const done = Promise.withResolvers<WriterCounts>();
-  done.promise.catch(() => {}); // the group tells, too
+  done.promise.catch(() => {}); // the group reports the failure
   group.spawn(async (signal) => {
     try {
       const options = {
@@ -262,7 +262,7 @@ class Progress {
     this.#startedMs = world.clock.monotonicMs();
   }
 
-  /** No more is written: when the last heartbeat is there, nothing lags. */
+  /** Writing has stopped, so the lag is zero once the last heartbeat arrives. */
   ended(counts: WriterCounts): void {
     this.#written = counts;
     this.#hasEnded = true;
@@ -272,12 +272,12 @@ class Progress {
     this.#written = counts;
   }
 
-  /** From now until `false` the lag is one of replication, not of the copy. */
+  /** While true, lag samples count as replication lag. */
   set isFollowing(value: boolean) {
     this.#isFollowing = value;
   }
 
-  /** The longest lag in the second half of the time of following: the first half catches up with what the copy left. */
+  /** The highest lag in the second half of replication; the first half works off the backlog from the copy. */
   get lagMaxMs(): number {
     return Math.max(0, ...this.#lagsMs.slice(this.#lagsMs.length >> 1));
   }
@@ -354,17 +354,17 @@ const partOf = (view: DemoView) =>
   );
 
 interface TakeOver {
-  /** Part of the rows that was in the target when the worker was killed, rows of its open transactions included. */
+  /** Fraction of the rows in the target when the worker was killed, including uncommitted ones. */
   readonly killedAt: number;
-  /** What of it was committed, so that the next worker found it. */
+  /** Fraction that was committed, from which the next worker resumes. */
   readonly keptPart: number;
   /** From the kill until rows arrive again. */
   readonly seconds: number;
 }
 
 /**
- * Until the copy is over; kills the worker that copies when a part of the rows is there, and sees who goes on. Null when there are so
- * few rows that the copy is over sooner.
+ * Watches the copy to its end, kills the active worker partway, and measures the take-over.
+ * Returns null if the copy finishes before the kill.
  */
 async function followCopy(following: Following): Promise<TakeOver | null> {
   const { world, cluster, screen, signal } = following;
@@ -398,7 +398,7 @@ async function followCopy(following: Following): Promise<TakeOver | null> {
       if (worker !== killed.process.name && worker !== "" && (isRising || isCopied)) {
         takeOver = { killedAt: killed.part, keptPart: lowest, seconds: (nowMs - killed.atMs) / 1000 };
         screen.say(
-          `${worker} goes on after ${takeOver.seconds.toFixed(1)} s with the ${percent(lowest)} that were committed; starting ${killed.process.name} again as the spare one`,
+          `${worker} resumes after ${takeOver.seconds.toFixed(1)} s from the ${percent(lowest)} already committed; restarting ${killed.process.name} as the standby`,
         );
         await killed.process.start();
       }
@@ -406,7 +406,7 @@ async function followCopy(following: Following): Promise<TakeOver | null> {
     previous = part;
     if (isCopied && (killed === null || takeOver !== null)) {
       screen.clear();
-      if (takeOver === null) screen.say("the copy was over before a worker could be killed: more --rows show a take-over");
+      if (takeOver === null) screen.say("the copy was over before a worker could be killed; raise --rows to see a take-over");
       return takeOver;
     }
     await world.clock.sleep(pollMs / looksPerPoll, signal);
@@ -467,7 +467,7 @@ function showVerdict(screen: Screen, results: readonly TableComparison[], figure
       `  meanwhile   ${grouped(figures.transactions)} transactions of the application, the last ones applied ${figures.drainSeconds.toFixed(1)} s after it stopped`,
       `  lag         at most ${Math.round(figures.lagMaxMs)} ms while following`,
       `  compared    ${grouped(rows)} rows on both sides in ${figures.compareSeconds.toFixed(1)} s`,
-      `  all in all  ${figures.wholeSeconds.toFixed(0)} s`,
+      `  total       ${figures.wholeSeconds.toFixed(0)} s`,
     ].join("\n"),
   );
 }

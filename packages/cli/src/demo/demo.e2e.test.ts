@@ -42,14 +42,15 @@ test("migrates under load, survives kill -9 of the worker, and ends with both si
   const { code } = await demo.child.exited;
   expect(demo.text()).toContain("EQUAL: every row of the source is in the target");
   expect(demo.text()).toMatch(/kill -9 worker-\d in the middle of the copy, at \d+ %/);
-  expect(demo.text()).toMatch(/worker-\d goes on after [\d.]+ s with the \d+ % that were committed/);
+  expect(demo.text()).toMatch(/worker-\d resumes after [\d.]+ s from the \d+ % already committed/);
   expect(code).toBe(0);
 });
 
-test("so few rows that no worker can be killed in time are copied all the same", async () => {
+test("the smallest allowed number of rows works", async () => {
   const demo = startDemo(["--rows", "1000", "--seconds", "0"]);
   const { code } = await demo.child.exited;
-  expect(demo.text()).toContain("the copy was over before a worker could be killed");
+  // On a busy machine even this copy may last long enough for the kill.
+  expect(demo.text()).toMatch(/the copy was over before a worker could be killed|worker-\d resumes after/);
   expect(demo.text()).toContain("EQUAL: every row of the source is in the target");
   expect(code).toBe(0);
 });
@@ -58,12 +59,12 @@ test("a second signal at once, as `timeout` sends it, leaves no file either", as
   const folder = await mkdtemp(join(tmpdir(), "skein-demo-test-"));
   try {
     const demo = startDemo([], folder);
-    await demo.waitFor("making");
+    await demo.waitFor("generating");
     demo.child.kill("SIGTERM");
     await demo.waitFor("stopping");
     demo.child.kill("SIGTERM");
     expect((await demo.child.exited).code).toBe(130);
-    while ((await readdir(folder)).length > 0) await world.clock.sleep(50); // who tidies up is another process: it can only be asked
+    while ((await readdir(folder)).length > 0) await world.clock.sleep(50); // a detached process cleans up, so there is no event to wait for
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -73,7 +74,7 @@ test("an interrupt ends all that was started, and leaves no file", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-demo-test-"));
   try {
     const demo = startDemo(["--rows", "1_000_000"], folder);
-    await demo.waitFor("the application writes from now on");
+    await demo.waitFor("the application is now writing");
     demo.child.kill("SIGINT");
     expect((await demo.child.exited).code).toBe(130);
     const { stdout } = await world.processes.run("ps", ["-eo", "args"]);

@@ -1,33 +1,33 @@
-/** Where the demo tells its story: lines that stay, and on a terminal a view below them that is drawn over. */
+/** Console output: permanent lines and, on a terminal, a live view below them. */
 import type { Io } from "../command.ts";
 import { type DemoView, renderLine, renderView } from "./core/view.ts";
 
 export interface Screen {
   /** A line that stays. */
   say(text: string): void;
-  /** The view, drawn over the last one; without a terminal a line now and then. */
+  /** Redraws the view; without a terminal, prints an occasional line. */
   show(view: DemoView): void;
-  /** Lines that are drawn over. Nothing without a terminal. */
+  /** Replaces the live lines. Does nothing without a terminal. */
   draw(lines: readonly string[]): void;
-  /** Takes the view away. */
+  /** Erases the view. */
   clear(): void;
 }
 
-/** What has scrolled off the top cannot be drawn over: a view never has more lines than the terminal. */
+/** Lines that scroll off the top cannot be redrawn, so a view must fit the terminal. */
 function shortened(lines: readonly string[], linesMax: number): readonly string[] {
   if (lines.length <= linesMax) return lines;
   const kept = Math.max(0, linesMax - 1);
   return [...lines.slice(0, kept), `… ${lines.length - kept} more lines in a taller terminal`].slice(0, Math.max(0, linesMax));
 }
 
-/** Without a terminal: one line of so many views. */
+/** Without a terminal, only every nth view is printed. */
 const viewsPerLine = 5;
 
 export function createScreen(io: Io): Screen {
   let drawn: readonly string[] = [];
   let views = 0;
   const clear = () => {
-    // a terminal that was made narrower since has broken the lines anew
+    // Lines have wrapped if the terminal was narrowed since they were drawn.
     const rows = drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / io.columns)), 0);
     if (rows > 0) io.write(`\u001b[${rows}A\u001b[J`);
     drawn = [];

@@ -15,15 +15,15 @@ export interface WriterOptions {
   readonly customers: number;
   readonly orders: number;
   readonly products: number;
-  /** The rest of the two cores is for the migration. */
+  /** Limited, to leave processor time for the migration. */
   readonly transactionsPerSecond: number;
-  /** Ends the writing in order: after a transaction. */
+  /** Stops the writer after its current transaction. */
   readonly stop: AbortSignal;
 }
 
 const heartbeatMs = 200;
 
-/** Runs until `stop`; gives what was written. `onCommit` hears of each transaction. */
+/** Runs until `stop` and returns what was written. Calls `onCommit` after each transaction. */
 export async function runWriter(
   world: World,
   source: SqlEndpoint,

@@ -5,16 +5,16 @@ import { checkoutFolder, makePrivateFolder } from "@skein/servers";
 import { helpFolder, packageVersion } from "../release.ts";
 import { type Bundles, makeBundles } from "./bundles.ts";
 import { mustRun } from "./must-run.ts";
-import { type Program, programs } from "./programs.ts";
+import { programs } from "./programs.ts";
 
-/** `x64` → `amd64`, as the field's packages are named. */
+/** Architecture names as used by Debian and TiUP packages. */
 const machineNames: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
 
-/** The archive of this name holds all programs; others hold the one that they are called by. */
+/** This archive holds all programs; each of the others holds the one it is named after. */
 export const wholeArchive = "skein";
 
 /**
- * Makes the archives; each is `<name>-v<version>-linux-<machine>.tar.gz` and unpacks to one folder, `<name>`. Gives their paths in the
+ * Builds `<name>-v<version>-linux-<machine>.tar.gz`, which unpacks to the folder `<name>`, and yields the paths in the
  * order of the names. The same commit gives the same bytes.
  */
 export async function* makeArchives(world: World, names: readonly string[], outFolder: string): AsyncGenerator<string> {
@@ -24,11 +24,11 @@ export async function* makeArchives(world: World, names: readonly string[], outF
     const bundleFolder = join(folder, "bundles");
     const bundles = await makeBundles(world, bundleFolder);
     for (const name of names) {
-      const held = name === wholeArchive ? programs : programs.filter((program) => program.name === name);
+      const held = name === wholeArchive ? programs : [name];
       await layOut(world, { name, programs: held, folder: join(folder, name), bundles, bundleFolder });
       const path = join(outFolder, `${name}-v${version}-linux-${machineNames[process.arch] ?? process.arch}.tar.gz`);
       const archive = join(folder, "package.tar.gz");
-      // the same content gives the same bytes: sorted names, no owner, no time, no mode of whoever packs
+      // For reproducible archives: sorted names, fixed owner, time and modes.
       const flags = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=@0", "--mode=a+rX,u+w,go-w", "-I", "gzip -n -6"];
       await mustRun(world, "tar", [...flags, "-cf", archive, "-C", folder, name]);
       await mustRun(world, "mv", ["-f", archive, path]);
@@ -42,13 +42,13 @@ export async function* makeArchives(world: World, names: readonly string[], outF
 
 interface Layout {
   readonly name: string;
-  readonly programs: readonly Program[];
+  readonly programs: readonly string[];
   readonly folder: string;
   readonly bundles: Bundles;
   readonly bundleFolder: string;
 }
 
-/** As in a checkout, commands are in `bin/`; the one that the archive is called by lies on top. */
+/** Commands are in `bin/`, as in a checkout. The one that the archive is named after is also at the top level. */
 async function layOut(world: World, { name, programs: held, folder, bundles, bundleFolder }: Layout): Promise<void> {
   const [bin, lib] = [join(folder, "bin"), join(folder, "lib")];
   for (const each of [bin, lib]) await world.disk.makeFolder(each);
@@ -56,10 +56,10 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   const launcher = ["#!/bin/sh", `exec "$(dirname -- "$(readlink -f -- "$0")")/bin/run" ${name} "$@"`, ""].join("\n");
   await world.disk.writeFileAtomic(join(folder, name), launcher, { mode: 0o755 });
   await copy(
-    ["run", "node.sh", ...held.map((program) => program.name)].map((file) => join(checkoutFolder, "bin", file)),
+    ["run", "node.sh", ...held].map((file) => join(checkoutFolder, "bin", file)),
     bin,
   );
-  const files = new Set(["LICENSES.txt", ...held.flatMap((program) => bundles.filesOf.get(program.name) ?? [])]);
+  const files = new Set(["LICENSES.txt", ...held.flatMap((program) => bundles.filesOf.get(program) ?? [])]);
   await copy(
     [...files].map((file) => join(bundleFolder, file)),
     lib,
@@ -73,10 +73,10 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   }
   const nodeLicence = join(process.execPath, "../../LICENSE");
   if ((await world.disk.stat(nodeLicence)) !== null) await copy([nodeLicence], join(lib, "LICENSE.node"));
-  if (held.some((program) => program.name === "tikv-server")) await copyEngine(world, lib, [`${process.platform}-${process.arch}`]);
+  if (held.includes("tikv-server")) await copyEngine(world, lib, [`${process.platform}-${process.arch}`]);
 }
 
-/** The storage engine is a library of machine code, which looks for itself beside the bundle. */
+/** The storage engine is a native addon, which is looked up next to the bundle. */
 export async function copyEngine(world: World, lib: string, platforms: readonly string[]): Promise<void> {
   const prebuilds = join(checkoutFolder, "node_modules/classic-level/prebuilds");
   await world.disk.makeFolder(join(lib, "prebuilds"));

@@ -15,9 +15,9 @@ export interface Bundles {
 }
 
 /** What all bundles have in common. */
-const common = async (world: World) =>
+export const commonOptions = async (world: World) =>
   ({
-    absWorkingDir: checkoutFolder, // names in the bundles are told from here, so that they are the same on every machine
+    absWorkingDir: checkoutFolder, // relative paths keep the bundles identical on every machine
     bundle: true,
     platform: "node",
     format: "esm",
@@ -27,7 +27,7 @@ const common = async (world: World) =>
     logLevel: "silent",
   }) as const satisfies BuildOptions;
 
-/** The commit alone would be no answer to "what runs here" when the sources were changed after it. */
+/** Marks the commit as dirty if the sources have uncommitted changes. */
 async function buildOf(world: World): Promise<Build> {
   const { commit, time } = builtFrom();
   if (commit === "None") return { commit, time }; // there is no git to ask
@@ -35,24 +35,24 @@ async function buildOf(world: World): Promise<Build> {
   return { commit: code === 0 && stdout !== "" ? `${commit}-dirty` : commit, time };
 }
 
-/** Libraries of the older module kind call `require` and `__dirname`, which modules lack. */
-const olderModules = [
+/** CommonJS libraries use `require` and `__dirname`, which ES modules lack. */
+export const commonJsGlobals = [
   'import { createRequire as createRequireOfBundle } from "node:module";',
   "const require = createRequireOfBundle(import.meta.url);",
   "const __filename = import.meta.filename, __dirname = import.meta.dirname;",
 ].join(" ");
 
-/** Of all programs; `<name>.mjs` in the folder starts one. */
+/** Bundles all programs; `<name>.mjs` in the folder starts one. */
 export async function makeBundles(world: World, folder: string): Promise<Bundles> {
   const { metafile } = await build({
-    ...(await common(world)),
-    entryPoints: Object.fromEntries(programs.map(({ name }) => [name, join(checkoutFolder, "bin", `${name}.ts`)])),
+    ...(await commonOptions(world)),
+    entryPoints: Object.fromEntries(programs.map((name) => [name, join(checkoutFolder, "bin", `${name}.ts`)])),
     outdir: folder,
     outExtension: { ".js": ".mjs" },
     chunkNames: "shared-[hash]",
     splitting: true,
     target: "node24",
-    banner: { js: olderModules },
+    banner: { js: commonJsGlobals },
   });
   await world.disk.writeFileAtomic(join(folder, "LICENSES.txt"), await licencesOf(world, Object.keys(metafile.inputs)), { mode: 0o644 });
   await world.disk.writeFileAtomic(join(folder, jqCode), await world.disk.readFile(join(checkoutFolder, jqFolder, jqCode)), {
@@ -68,26 +68,11 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     }
     return seen;
   };
-  return { filesOf: new Map(programs.map(({ name }) => [name, [...filesFrom(`${name}.mjs`)].sort()])) };
+  return { filesOf: new Map(programs.map((name) => [name, [...filesFrom(`${name}.mjs`)].sort()])) };
 }
 
-/**
- * Of the client of the region store, for programs of others. Its file can be read by every Node that has modules, so that one which is
- * too old is told so, and does not stumble over a word that it does not know.
- */
-export async function makeClientBundle(world: World, file: string): Promise<void> {
-  const refusal = '"skein/kvclient needs Node 24 or newer; this is Node " + process.versions.node';
-  await build({
-    ...(await common(world)),
-    entryPoints: [join(checkoutFolder, "packages/kvclient/src/npm.ts")],
-    outfile: file,
-    target: "node18",
-    banner: { js: `${olderModules}\nif (Number.parseInt(process.versions.node) < 24) throw new Error(${refusal});` },
-  });
-}
-
-/** The licences of the libraries that these files are of. */
-async function licencesOf(world: World, files: readonly string[]): Promise<string> {
+/** The licences of the libraries that these files belong to. */
+export async function licencesOf(world: World, files: readonly string[]): Promise<string> {
   const packages = new Set(files.flatMap((file) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? []));
   const parts: string[] = [];
   for (const path of [...packages].sort()) {

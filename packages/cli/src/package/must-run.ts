@@ -1,6 +1,6 @@
 import type { World } from "@skein/base";
 
-/** Runs a tool to its end; throws with what it said when it failed. */
+/** Runs a tool, and throws with its output if it fails. */
 export async function mustRun(world: World, ...[command, args, options]: Parameters<World["processes"]["run"]>): Promise<void> {
   const { code, stdout, stderr } = await world.processes.run(command, args, options);
   if (code !== 0) throw new Error(`${command} ended with code ${code}: ${`${stdout}${stderr}`.trim()}`);

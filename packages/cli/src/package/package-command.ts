@@ -6,11 +6,11 @@ import { parseFlags } from "../flags.ts";
 import { makeArchives, wholeArchive } from "./archive.ts";
 import { programs } from "./programs.ts";
 
-const names = [wholeArchive, ...programs.map(({ name }) => name).filter((name) => name !== wholeArchive)];
+const names = [wholeArchive, ...programs.filter((name) => name !== wholeArchive)];
 
 export const packageCommand: Command = {
   name: "package",
-  parse({ args, io, world }) {
+  parse({ args, io, world, signal }) {
     const { values, positionals } = parseFlags(args, { out: { type: "string" } });
     for (const name of positionals)
       if (!names.includes(name)) throw new UsageError(`unknown package: ${name}; choose from: ${names.join(", ")}`);
@@ -20,6 +20,7 @@ export const packageCommand: Command = {
       for await (const path of makeArchives(world, positionals.length > 0 ? positionals : names, outFolder)) {
         const facts = await world.disk.stat(path);
         io.out(`${path} (${((facts?.sizeBytes ?? 0) / 2 ** 20).toFixed(0)} MiB)`);
+        signal.throwIfAborted();
       }
       return 0;
     };

@@ -1,10 +1,9 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { builtFrom, nodeWorld } from "@skein/base";
+import { builtFrom, type Child, nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { makeArchives } from "./archive.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
 import { programs } from "./programs.ts";
 
@@ -25,8 +24,8 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "skein-package-test-"));
   [host, path, project] = [join(folder, "host"), join(folder, "bin"), join(folder, "project")];
   const unpack = async () => {
-    const archives: string[] = [];
-    for await (const archive of makeArchives(world, ["skein", "pd-ctl"], folder)) archives.push(archive);
+    await run("sh", ["-ec", 'umask 022; "$0" package skein pd-ctl --out packages', join(checkoutFolder, "skein")]);
+    const archives = (await readdir(join(folder, "packages"))).map((name) => join("packages", name));
     await run("sh", ["-ec", 'mkdir "$1" "$2"; ln -s /usr/bin/* "$2"; rm -f "$2"/node "$2"/np[mx]', "sh", host, path]);
     for (const archive of archives) await run("tar", ["-xf", archive, "-C", host]);
   };
@@ -38,16 +37,21 @@ beforeAll(async () => {
   };
   await Promise.all([unpack(), install()]);
 });
-afterAll(() => rm(folder, { recursive: true }));
-/** What a program of the unpacked archives is started with: nothing of this machine's Node is found by accident. */
+afterAll(async () => {
+  playground?.kill("SIGINT");
+  const ended = await playground?.exited;
+  await rm(folder, { recursive: true });
+  if (ended !== undefined && ended.code !== 0) throw new Error(`the playground exited with code ${ended.code}`);
+});
+/** Starts a program of the unpacked archives with no other Node in reach. */
 const onHost = (program: string, args: readonly string[]) =>
   ["env", ["-i", `PATH=${path}`, `HOME=${host}`, `TMPDIR=${host}`, join(host, program), ...args]] as const;
 
-test("each program says from which commit it is; an archive of one has it on top", async () => {
+test("every program reports its commit", async () => {
   expect((await readdir(host)).sort()).toEqual(["pd-ctl", "skein"]);
   const { commit, time } = builtFrom();
   expect(commit).toMatch(/^[0-9a-f]{40}$/);
-  const texts = [...programs.map(({ name }) => `skein/bin/${name}`), "skein/skein", "pd-ctl/pd-ctl"].map(async (program) => {
+  const texts = [...programs.map((name) => `skein/bin/${name}`), "skein/skein", "pd-ctl/pd-ctl"].map(async (program) => {
     const { code, stdout, stderr } = await world.processes.run(...onHost(program, ["-V"]));
     expect(code).toBe(0);
     return `${stdout}${stderr}`;
@@ -59,7 +63,11 @@ test("each program says from which commit it is; an archive of one has it on top
   }
 });
 
-test("the same sources give the same bundles, which name no folder of whoever packed them", async () => {
+test("other users can read the archives", async () => {
+  expect(await run("sh", ["-c", "stat -c %a packages packages/*"])).toBe("755\n644\n644\n");
+});
+
+test("the same sources give the same bundles, without paths of the build machine", async () => {
   const again = join(folder, "again");
   await makeBundles(world, again);
   const names = await readdir(again);
@@ -77,8 +85,13 @@ test("the archive migrates a database", async () => {
   expect(code).toBe(0);
 });
 
-test("the archive runs a region store, and the documented program writes to it and reads from it", async () => {
-  const playground = world.processes.spawn(...onHost("skein/skein", ["playground", "--network", "loopback"]));
+/** The address of a playground from the archive, started on first use. */
+const regionStore = () => (address ??= startPlayground());
+let address: Promise<string> | undefined;
+let playground: Child | undefined;
+
+function startPlayground(): Promise<string> {
+  playground = world.processes.spawn(...onHost("skein/skein", ["playground", "--network", "loopback"]));
   const endpoint = Promise.withResolvers<string>();
   let text = "";
   for (const stream of [playground.stdout, playground.stderr])
@@ -88,44 +101,106 @@ test("the archive runs a region store, and the documented program writes to it a
       if (found !== undefined) endpoint.resolve(found);
     });
   void playground.exited.then(({ code }) => endpoint.reject(new Error(`it ended with code ${code}:\n${text}`)));
-  try {
-    const page = await readFile(join(checkoutFolder, "docs/install.md"), "utf8");
-    const example = /```js\n([^]*?)```/.exec(page)?.[1]?.replace("127.0.0.1:2379", await endpoint.promise) ?? "";
-    for (const name of ["hello.mjs", "hello.mts"]) await writeFile(join(project, name), example);
-    const typed = run(
-      join(checkoutFolder, "node_modules/.bin/tsc"),
-      ["--noEmit", "--strict", "--module", "nodenext", "hello.mts"],
-      project,
-    );
-    expect(await run(process.execPath, ["hello.mjs"], project)).toBe("hello\n");
-    expect(await typed).toBe("");
-    const query = ["-u", await endpoint.promise, "store", "--jq", ".stores | type"];
-    for (const program of ["skein/bin/pd-ctl", "pd-ctl/pd-ctl"]) expect(await run(...onHost(program, query))).toBe('"array"\n');
-    expect(await run("npx", ["pd-ctl", ...query], project)).toBe('"array"\n');
-  } finally {
-    playground.kill("SIGINT");
-  }
-  expect((await playground.exited).code).toBe(0);
+  return endpoint.promise;
+}
+
+/** Saves the manual's example in a project, as JavaScript and as compiled TypeScript. Returns the files to run. */
+async function writeExamples(to: string): Promise<readonly string[]> {
+  const page = await readFile(join(checkoutFolder, "docs/install.md"), "utf8");
+  const example = /```js\n([^]*?)```/.exec(page)?.[1]?.replace("127.0.0.1:2379", await regionStore()) ?? "";
+  await writeFile(join(to, "hello.mjs"), example);
+  await writeFile(join(to, "typed.mts"), `${example}// @ts-expect-error keys are bytes\nexport const wrong = () => snapshot.get(1);\n`);
+  await run(join(checkoutFolder, "node_modules/.bin/tsc"), ["--strict", "--module", "nodenext", "typed.mts"], to);
+  return ["hello.mjs", "typed.mjs"];
+}
+
+test("the archive runs a region store, which the documented program uses as JavaScript and as TypeScript", async () => {
+  for (const file of await writeExamples(project)) expect(await run(process.execPath, [file], project)).toBe("hello\n");
+});
+
+test("pd-ctl --jq works from both archives and from npm", async () => {
+  const query = ["-u", await regionStore(), "store", "--jq", ".stores | type"];
+  for (const program of ["skein/bin/pd-ctl", "pd-ctl/pd-ctl"]) expect(await run(...onHost(program, query))).toBe('"array"\n');
+  expect(await run("npx", ["--no", "--", "pd-ctl", ...query], project)).toBe('"array"\n');
 });
 
 test("npm installs the commands, and nothing that only a checkout needs", async () => {
-  expect(await run("npx", ["dmctl", "--help"], project)).toContain("Usage:");
-  expect(await run("npx", ["skein", "demo", "--help"], project)).toContain("--rows");
-  expect(await run("npx", ["tikv-server", "-V"], project)).toContain(builtFrom().commit);
+  expect(await run("npx", ["--no", "--", "dmctl", "--help"], project)).toContain("Usage:");
+  expect(await run("npx", ["--no", "--", "skein", "demo", "--help"], project)).toContain("npx skein demo [options]");
+  expect(await run("npx", ["--no", "--", "tikv-server", "-V"], project)).toContain(builtFrom().commit);
   expect(await readdir(join(project, "node_modules"))).toEqual([".bin", ".package-lock.json", "skein"]);
   const installed = await readdir(join(project, "node_modules/skein"), { recursive: true });
-  expect(installed.filter((file) => /test|bench|src|(?<!\.d)\.m?ts$/.test(file))).toEqual([]);
+  expect(installed.filter((file) => /(test|bench)(?!\.txt$)|src|(?<!\.d)\.m?ts$/.test(file))).toEqual([]);
 });
 
-test("a Node that is too old is told so, and setting up a checkout builds nothing", async () => {
-  const old = join(folder, "old");
-  await world.disk.makeFolder(old);
-  await world.disk.writeFileAtomic(join(old, "node"), "#!/bin/sh\necho v20.1.0\n", { mode: 0o755 });
-  const command = ["-i", `PATH=${old}:${path}`, join(project, "node_modules/.bin/dmctl"), "--help"];
-  expect(await world.processes.run("env", command)).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining("Node 24 or newer is required"),
-  });
+test("without Node or npm, a command says what it needs", async () => {
+  const result = await world.processes.run("env", ["-i", `PATH=${path}`, join(project, "node_modules/.bin/dmctl"), "--help"]);
+  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("Node 24 or newer is required") });
+});
+
+test("setting up a checkout builds nothing", async () => {
   await run("npm", ["run", "prepare"], checkoutFolder);
   expect(await world.disk.stat(join(checkoutFolder, "lib"))).toBeNull();
+});
+
+describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
+  let home = "";
+  let env: readonly string[] = [];
+  const asUser = (...line: readonly string[]) => run("env", [...env, ...line], home);
+
+  beforeAll(async () => {
+    home = join(folder, "user");
+    const [tools, repository] = [join(folder, "tools"), join(folder, "repository")];
+    await run("npm", ["install", "--prefix", tools, "--prefer-offline", "--no-audit", `node-linux-${process.arch}@18.20.4`, "npm@9.2.0"]);
+    // A repository of the working tree, so that uncommitted changes are tested too.
+    const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
+      git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -qm snapshot`;
+    await run("sh", ["-ec", snapshot, "sh", repository], checkoutFolder);
+    // The new home has no Node in its cache, but npm keeps its registry settings and downloads.
+    const settings = ["cache", "userconfig", "globalconfig"].map(
+      async (name) => `npm_config_${name}=${(await world.processes.run("npm", ["config", "get", name])).stdout.trim()}`,
+    );
+    env = [
+      "-u",
+      "NODE_PATH",
+      `HOME=${home}`,
+      `PATH=${tools}/node_modules/.bin:${path}`,
+      "npm_config_prefer_offline=true",
+      "npm_config_update_notifier=false",
+      ...(await Promise.all(settings)),
+    ];
+    await world.disk.makeFolder(home);
+    await writeFile(join(home, "package.json"), "{}");
+    await asUser("npm", "install", "--no-audit", `git+file://${repository}`);
+  });
+
+  test("the commands download their own Node once, and leave the project's alone", async () => {
+    await rm(join(home, ".cache/skein"), { recursive: true });
+    expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v24/);
+    const demo = await asUser("npx", "--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0");
+    expect(demo).toContain("EQUAL: every row of the source is in the target");
+    expect(demo).not.toContain("installing");
+    expect(await asUser("npx", "-c", "node --version")).toBe("v18.20.4\n");
+  });
+
+  test("the documented program runs as JavaScript and as TypeScript", async () => {
+    for (const file of await writeExamples(home)) expect(await asUser("node", file)).toBe("hello\n");
+  });
+
+  test("the client handles splits, batches, scans and conflicts", async () => {
+    const program = `import { kvErrors, openKvClient } from "skein/kvclient";
+      const client = openKvClient({ endpoints: ["${await regionStore()}"] });
+      const keys = ["x1", "x2", "x3"].map((key) => Buffer.from(key));
+      await client.split([keys[1]]);
+      const loser = await client.begin();
+      await client.transact(async (transaction) => keys.forEach((key) => transaction.put(key, key)));
+      loser.put(keys[0], keys[1]);
+      console.log(await loser.commit().catch((error) => kvErrors.writeConflict.is(error)));
+      for await (const { value } of (await client.begin()).scan({ start: keys[0], end: keys[2] })) console.log(String(Buffer.from(value)));
+      await client.raw().batchPut(keys.map((key) => ({ key, value: key })));
+      console.log((await client.raw().batchGet(keys)).length);
+      await client.close();`;
+    await writeFile(join(home, "more.mjs"), program);
+    expect(await asUser("FORCE_COLOR=0", "node", "more.mjs")).toBe("true\nx1\nx2\n3\n");
+  });
 });

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { causeText, type World } from "@skein/base";
-import { cacheFolder } from "@skein/servers";
+import { cacheFolder, removeAtEnd } from "@skein/servers";
 
 export interface ControlRequest {
   readonly token: string;
@@ -56,6 +56,7 @@ export async function serveControl(
   });
   const path = controlFile(name);
   await world.disk.makeFolder(folder);
+  removeAtEnd(world, path);
   await world.disk.writeFileAtomic(path, JSON.stringify({ port: listener.port, token, pid: process.pid } satisfies ControlFile), {
     mode: 0o600,
   });

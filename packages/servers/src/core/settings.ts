@@ -1,4 +1,4 @@
-/** Settings of database servers: defaults, what the caller wants, and the command line that says it. */
+/** Default settings of database servers, and their command line. */
 
 export type ServerFamily = "mariadb" | "mysql";
 
@@ -54,7 +54,7 @@ export function serverArguments(options: SettingsOptions): string[] {
 /** Settings for which the empty text is a value. */
 const needsValue = new Set(["secure-file-priv", "sql-mode", "init-connect"]);
 
-/** First start: one administrator who may come from anywhere (the server listens on the loopback only), nobody without a password. */
+/** On first start, creates one administrator for any host (the server only listens on loopback) and leaves no passwordless account. */
 export function firstStatements(user: string, password: string): string {
   const account = `'${user}'@'%'`;
   return [

@@ -24,7 +24,7 @@ interface Report {
 /** A program that is not installed: `servers.programMissing`. */
 const missing = /\[code=90001:[^\]]*\], Message: ([^\n,]+)/;
 
-/** `log` is what vitest printed: only there is the error of a preparation inside a `describe`. */
+/** `log` is vitest's output, the only place that shows the error of a hook inside a `describe`. */
 export function countReport(text: string, root: string, log = ""): SuiteCounts {
   const report = JSON.parse(text) as Report;
   let passed = 0;
@@ -52,7 +52,7 @@ export function countReport(text: string, root: string, log = ""): SuiteCounts {
   return { passed, failed: failedNames.length, notRun, failedNames };
 }
 
-/** How far a run is, by what vitest prints when a file is through. */
+/** Progress of a run, from the line that vitest prints for each finished file. */
 export function progressOf(log: string): { readonly files: number; readonly tests: number; readonly failed: number } {
   let [files, tests, failed] = [0, 0, 0];
   for (const [, count = "0", bad = "0"] of log.matchAll(/^ [✓❯] .*\.test\.ts \((\d+) tests?(?: \| (\d+) failed)?.*\)/gmu)) {

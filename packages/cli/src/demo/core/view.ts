@@ -1,13 +1,13 @@
 /** The live view as lines of text. */
 
 export interface DemoView {
-  /** While following, all that was there at the start is copied; the application deletes and adds rows. */
+  /** "following" starts once the initial rows are copied. */
   readonly phase: "copying" | "following";
   readonly elapsedSeconds: number;
   readonly worker: string;
   readonly tables: readonly { readonly name: string; readonly rows: number; readonly totalRows: number }[];
   readonly rowsPerSecond: number;
-  /** Of the copy. */
+  /** Time left for the copy. */
   readonly etaSeconds: number | null;
   readonly written: { readonly transactions: number; readonly perSecond: number };
   /** Source commit → visible in the target, by a row that is written every 200 ms; null while it is not known. */

@@ -1,10 +1,11 @@
-/** Makes `lib/` of the npm package, which has built JavaScript. npm runs this when it packs a checkout, and not when one is set up. */
+/** Builds `lib/` of the npm package. Started by `setup/prepare-npm.sh`. */
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
 import { copyEngine } from "../archive.ts";
-import { makeBundles, makeClientBundle } from "../bundles.ts";
+import { makeBundles } from "../bundles.ts";
 import { mustRun } from "../must-run.ts";
+import { makeClientBundle } from "./client-bundle.ts";
 
 const world = nodeWorld();
 const lib = join(checkoutFolder, "lib");
@@ -18,7 +19,7 @@ await world.disk.remove(lib, { recursive: true });
 await world.disk.makeFolder(lib, { mode: 0o777 });
 await Promise.all([
   makeBundles(world, lib),
-  makeClientBundle(world, join(lib, "kvclient.mjs")),
+  makeClientBundle(world, lib),
   makeTypes(),
   copyEngine(world, lib, ["linux-x64", "linux-arm64", "darwin-x64+arm64"]),
 ]);

@@ -1,0 +1,219 @@
+/** The real `./skein` on a make-believe machine, whose apt-get, npm and Node only record what they are asked to do. */
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { nodeWorld } from "@skein/base";
+import { checkoutFolder } from "@skein/servers";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { helpFolder, helpText, versionText } from "./release.ts";
+
+const { processes } = nodeWorld();
+const commands = (await readdir(join(checkoutFolder, helpFolder)))
+  .map((page) => page.replace(".txt", ""))
+  .filter((name) => name !== "skein");
+
+/** Empty files in $M switch their faults on. */
+const fakes = {
+  id: '[ -e "$M/no-root" ] && echo 1000 || echo 0',
+  dpkg: `case $1 in
+    --configure) rm "$M/dpkg-interrupted" ;;
+    -s) [ ! -e "$M/dpkg-interrupted" ] && echo "Status: install ok installed" ;;
+  esac`,
+  "apt-get": `[ "$1" = install ] || exit 0
+  [ ! -e "$M/dpkg-interrupted" ] || { echo "E: dpkg was interrupted, you must manually run 'dpkg --configure -a'"; exit 100; }
+  for name; do [ ! -e "$M/no-$name" ] || { echo "E: Unable to locate package $name"; exit 100; }; done
+  for name; do
+    case $name in
+      install | -* | *=*) continue ;;
+      mariadb-server-core) program=mariadbd ;; mariadb-client-core) program=mariadb ;; etcd-server) program=etcd ;; *) program=$name ;;
+    esac
+    echo "$name" >>"$M/installed"
+    cp "$M/fakes/npm" "$M/path/$program"
+  done
+  [ ! -e "$M/kill-apt" ] || { mv "$M/kill-apt" "$M/dpkg-interrupted"; kill -TERM 0; }`,
+  npm: `[ ! -e "$M/offline" ] || { echo "npm error EAI_AGAIN https://ann:secret@mirror.example/node"; exit 1; }
+  while [ "$1" != --prefix ]; do shift; done
+  mkdir -p "$2/node_modules"
+  case $4 in
+    node-linux-*) bin=$2/node_modules/$(echo "$4" | sed 's/@.*//')/bin; mkdir -p "$bin"; cp "$M/fakes/node" "$bin"; echo node ;;
+    *) echo libraries ;;
+  esac >>"$M/installed"
+  [ ! -e "$M/kill-npm" ] || { rm "$M/kill-npm"; kill -TERM 0; }`,
+  node: `case $1:$3 in
+    --version:) echo v24.21.0 ;;
+    -e:) [ -d node_modules ] ;;
+    *:--check) [ ! -e "$M/bad-value" ] || exit 2 ;;
+    *) shift 2; echo "ran $*" ;;
+  esac`,
+};
+
+let machine = "";
+let checkout = "";
+beforeEach(async () => {
+  machine = await mkdtemp(join(tmpdir(), "skein-script-test-"));
+  checkout = join(machine, "ann's $code");
+  for (const folder of [checkout, join(machine, "fakes"), join(machine, "path")]) await mkdir(folder);
+  for (const [name, text] of Object.entries(fakes)) await writeFile(join(machine, "fakes", name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  const script = `cp -r --parents skein package.json bin ${helpFolder} packages/cli/setup bench/*.ts tests/house .ci "$2"
+    cd "$1"; : >installed; cp fakes/id fakes/dpkg fakes/apt-get path
+    for tool in cat cp dirname env find flock grep head ln mkdir mv readlink rm sed tail tr uname; do ln -s "$(command -v $tool)" path; done`;
+  expect(await processes.run("sh", ["-ec", script, "sh", machine, checkout], { cwd: checkoutFolder })).toMatchObject({ code: 0 });
+});
+afterEach(async () => {
+  await processes.run("chmod", ["-R", "u+w", machine]);
+  await rm(machine, { recursive: true });
+});
+
+/** In a process group of its own, which the fakes signal as `timeout` would. */
+function run(program: string, line: string, prefix: readonly string[] = []) {
+  const env = ["env", "-i", `M=${machine}`, `PATH=${machine}/path`, `SKEIN_SBIN=${machine}/path`];
+  return processes.run("setsid", ["-w", ...prefix, ...env, join(checkout, program), ...line.split(" ").filter(Boolean)], { cwd: machine });
+}
+const skein = (line: string) => run("skein", line);
+const given = (fault: string) => writeFile(join(machine, fault), "");
+const installed = async () => (await readFile(join(machine, "installed"), "utf8")).split("\n").filter(Boolean);
+const runtime = ["npm", "node", "libraries"];
+const mariadb = ["mariadb-server-core", "mariadb-client-core"];
+
+describe("without installing or writing anything", () => {
+  afterEach(async () => {
+    expect(await installed()).toEqual([]);
+    expect(await readdir(checkout)).not.toContain(".cache");
+  });
+
+  test.each(commands)("%s shows its help, and rejects unknown options and words", async (command) => {
+    expect((await skein("")).stdout).toContain(`\n  ${command} `);
+    for (const line of [`help ${command}`, `${command} --help`])
+      expect(await skein(line)).toMatchObject({ code: 0, stdout: helpText(command) });
+    expect(await skein(`${command} --dry-run`)).toMatchObject({
+      code: 2,
+      stderr: `skein: unknown option: --dry-run\nTry: ./skein ${command} --help\n`,
+    });
+    expect(await skein(`${command} extra-word`)).toMatchObject({ code: 2, stderr: expect.stringContaining("extra-word") });
+  });
+
+  test.each([
+    ["dmeo", "unknown command: dmeo"],
+    ["help dmeo", "unknown command: dmeo"],
+    ["demo --rows", "--rows needs a value"],
+    ["demo --rows --keep", "--rows needs a value"],
+    ["demo --rows=many", "--rows must be a whole number, not many"],
+    ["setup --all=no", "--all takes no value"],
+    ["playground --kill store-1", "./skein playground ctl kill"],
+    ["bench copy lag", "unknown option: lag"],
+    ["package *", "unknown package: *; choose from: dm-master"],
+  ])("%s is rejected", async (line, message) => {
+    expect(await skein(line)).toMatchObject({ code: 2, stdout: "", stderr: expect.stringContaining(message) });
+  });
+
+  test("the version is the one that an installation shows", async () => {
+    expect(await skein("--version")).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Release Version: v\d/) });
+    expect((await processes.run(join(checkoutFolder, "skein"), ["-V"])).stdout).toBe(versionText());
+  });
+
+  test("a user without root gets one command for everything that is missing", async () => {
+    await given("no-root");
+    const start = `skein: not ready: packages are missing; run as root: apt-get update && apt-get install --no-install-recommends npm ${mariadb.join(" ")}`;
+    expect(await skein("demo")).toMatchObject({ code: 1, stderr: `${start}\n` });
+    const { code, stderr } = await skein("setup --all");
+    expect([code, stderr.startsWith(start), stderr.split("\n").length]).toEqual([1, true, 2]);
+    const packages = stderr.trim().split("recommends ")[1]?.split(" ");
+    expect(packages).toEqual([...new Set(packages)]);
+  });
+
+  test("a program in bin/ points to the setup", async () => {
+    expect(await run("bin/dmctl", "--help")).toMatchObject({ code: 1, stderr: expect.stringContaining("skein setup") });
+  });
+});
+
+test.each([
+  ["setup", []],
+  ["package pd-server --out=x", []],
+  ["bench", []],
+  ["bench tso", []],
+  ["bench --runs 1 kv", ["etcd-server", "golang-go"]],
+  ["demo --rows 20_000 --keep", mariadb],
+  ["playground", ["iproute2"]],
+  ["playground --pd 3", ["etcd-server", "iproute2"]],
+  ["playground ctl --kill store-1", []],
+])("%s installs only what it needs", async (line, packages) => {
+  expect(await skein(line)).toMatchObject({ code: 0, stdout: line === "setup" ? "" : `ran ${line}\n` });
+  expect(await installed()).toEqual([...runtime, ...packages]);
+});
+
+test("CI installs the tools of the tests, and runs even if one is unavailable", async () => {
+  await given("no-shellcheck");
+  const { stdout, stderr } = await run(".ci/run", "");
+  expect(stdout).toBe("ran test\n");
+  expect(stderr).toMatch(/unpacking mysql-9[^]*unpacking mariadb-11[^]*continuing.* shellcheck/);
+  expect(await installed()).toEqual(expect.arrayContaining([...runtime, ...mariadb, "etcd-server", "etcd-client", "golang-go", "maven"]));
+});
+
+test("the command checks its values before servers are installed", async () => {
+  await given("bad-value");
+  expect((await skein("demo --rows 5")).code).toBe(2);
+  expect(await installed()).toEqual(runtime);
+  const check = (rows: string) =>
+    processes.run(process.execPath, [join(import.meta.dirname, "main.ts"), "--check", "demo", "--rows", rows]);
+  expect(await Promise.all([check("5"), check("5000")])).toMatchObject([{ code: 2 }, { code: 0, stdout: "" }]);
+});
+
+test.each(["setup --all", "demo"])("%s is not ready while a package is missing", async (line) => {
+  await given("no-mariadb-server-core");
+  const { code, stdout, stderr } = await skein(line);
+  expect([code, stdout]).toEqual([1, ""]);
+  expect(stderr).toMatch(/skein: not ready: .* mariadb-server-core.*\n$/);
+  expect(stderr).not.toContain("skein: ready");
+});
+
+test("an interrupted apt-get is finished by the next run, even though its programs exist", async () => {
+  await skein("setup");
+  await given("kill-apt");
+  expect((await skein("demo")).stdout).toBe("");
+  expect(await skein("demo")).toMatchObject({ code: 0, stdout: "ran demo\n", stderr: expect.stringContaining("dpkg --configure -a") });
+  expect(await skein("demo")).toMatchObject({ code: 0, stderr: "" });
+});
+
+test("an interrupted download leaves nothing behind", async () => {
+  await given("kill-npm");
+  expect((await skein("setup")).code).not.toBe(0);
+  expect(await readdir(join(checkout, ".cache"))).toEqual(["setup.log"]);
+  expect((await skein("setup")).code).toBe(0);
+});
+
+test("a missing network is reported without the mirror's password", async () => {
+  await given("offline");
+  const { code, stderr } = await skein("setup");
+  expect(code).toBe(1);
+  expect(stderr).toContain("not ready: cannot reach the npm registry");
+  expect(stderr).not.toContain("secret");
+});
+
+test("simultaneous runs install everything once", async () => {
+  expect(await Promise.all([skein("demo"), skein("demo")])).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(await installed()).toEqual([...runtime, ...mariadb]);
+});
+
+test("env quotes the checkout's path", async () => {
+  const { stdout } = await processes.run("sh", ["-c", `${(await skein("env")).stdout}command -v node`]);
+  expect(stdout).toBe(`${checkout}/.cache/node-24.21.0/bin/node\n`);
+});
+
+describe("in a read-only checkout", () => {
+  async function readOnly(line: string) {
+    await processes.run("chmod", ["-R", "a+rX,a-w", machine]);
+    return await run("skein", line, process.getuid?.() === 0 ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : []);
+  }
+
+  test("a command runs if everything is installed", async () => {
+    await skein("demo");
+    expect(await readOnly("demo")).toMatchObject({ code: 0, stdout: "ran demo\n", stderr: "" });
+  });
+
+  test("otherwise one sentence says why it cannot", async () => {
+    expect(await readOnly("demo")).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^skein: not ready: .* is not writable; .*\n$/),
+    });
+  });
+});
