@@ -19,6 +19,8 @@ has() {
     etcd-server) has_program etcd ;;
     etcd-client) has_program etcdctl ;;
     iproute2) has_program ip ;;
+    vde-switch) has_program vde_switch ;;
+    vde-wirefilter) has_program wirefilter ;;
     procps) has_program ps ;;
     golang-go) has_program go ;;
     default-jdk-headless) has_program javac ;;

@@ -19,3 +19,5 @@ export {
   type RegionProcess,
   startRegionCluster,
 } from "./playground/region-cluster.ts";
+export { type SlowLink, whyNoSlowLink } from "./playground/slow-link.ts";
+export { configure, eastStores, enableDrAutoSync, twoCentresTopology, untilDrState, westStores } from "./playground/two-centres.ts";

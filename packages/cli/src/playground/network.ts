@@ -8,6 +8,7 @@
  */
 import { type Child, causeText, type World } from "@skein/base";
 import { endsWithUs, findProgram } from "@skein/servers";
+import { openSlowLink, type SlowLink, type SlowLinkOptions } from "./slow-link.ts";
 
 export interface PlaygroundNetwork extends AsyncDisposable {
   /** Null when hosts can be cut off, else the reason why not. */
@@ -17,6 +18,8 @@ export interface PlaygroundNetwork extends AsyncDisposable {
   partition(names: readonly string[]): Promise<void>;
   /** What these send to those is lost on the way, silently; what those send arrives. Adds to what was lost before. */
   lose(from: readonly string[], to: readonly string[]): Promise<void>;
+  /** Connects the hosts that `partition` cuts off to the others, over a link with latency. */
+  slowLink(options: SlowLinkOptions): Promise<SlowLink>;
   /** Nobody is cut off, nothing is lost. */
   heal(): Promise<void>;
   readonly cutOff: ReadonlySet<string>;
@@ -66,6 +69,7 @@ function loopback(world: World, why: string): PlaygroundNetwork {
     addHost: async () => ({ address: "127.0.0.1", hasOwnPorts: false, command: (program, args) => guarded(world, program, args) }),
     partition: () => Promise.reject(new Error(`cannot cut off anybody: ${why}`)),
     lose: () => Promise.reject(new Error(`nothing can be lost: ${why}`)),
+    slowLink: () => Promise.reject(new Error(`cannot delay a link: ${why}`)),
     heal: async () => {},
     [Symbol.asyncDispose]: async () => {},
   };
@@ -173,6 +177,10 @@ class Namespaces implements PlaygroundNetwork {
         this.#lost.add(`${sender} ${receiver}`);
         await this.#ipOf(holder, "neigh", "replace", address, "lladdr", nowhere, "dev", inside, "nud", "permanent");
       }
+  }
+
+  slowLink(options: SlowLinkOptions): Promise<SlowLink> {
+    return openSlowLink(this.#world, (...args) => this.#ip(...args), [this.#bridge, this.#island], options);
   }
 
   async heal(): Promise<void> {

@@ -37,7 +37,7 @@ test("dr-auto-sync stays in sync_recover while no store enforces it, and keeps i
   expect((await pd.http("GET", "/cluster/status")).text).toContain(
     `mode:DR_AUTO_SYNC dr_auto_sync:\\u003clabel_key:\\"zone\\" state:SYNC_RECOVER state_id:${second["dr-auto-sync"].state_id} wait_sync_timeout_hint:60 \\u003e "`,
   );
-  expect(await client.exchangeReplication({ store_id: 1, state_id: 0, lag: null })).toMatchObject({ phase: "catch_up" });
+  expect(await client.exchangeReplication({ store_id: 1, state_id: 0, stalled_ms: 0, lag: null })).toMatchObject({ phase: "catch_up" });
   await pd.http("POST", "/config/replication-mode", '{"dr-auto-sync":{"pause-region-split":"true"}}');
   await expect(client.askBatchSplit(testRegion(2, "", "", [1]), 1)).rejects.toThrow("region split is paused by replication mode");
   expect(await (await fetch(`${pd.url}/metrics`)).text()).toContain("\npd_replication_dr_state 4\n");

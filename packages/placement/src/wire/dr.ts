@@ -75,6 +75,8 @@ export type Report = {
   readonly store_id: number;
   /** Every replica of the store follows the order with this id. */
   readonly state_id: number;
+  /** The longest time for which a leader here has waited for the other centre, with an entry that a majority has. */
+  readonly stalled_ms: number;
   /** Null: not measured again since the previous report. */
   readonly lag: StoreLag | null;
 };
@@ -85,6 +87,7 @@ export const ExchangeRequest = message<ExchangeRequest>("skein.dr.ExchangeReques
   store_id: u64(2),
   state_id: u64(3),
   lag: embed(4, StoreLag),
+  stalled_ms: u64(5),
 });
 
 export type ExchangeResponse = { readonly header: ResponseHeader | null; readonly order: Order | null };

@@ -22,6 +22,9 @@ import { Lifecycle } from "./data/lifecycle.ts";
 import { Reads } from "./data/reads.ts";
 import { ReplicaReads } from "./data/replica-reads.ts";
 import { Writes } from "./data/writes.ts";
+import { DrChecks } from "./inputs/dr-checks.ts";
+import { DrExchange } from "./inputs/dr-exchange.ts";
+import { DrLag } from "./inputs/dr-lag.ts";
 import { Duties } from "./inputs/duties.ts";
 import { Inbox } from "./inputs/inbox.ts";
 import { Liveness } from "./inputs/liveness.ts";
@@ -41,11 +44,13 @@ import { Pace } from "./snapshots/pace.ts";
 import { SnapshotFiles } from "./snapshots/snapshot-files.ts";
 import { SnapshotReceiver } from "./snapshots/snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshots/snapshot-sender.ts";
+import { Centres } from "./state/centres.ts";
 import type { Peer } from "./state/peer.ts";
 import { ReadSnapshots } from "./state/read-snapshots.ts";
 import { Replicas } from "./state/replicas.ts";
 import { Runtime } from "./state/runtime.ts";
 import { SafePoint } from "./state/safe-point.ts";
+import { pausableTransport } from "./transport/pausable-transport.ts";
 import type { StoreTransport } from "./transport/transport.ts";
 import { LogWriter } from "./turn/log-writer.ts";
 import { Outbox } from "./turn/outbox.ts";
@@ -74,7 +79,9 @@ export interface RaftStoreConfig {
 export type Layers = ReturnType<typeof buildLayers>;
 
 export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer: Peer) => void) {
-  const { engine, pd, transport } = config;
+  const { engine, pd } = config;
+  const centres = new Centres();
+  const transport = pausableTransport(config.transport, (storeId) => centres.isPaused(storeId));
   const options = { ...defaultRaftStoreOptions, ...config.options };
 
   const runtime = new Runtime(world, engine, options, {
@@ -84,8 +91,8 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
     },
     onFatal: (error) => config.onFatal?.(error),
   });
-  const replicas: Replicas = new Replicas(runtime, { onGone: (peer) => logGc.forget(peer) });
-  const state = { runtime, replicas, pd, transport, safePoint: new SafePoint(engine), readSnapshots: new ReadSnapshots(engine) };
+  const replicas: Replicas = new Replicas(runtime, centres, { onGone: (peer) => logGc.forget(peer) });
+  const state = { runtime, replicas, centres, pd, transport, safePoint: new SafePoint(engine), readSnapshots: new ReadSnapshots(engine) };
 
   const outbox: Outbox = new Outbox(state, {
     onPosted: () => turn.runSoon(),
@@ -110,7 +117,10 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
         reads.askQueued(peer);
       },
       onLead: announceLeader,
-      onCommitted: (peer, entries) => applier.enqueue(peer, entries),
+      onCommitted: (peer, entries) => {
+        drLag.committed(peer, entries);
+        applier.enqueue(peer, entries);
+      },
       onReadIndexes: (peer, answers) => reads.answered(peer, answers),
       onEnd: () => applier.start(),
     },
@@ -151,7 +161,10 @@ export function buildLayers(world: World, config: RaftStoreConfig, onLead: (peer
 
   const reports = new Reports({ ...snapshots, unsafeRecovery });
   const all = { ...snapshots, orders, merging, regionChecks, logGc, reports, liveness: new Liveness(turns) };
-  return { ...all, inbox: new Inbox(all), duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
+  const inbox = new Inbox(all);
+  const drLag = new DrLag(all);
+  const drExchange = new DrExchange({ ...all, inbox, drLag, drChecks: new DrChecks(all) });
+  return { ...all, inbox, drExchange, duties: new Duties(all), pdActions: new PdActions(all), startup: new Startup(all) };
 
   function announceLeader(peer: Peer): void {
     onLead(peer);

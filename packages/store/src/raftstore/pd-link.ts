@@ -2,7 +2,7 @@
 
 import type { RegionMeta, StoreMeta } from "@skein/placement";
 import { type PdClient, pdClientErrors } from "@skein/placement/client";
-import { type eraftpb, type metapb, type pdpb, regionMessage, regionOf } from "@skein/placement/wire";
+import { type dr, type eraftpb, type metapb, type pdpb, regionMessage, regionOf, type replication_modepb } from "@skein/placement/wire";
 import type { Input } from "@skein/rpc";
 import type { Epoch, PeerChange, Region, SplitPart } from "./core/region.ts";
 import { raftstoreErrors } from "./errors.ts";
@@ -22,6 +22,8 @@ export interface RegionReport {
   readonly committedIndex: number;
   readonly downPeers: readonly { readonly peerId: number; readonly downSeconds: number }[];
   readonly pendingPeers: readonly number[];
+  /** Null in majority mode. */
+  readonly replication: replication_modepb.RegionReplicationStatus | null;
   /** Bytes; 0 when it was not measured yet. */
   readonly approximateBytes: number;
   readonly approximateKeys: number;
@@ -74,6 +76,7 @@ export interface PdLink {
   storeHeartbeat(report: StoreReport): Promise<{ readonly isRecovering: boolean }>;
   /** Returns the next plan of an unsafe recovery, or null when none runs. An empty report only asks for it. */
   recoveryReport(storeId: number, report: Input<pdpb.StoreReport>): Promise<pdpb.RecoveryPlan | null>;
+  exchangeReplication(report: dr.Report): Promise<dr.Order>;
   /** What is said in answer reaches `onRegionAction`. False: it was not taken, because nobody listens or too much is on its way. */
   regionHeartbeat(report: RegionReport): boolean;
   onRegionAction(listener: (action: RegionAction) => void): void;
@@ -207,6 +210,7 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
     },
     recoveryReport: async (storeId, report) =>
       (await client.storeHeartbeat({ stats: { store_id: storeId }, store_report: report })).recovery_plan,
+    exchangeReplication: (report) => client.exchangeReplication(report),
     regionHeartbeat: (report) => {
       const region = regionToWire(report.region);
       const peerOf = (id: number) => region.peers?.find((peer) => peer.id === id) ?? null;
@@ -215,6 +219,7 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
         leader: peerOf(report.leaderPeerId),
         term: report.term,
         committed_index: report.committedIndex,
+        replication_status: report.replication,
         down_peers: report.downPeers.map(({ peerId, downSeconds }) => ({ peer: peerOf(peerId), down_seconds: downSeconds })),
         pending_peers: report.pendingPeers.flatMap((id) => peerOf(id) ?? []),
         bytes_written: report.bytesWritten,

@@ -53,6 +53,7 @@ export class RaftStore implements RegionKv, AsyncDisposable {
       salvage: repairDamagedLog ?? false,
     });
     await runtime.log.ready();
+    await this.layers.drExchange.start();
     await startup.load(this.#config.damagedSpans ?? []);
     const handlers: TransportHandlers = {
       onMessage: (envelope) => inbox.deliver(envelope),

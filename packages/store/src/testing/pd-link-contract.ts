@@ -29,6 +29,7 @@ const reportOf = (region: Region, term = 6): RegionReport => ({
   term,
   committedIndex: 0,
   downPeers: [],
+  replication: null,
   pendingPeers: [],
   approximateBytes: 1,
   approximateKeys: 1,

@@ -9,6 +9,7 @@ interface Contact {
   /** False until it has reported to this leader. */
   isHeard: boolean;
   stateId: number;
+  stalledMs: number;
   lag: StoreLag | null;
 }
 
@@ -33,6 +34,7 @@ export class Contacts {
     contact.atMs = nowMs;
     contact.isHeard = true;
     contact.stateId = report?.state_id ?? contact.stateId;
+    contact.stalledMs = report?.stalled_ms ?? contact.stalledMs;
     contact.lag = report?.lag ?? contact.lag;
   }
 
@@ -41,7 +43,7 @@ export class Contacts {
   }
 
   factsOf(store: StoreView, config: DynamicConfig, nowMs: number): StoreFacts {
-    const { atMs, isHeard, stateId } = this.#contact(store.meta.id, nowMs);
+    const { atMs, isHeard, stateId, stalledMs } = this.#contact(store.meta.id, nowMs);
     const silentMs = nowMs - atMs;
     const timeoutMs = storeTimeoutMs(config.replicationMode);
     const isDown = silentMs >= timeoutMs;
@@ -54,11 +56,13 @@ export class Contacts {
       isWrittenOff: isDown && (store.meta.state === "offline" || silentMs >= config.schedule.maxStoreDownTimeMs),
       hasReplicas: store.regionCount > 0,
       stateId,
+      stalledMs: isUp ? stalledMs : 0,
+      isStalled: isUp && stalledMs >= timeoutMs,
     };
   }
 
   #contact(id: StoreId, atMs: number): Contact {
-    const contact = this.#contacts.get(id) ?? { atMs, isHeard: false, stateId: 0, lag: null };
+    const contact = this.#contacts.get(id) ?? { atMs, isHeard: false, stateId: 0, stalledMs: 0, lag: null };
     this.#contacts.set(id, contact);
     return contact;
   }

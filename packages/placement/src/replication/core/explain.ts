@@ -21,6 +21,7 @@ import type { Progress } from "./progress.ts";
 import { type DrState, isLossless } from "./state.ts";
 import { countText, storesText } from "./words.ts";
 
+const noticeableStallMs = 1000;
 const centres: readonly Centre[] = ["primary", "dr"];
 
 export function warnings(facts: Facts): string[] {
@@ -75,6 +76,8 @@ export function outlook(state: DrState, facts: Facts, progress: Progress): strin
     case "verify":
       return `sync, once every region has confirmed that both centres have its log${examples}`;
     case "sync":
+      if (facts.stores.every(isUp) && facts.stores.some(({ stalledMs }) => stalledMs > noticeableStallMs))
+        return `async, once writes have waited ${timeoutText(facts)} for the other centre; check the link between the stores`;
       return canCommitInBoth(facts, isUp)
         ? `async, if a centre's voters are unreachable for ${timeoutText(facts)}`
         : `async, after ${timeoutText(facts)} without a report from ${missing}; writes may wait until then`;

@@ -18,6 +18,10 @@ export interface StoreFacts {
   readonly hasReplicas: boolean;
   /** The id of the state that it follows. */
   readonly stateId: number;
+  /** How long its writes have waited for the other centre: stores may reach the placement driver, but not each other. */
+  readonly stalledMs: number;
+  /** They have waited for `wait-store-timeout`. */
+  readonly isStalled: boolean;
 }
 
 /** So many voters of every region are on these stores. */
@@ -134,7 +138,7 @@ export function blocked(facts: Facts, isAlive: StoreFilter): Placement[] {
   return facts.placements.filter((placement) => hasQuorum(placement, alive) && placement.quorums.some(waits));
 }
 
-/** Both the rules and the actual regions allow commits in both centres. */
+/** The rules and the actual regions allow commits in both centres, and no store reports otherwise. */
 export function canCommitInBoth(facts: Facts, isAlive: StoreFilter): boolean {
-  return canSync(facts, isAlive) && blocked(facts, isAlive).length === 0;
+  return canSync(facts, isAlive) && blocked(facts, isAlive).length === 0 && !facts.stores.some(({ isStalled }) => isStalled);
 }

@@ -120,7 +120,7 @@ export function drStatus(situation: Situation): DrStatus {
 
 export function stateFile(situation: Situation): DrStateFile {
   const { state, facts } = situation;
-  const longestSilenceMs = Math.max(0, ...facts.stores.filter(isNotDown).map(({ silentMs }) => silentMs));
+  const longestSilenceMs = Math.max(0, ...facts.stores.filter(isNotDown).map(({ silentMs, stalledMs }) => silentMs + stalledMs));
   const safeMs = state.phase === "sync" && canCommitInBoth(facts, isNotDown) ? storeTimeoutMs(facts.config) - longestSilenceMs : 0;
   return {
     ...summary(situation),

@@ -30,6 +30,7 @@ class Walk {
   #state = majorityState;
   #confirmedId = -1;
   #nowMs = 0;
+  #stalledMs = 0;
   #out: string[] = [];
 
   /** These describe the cluster, and let no time pass. */
@@ -52,6 +53,10 @@ class Walk {
     label: ([id, zone = ""]) => this.#label(Number(id), zone),
     delete: ([id]) => this.#stores.set(Number(id), storeMeta(Number(id), { ...this.#stores.get(Number(id)), state: "offline" })),
     follow: ([list]) => this.#follow(ids(list)),
+    stall: ([seconds]) => {
+      this.#stalledMs = Number(seconds) * 1000;
+      this.#follow(this.#live());
+    },
     confirm: () => (this.#confirmedId = this.#state.id),
     set: (args) => {
       const { mode, ...items } = Object.fromEntries(pairs(args).map(([key, value]) => [key, /^\d+$/.test(value) ? Number(value) : value]));
@@ -92,7 +97,8 @@ class Walk {
   }
 
   #follow(stores: readonly number[]): void {
-    for (const id of stores) this.#contacts.heard(id, this.#nowMs, { store_id: id, state_id: this.#state.id, lag: null });
+    for (const id of stores)
+      this.#contacts.heard(id, this.#nowMs, { store_id: id, state_id: this.#state.id, stalled_ms: this.#stalledMs, lag: null });
   }
 
   #facts(): Facts {

@@ -88,9 +88,10 @@ function step(state: DrState, facts: Facts): Change {
 
 function fromCatchUp(state: DrState, facts: Facts): Change {
   if (!canSync(facts, isNotDown) && !isMisconfigured(facts) && hasMajority(facts, isUp)) return degrade("async", state, facts);
-  // The new id releases regions that had caught up and now wait for a store that is down.
+  // The new id releases regions that had caught up and now wait for the other centre in vain.
   const absent = storeIds(facts, isDown);
-  if (!absent.every((id) => state.absent.includes(id))) return { absent };
+  const isStalled = facts.stores.some((store) => store.isStalled && store.stateId === state.id);
+  if (isStalled || !absent.every((id) => state.absent.includes(id))) return { absent };
   return facts.isConfirmed && canCommitInBoth(facts, isUp) && oneSided(facts).length === 0 ? { phase: "enforce", absent } : null;
 }
 
@@ -148,7 +149,8 @@ function recover(facts: Facts, reason: string): Change {
 
 function degrade(phase: "async_wait" | "async", state: DrState, facts: Facts): Change {
   const available = availableStores(facts);
-  const reason = `${storesText(storeIds(facts, isDown))} did not report for wait-store-timeout`;
+  const down = storeIds(facts, isDown);
+  const reason = `${down.length > 0 ? `${storesText(down)} did not report` : "writes did not reach the other centre"} for wait-store-timeout`;
   if (phase === "async_wait") return { phase, available, reason };
   return { phase, available, reason, absent: [], isConsistent: staysConsistent(state, available) };
 }

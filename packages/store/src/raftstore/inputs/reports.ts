@@ -7,6 +7,7 @@ import type { UnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import type { Installer } from "../snapshots/installer.ts";
 import type { SnapshotReceiver } from "../snapshots/snapshot-receiver.ts";
 import type { SnapshotSender } from "../snapshots/snapshot-sender.ts";
+import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -19,6 +20,7 @@ const peerReadsMax = 1000;
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly centres: Centres;
   readonly pd: PdLink;
   readonly snapshotSender: SnapshotSender;
   readonly snapshotReceiver: SnapshotReceiver;
@@ -113,6 +115,7 @@ export class Reports {
       committedIndex: peer.raft.committed,
       downPeers,
       pendingPeers,
+      replication: this.#uses.centres.statusOf(peer),
       approximateBytes: peer.isMeasured ? peer.approximateBytes + peer.bytesSinceCheck : 0,
       approximateKeys: peer.approximateKeys,
       bytesWritten: peer.bytesWritten,

@@ -6,6 +6,7 @@ import { type AdminCommand, encodeAdmin, isAdministrative } from "../core/codec.
 import { whyUnmergeable } from "../core/merge.ts";
 import { changePeers, containsKey, epochOf, membershipOf, type PeerChange, peerById, type Region, sameEpoch } from "../core/region.ts";
 import type { PdLink } from "../pd-link.ts";
+import type { Centres } from "../state/centres.ts";
 import { busy, type Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -16,6 +17,7 @@ import { boundaryOf } from "./split-check.ts";
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly centres: Centres;
   readonly pd: PdLink;
   readonly turn: Turn;
   readonly sleep: Sleep;
@@ -97,7 +99,7 @@ export class Orders {
     if ("refused" in next) throw new RegionError({ kind: "staleCommand" }, next.refused);
     if (peer.phase.kind === "merging") throw peer.merging();
     sleep.wake(peer); // while it slept it heard of nobody
-    const refusal = this.#wouldStarve(peer, next.region);
+    const refusal = this.#uses.centres.whyRefused(region, next.region) ?? this.#wouldStarve(peer, next.region);
     if (refusal !== null) throw new RegionError({ kind: "staleCommand" }, refusal);
     const epoch = epochOf(region);
     await this.propose(peer, { kind: "changePeers", epoch, changes, leaderId: peer.id });
@@ -128,6 +130,7 @@ export class Orders {
     const progress = peer.raft.progress.get(peerId);
     const target = peerById(peer.region, peerId);
     if (target === undefined || progress === undefined || (target.role !== "voter" && target.role !== "incomingVoter")) return false;
+    if (this.#uses.centres.isPaused(target.storeId)) return false;
     if (progress.state.kind === "snapshot" || peer.raft.lastIndex - progress.match > runtime.options.transferLagMax) return false;
     sleep.wake(peer);
     const began = peer.raft.transferLeader(peerId);

@@ -3,7 +3,7 @@
  * regions and does no I/O.
  */
 import { assert } from "@skein/base";
-import { type Entry, type HardState, type LogView, Raft } from "@skein/raft";
+import { type CommitGroups, type Entry, type HardState, type LogView, Raft } from "@skein/raft";
 import type { LogPosition, RegionLog } from "../../raftlog/raft-log-store.ts";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";
 import type { ApplyState } from "../core/codec.ts";
@@ -53,6 +53,7 @@ interface PeerInit extends PeerOrigin {
   readonly options: RaftStoreOptions;
   readonly draw: (limit: number) => number;
   readonly silentStores: ReadonlySet<number>;
+  readonly commitGroups: (peer: Peer) => CommitGroups | null;
 }
 
 /** For the next leader to be heard of, once it was voted for. */
@@ -143,7 +144,7 @@ export class Peer {
   hash: { readonly index: number; readonly hash: number } | null = null;
 
   constructor(init: PeerInit) {
-    const { region, log, applyState, options } = init;
+    const { region, log, applyState, options, commitGroups } = init;
     this.#silentStores = init.silentStores;
     this.#phase = init.phase;
     this.regionId = region.id;
@@ -185,6 +186,7 @@ export class Peer {
       uncommittedBytesMax: options.uncommittedBytesMax,
       applyBytesMax: 1024 * 1024,
       autoLeave: false,
+      commitGroups: () => commitGroups(this),
       isRestarted: init.isRestarted,
       promiseTicks: init.promiseTicks ?? 0,
     });

@@ -3,6 +3,7 @@ import { assert } from "@skein/base";
 import { type RegionContext, RegionError } from "../../region-kv.ts";
 import type { Region } from "../core/region.ts";
 import { raftstoreErrors } from "../errors.ts";
+import type { Centres } from "./centres.ts";
 import { ComingSplits } from "./coming-splits.ts";
 import { Peer, type PeerOrigin } from "./peer.ts";
 import { regionStateIn } from "./records.ts";
@@ -32,8 +33,10 @@ export class Replicas {
   readonly #reserved = new RegionIndex<{ readonly region: Region }>();
   readonly #runtime: Runtime;
   readonly #events: Events;
+  readonly #commitGroups: Centres["commitGroups"];
 
-  constructor(runtime: Runtime, events: Events) {
+  constructor(runtime: Runtime, centres: Centres, events: Events) {
+    this.#commitGroups = (peer) => centres.commitGroups(peer);
     this.#runtime = runtime;
     this.#events = events;
   }
@@ -92,7 +95,14 @@ export class Replicas {
     const log = logs.ensure(region.id, truncated);
     if (!logs.begin(log, truncated) || log.lastIndex < applied) throw raftstoreErrors.folderInParts([region.id]);
     if (log.hardState.term < truncated.term) log.hardState = { term: truncated.term, vote: 0, commit: truncated.index };
-    const peer = new Peer({ ...origin, log, options, draw: (limit) => world.random.below(limit), silentStores: this.silentStores });
+    const peer = new Peer({
+      ...origin,
+      log,
+      options,
+      draw: (limit) => world.random.below(limit),
+      silentStores: this.silentStores,
+      commitGroups: this.#commitGroups,
+    });
     this.peers.set(region.id, peer);
     this.awake.add(peer);
     if (peer.isInitialized) this.#occupy(peer);

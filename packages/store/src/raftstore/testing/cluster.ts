@@ -31,6 +31,8 @@ export interface ClusterConfig {
   readonly stores: number;
   readonly options?: Partial<RaftStoreOptions>;
   readonly store?: Partial<RaftStoreConfig>;
+  /** Connects one life of a store to another placement driver than the model. */
+  readonly link?: (machine: Machine, world: World) => RaftStoreConfig["pd"];
   /** Takes a rule out, to show that the checks notice. */
   readonly mutate?: { readonly world?: (world: World) => World; readonly engine?: (engine: Engine) => Engine };
 }
@@ -120,7 +122,7 @@ export class StoreCluster {
     const store = await createRaftStore(world, {
       engine,
       folder: "/data",
-      pd: this.pd.link(),
+      pd: this.#config.link?.(machine, world) ?? this.pd.link(),
       transport,
       segmentBytes: 16 * 1024,
       segmentsMax: 3,
@@ -320,10 +322,14 @@ export class StoreCluster {
   /** One random event of those that `chances` make possible. */
   harm(chances: Readonly<Partial<Record<HarmKind, number>>>): void {
     const { random } = this;
-    for (const [kind, chance] of Object.entries(chances) as [HarmKind, number][]) if (random.chance(chance)) this.#harm(kind);
+    this.disturb(chances);
     for (const machine of this.machines) {
       if (machine.store === null && random.chance(0.15)) this.#bootLater(machine);
     }
+  }
+  /** Like `harm`, but stores that are down stay down. */
+  disturb(chances: Readonly<Partial<Record<HarmKind, number>>>): void {
+    for (const [kind, chance] of Object.entries(chances) as [HarmKind, number][]) if (this.random.chance(chance)) this.#harm(kind);
   }
   #bootLater(machine: Machine): void {
     if (this.#booting.has(machine)) return;

@@ -1,5 +1,6 @@
 /** A placement driver for tests: ids, who lives where, and what the leaders said last. It orders nothing unless a test does. */
 import type { Random } from "@skein/base";
+import { dr } from "@skein/placement/wire";
 import { containsKey, overlaps, type PeerChange, type Region, type SplitPart } from "../core/region.ts";
 import type { PdLink, RegionAction, RegionReport, StoreReport } from "../pd-link.ts";
 
@@ -108,6 +109,7 @@ export class PdModel {
         return { isRecovering: false };
       },
       recoveryReport: async () => (up(), null),
+      exchangeReplication: async () => (up(), dr.majorityOrder),
       regionHeartbeat: (report) => {
         if (this.isDown || !this.takes(report)) return false;
         const known = this.regions.get(report.region.id);

@@ -32,7 +32,9 @@ export class Outbox {
     const storeId = peer.storeOf.get(message.to);
     if (storeId === undefined || this.#uses.runtime.removedStores.has(storeId)) return;
     const { from: _from, to, term, ...body } = message;
-    const sleep = (body.kind === "heartbeat" && peer.wantsSleep) || (body.kind === "heartbeatAnswer" && peer.isAsleep && !peer.isLeader);
+    const sleep =
+      (body.kind === "heartbeat" && (peer.wantsSleep || peer.isAsleep)) ||
+      (body.kind === "heartbeatAnswer" && peer.isAsleep && !peer.isLeader);
     this.#uses.transport.send(this.#envelope(peer, { id: to, storeId }, { kind: "raft", term, body, sleep }));
   }
 

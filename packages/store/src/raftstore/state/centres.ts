@@ -1,0 +1,93 @@
+/** The order of DR Auto-Sync that this store follows, and what it means for each replica (SPEC D1). */
+import { dr } from "@skein/placement/wire";
+import { type CommitGroups, groupCommit, type Membership } from "@skein/raft";
+import { decodeCommand } from "../core/codec.ts";
+import { changePeers, membershipOf, peerById, type Region, sameEpoch } from "../core/region.ts";
+import type { RegionReport } from "../pd-link.ts";
+import type { Peer } from "./peer.ts";
+
+const primaryGroup = 1;
+const drGroup = 2;
+
+export class Centres {
+  #order = dr.majorityOrder;
+  #groups = new Map<number, number>();
+  #paused = new Set<number>();
+  #isSelfPaused = false;
+  /** Leaders that found both centres up to date under this order, with their term and region at the time. */
+  #confirmed = new WeakMap<Peer, { readonly term: number; readonly region: Region }>();
+
+  get order(): dr.Order {
+    return this.#order;
+  }
+
+  /** Every leader commits in both centres. A phase that this version does not know counts as the strictest. */
+  get isEnforced(): boolean {
+    const { phase } = this.#order;
+    return phase !== "majority" && phase !== "async" && phase !== "catch_up";
+  }
+
+  follow(order: dr.Order, ownStoreId: number): void {
+    if (order.state_id !== this.#order.state_id) this.#confirmed = new WeakMap();
+    this.#order = order;
+    this.#groups = new Map(order.primary_stores.map((id) => [id, primaryGroup]));
+    for (const id of order.dr_stores) this.#groups.set(id, drGroup);
+    this.#paused = new Set(order.paused_stores);
+    this.#isSelfPaused = this.#paused.has(ownStoreId);
+  }
+
+  /** No messages go to this store or are accepted from it. */
+  isPaused(storeId: number): boolean {
+    return this.#isSelfPaused || this.#paused.has(storeId);
+  }
+
+  isDr(storeId: number): boolean {
+    return this.#groups.get(storeId) === drGroup;
+  }
+
+  /** Null: a plain majority commits. */
+  commitGroups(peer: Peer): CommitGroups | null {
+    if (!this.isEnforced && !(this.#order.phase === "catch_up" && this.isConfirmed(peer))) return null;
+    return { groupOf: (id) => this.#groupOf(peer.region, id), membershipAfter: (change) => membershipAfter(peer.region, change) };
+  }
+
+  /** The highest value that a majority and both centres have reached; null when the voters are not in both centres. */
+  reachedInBoth(region: Region, valueOf: (peerId: number) => number): number | null {
+    const { index, spansGroups } = groupCommit(membershipOf(region), valueOf, (id) => this.#groupOf(region, id));
+    return spansGroups ? index : null;
+  }
+
+  /** Why a membership change is not allowed now; null when it is. */
+  whyRefused(region: Region, next: Region): string | null {
+    const spansBoth = (each: Region) => this.reachedInBoth(each, () => 0) !== null;
+    return this.isEnforced && spansBoth(region) && !spansBoth(next) ? "dr-auto-sync needs a voter in each data centre" : null;
+  }
+
+  confirm(peer: Peer): void {
+    this.#confirmed.set(peer, { term: peer.raft.term, region: peer.region });
+  }
+
+  isConfirmed(peer: Peer): boolean {
+    const confirmed = this.#confirmed.get(peer);
+    return confirmed?.term === peer.raft.term && sameEpoch(confirmed.region, peer.region);
+  }
+
+  statusOf(peer: Peer): RegionReport["replication"] {
+    const { phase, state_id } = this.#order;
+    if (phase === "majority") return null;
+    const isInBoth =
+      phase === "sync" || phase === "async_wait" ? this.reachedInBoth(peer.region, () => 0) !== null : this.isConfirmed(peer);
+    return { state: isInBoth ? "INTEGRITY_OVER_LABEL" : "SIMPLE_MAJORITY", state_id };
+  }
+
+  #groupOf(region: Region, peerId: number): number {
+    return this.#groups.get(peerById(region, peerId)?.storeId ?? 0) ?? 0;
+  }
+}
+
+function membershipAfter(region: Region, change: Uint8Array): Membership | null {
+  const command = decodeCommand(change);
+  if (command?.kind !== "changePeers" || command.epoch.confVer !== region.confVer) return null;
+  const result = changePeers(region, command.changes, command.leaderId);
+  return "refused" in result ? null : membershipOf(result.region);
+}

@@ -1,0 +1,148 @@
+/** Whenever time passes here, both centres are checked against the state that the placement driver reports. */
+import { seeds } from "@skein/sim";
+import { expect, test } from "vitest";
+import type { Machine } from "../../../packages/store/src/raftstore/testing/cluster.ts";
+import { type CentresOptions, contentOf, type SimulatedCentres, startCentres, timeoutMs, valueBytes } from "./simulated-centres.ts";
+
+const regionChanges = { split: 0.02, merge: 0.03, transfer: 0.1, member: 0.05 };
+
+async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: SimulatedCentres): Promise<void> {
+  const { random } = cluster;
+  const crash = (machines: readonly Machine[]) => {
+    for (const machine of machines) if (machine.store !== null) cluster.crash(machine);
+  };
+  const faults: readonly (() => unknown)[] = [
+    () => cutLink(),
+    () => cutLink({ reachesPd: true }),
+    () => crash(machinesIn(random.chance(0.7) ? "west" : "east")),
+    () => crash([random.pick(cluster.machines)]),
+    () => driver.cutOff.add(random.pick(cluster.machines).name),
+    () => cluster.sim.complete(driver.start()),
+  ];
+  cluster.messages.faults = { loss: random.pick([0, 0.02]), duplication: 0.01, delayMsMax: random.pick([2, 30]) };
+  for (let round = 0; round < 6; round++) {
+    if (random.chance(0.7)) await repair();
+    if (random.chance(0.65)) await random.pick(faults)();
+    await pass(random.between(300, 2 * timeoutMs), regionChanges);
+  }
+}
+
+test.each(seeds({ fixed: 4, fresh: 2 }))("D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i", async (seed) => {
+  await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+  await storm(centres);
+  await centres.repair();
+  await centres.until("sync");
+  const before = centres.chains.acknowledged;
+  await centres.cluster.until("writes continue", () => centres.chains.acknowledged > before + 5);
+  await centres.until("sync");
+});
+
+async function loseOneWestStore(options: CentresOptions): Promise<void> {
+  await using centres = await startCentres(options);
+  const { cluster, driver, machinesIn, pass, until } = centres;
+  const [lost, kept] = machinesIn("west") as [Machine, Machine];
+  await cluster.sim.complete(driver.pd.config.update({ "replica-schedule-limit": 0, "region-schedule-limit": 0 }));
+  // Without learners, each west store has some of the regions.
+  for (const [at, { store, peer }] of (cluster.cover() ?? []).entries()) {
+    const [stays, goes] = (at === 0 ? [lost, kept] : [kept, lost]).map(({ storeId }) =>
+      peer.region.peers.find((each) => each.storeId === storeId),
+    );
+    if (stays === undefined || goes === undefined) throw new Error("a region lacks a replica in the west");
+    if (stays.role === "learner")
+      await cluster.sim.complete(store.changePeers(peer.regionId, [{ kind: "addVoter", peerId: stays.id, storeId: stays.storeId }]));
+    await cluster.sim.complete(store.changePeers(peer.regionId, [{ kind: "remove", peerId: goes.id, storeId: goes.storeId }]));
+  }
+  driver.cutOff.add(lost.name);
+  for (const { storeId } of cluster.machines) cluster.messages.cut(storeId, lost.storeId);
+  await until("async");
+  await pass(3000);
+}
+
+test("D3: async freezes the whole DR centre, and the checks notice when stores ignore their orders", async () => {
+  await loseOneWestStore({ seed: 1 });
+  await expect(loseOneWestStore({ seed: 1, mutate: (order) => ({ ...order, paused_stores: [] }) })).rejects.toThrow(
+    "in async the west lacks",
+  );
+  const mutate: CentresOptions["mutate"] = (order) => (order.phase === "sync" ? { ...order, phase: "async" } : order);
+  await expect(loseOneWestStore({ seed: 1, mutate })).rejects.toThrow("in sync the west lacks");
+});
+
+test("D3: a store that missed the end of async cannot commit without the DR centre", async () => {
+  await using centres = await startCentres({ seed: 2 });
+  const { cluster, driver, machinesIn, cutLink, pass, until, repair, status } = centres;
+  const [, outdated] = machinesIn("east") as [Machine, Machine];
+  cutLink();
+  await until("async");
+  await pass(1000);
+  await repair();
+  driver.cutOff.add(outdated.name);
+  await until("sync");
+  expect((await status()).stores.filter(({ paused }) => paused)).toMatchObject([{ id: outdated.storeId }]);
+  await pass(3000, { transfer: 1 });
+  await repair();
+  await pass(2000);
+  expect((await status()).stores.filter(({ paused }) => paused)).toEqual([]);
+});
+
+test("D1: in sync the last DR voter cannot be removed", async () => {
+  await using centres = await startCentres({ seed: 1 });
+  const west = centres.machinesIn("west").map(({ storeId }) => storeId);
+  const [first] = centres.cluster.cover() ?? [];
+  const voters = first?.peer.region.peers.filter(({ storeId, role }) => role === "voter" && west.includes(storeId)) ?? [];
+  const removal = voters.map(({ id, storeId }) => ({ kind: "remove" as const, peerId: id, storeId }));
+  await expect(first?.store.changePeers(first.peer.regionId, removal)).rejects.toThrow("needs a voter in each data centre");
+});
+
+test("the recovery point counts what the west lacks, across log compaction and changes of leader", async () => {
+  await using centres = await startCentres({ seed: 3 });
+  const { cluster, chains, machinesIn, cutLink, pass, until, repair, status } = centres;
+  cutLink();
+  expect(await until("async")).toBeLessThan(timeoutMs + 1000);
+  await pass(10_000, { transfer: 0.1 });
+  await cluster.sim.complete(chains.stop());
+  await pass(2000);
+  const missing = chains.missing(contentOf(machinesIn("west")) ?? (() => true)).length;
+  const { recovery_point: point, regions } = await status();
+  expect(missing).toBeGreaterThan(100);
+  // Writes of one turn share an entry, and a write in flight at the cut may have arrived without its acknowledgement.
+  expect(Math.abs(point.entries - missing)).toBeLessThanOrEqual(3);
+  expect(point.bytes / missing).toSatisfy((bytes: number) => bytes > valueBytes && bytes < valueBytes + 50);
+  expect(point.seconds).toSatisfy((seconds: number) => seconds > 10 && seconds < 14);
+  expect(point).toMatchObject({ partial: false, regions_behind: 3, entries: regions.reduce((sum, { entries }) => sum + entries, 0) });
+  await repair();
+  await until("sync");
+});
+
+test("writes resume when only the link between the stores is cut", async () => {
+  await using centres = await startCentres({ seed: 1 });
+  centres.cutLink({ reachesPd: true });
+  await centres.until("sync_recover");
+  const before = centres.chains.acknowledged;
+  await centres.pass(3000);
+  expect(centres.chains.acknowledged).toBeGreaterThan(before + 10);
+  expect((await centres.status()).state).toBe("sync_recover");
+});
+
+test("a restart of the placement driver does not restart wait-store-timeout", async () => {
+  await using centres = await startCentres({ seed: 1 });
+  const { cluster, driver, cutLink, pass, until } = centres;
+  await cluster.sim.complete(driver.pd.config.update({ "replication-mode.dr-auto-sync.wait-store-timeout": "20s" }));
+  cutLink();
+  await pass(15_000);
+  await cluster.sim.complete(driver.start());
+  expect(await until("async")).toSatisfy((ms: number) => ms > 4000 && ms < 6000);
+});
+
+test("D2: sleeping regions confirm a state without waking", async () => {
+  await using centres = await startCentres({ seed: 1 });
+  const { cluster, driver, chains, pass, until } = centres;
+  const setMode = (mode: string) => cluster.sim.complete(driver.pd.config.update({ "replication-mode.replication-mode": mode }));
+  const isAsleep = () => cluster.up.every(({ store }) => store.awakeCount === 0);
+  await cluster.sim.complete(chains.stop());
+  await setMode("majority");
+  await pass(1000);
+  await cluster.until("all regions sleep", isAsleep);
+  await setMode("dr-auto-sync");
+  await until("sync");
+  expect(isAsleep()).toBe(true);
+});
