@@ -1,7 +1,8 @@
 /** Whenever time passes here, both centres are checked against the state that the placement driver reports. */
 import { seeds } from "@skein/sim";
 import { expect, test } from "vitest";
-import type { Machine } from "../../../packages/store/src/raftstore/testing/cluster.ts";
+import { containsKey } from "../../../packages/store/src/raftstore/core/region.ts";
+import { type Machine, rowOf } from "../../../packages/store/src/raftstore/testing/cluster.ts";
 import { type CentresOptions, contentOf, type SimulatedCentres, startCentres, timeoutMs, valueBytes } from "./simulated-centres.ts";
 
 const regionChanges = { split: 0.02, merge: 0.03, transfer: 0.1, member: 0.05 };
@@ -35,6 +36,29 @@ test.each(seeds({ fixed: 4, fresh: 2 }))("D1, D2, D3: the state is true througho
   const before = centres.chains.acknowledged;
   await centres.cluster.until("writes continue", () => centres.chains.acknowledged > before + 5);
   await centres.until("sync");
+});
+
+test.each(seeds({ fixed: 4, fresh: 2 }))("the west recovers what the state promised when the east is lost, seed %i", async (seed) => {
+  await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+  const { cluster, driver, chains, machinesIn } = centres;
+  await storm(centres);
+  const { state, acid_consistent } = await centres.status();
+  void chains.stop();
+  // The west loses power too, so only what it made durable counts.
+  for (const machine of cluster.machines) if (machine.store !== null) cluster.crash(machine);
+  await centres.repair(machinesIn("west"));
+  await cluster.sim.pass(21_000);
+  const recovery = "admin/unsafe/remove-failed-stores";
+  await cluster.sim.complete(driver.http(recovery, { stores: machinesIn("east").map(({ storeId }) => storeId) }));
+  while ((await driver.http<{ state: string }>(`${recovery}/status`)).state === "running") await cluster.sim.pass(200);
+  expect(await driver.http(`${recovery}/status`), cluster.describe()).toMatchObject({ state: "finished" });
+  await cluster.until("the west leads all regions", () => cluster.cover() !== null);
+  const leaders = cluster.cover() ?? [];
+  const has = (key: string) =>
+    leaders.some(({ store, peer }) => containsKey(peer.region, rowOf(key)) && store.engine.get("default", rowOf(key)) !== null);
+  if (state === "sync" || state === "async_wait") expect(chains.missing(has)).toEqual([]);
+  if (acid_consistent) expect(chains.gaps(has)).toEqual([]);
+  await centres.until("sync_recover");
 });
 
 async function loseOneWestStore(options: CentresOptions): Promise<void> {

@@ -105,10 +105,10 @@ export async function startCentres({ seed, isLarge = false, mutate = (order) => 
       for (const east of machinesIn("east")) cluster.messages.cut(east.storeId, west.storeId);
     }
   };
-  const repair = async () => {
+  const repair = async (machines = cluster.machines) => {
     driver.cutOff.clear();
     cluster.messages.heal();
-    for (const machine of cluster.machines) if (machine.store === null) await cluster.boot(machine);
+    for (const machine of machines) if (machine.store === null) await cluster.boot(machine);
   };
 
   await until("sync");
