@@ -37,8 +37,8 @@ export async function runLoad(
   signal: AbortSignal,
 ): Promise<{ readonly perSecond: number; readonly p50us: number; readonly p99us: number }> {
   const { kind, endpoints, op, clients, seconds, valueBytes, keys } = options;
-  const { code, stdout, stderr } = await world.processes.run(
-    program,
+  const stdout = await run(
+    world,
     [
       ["-kind", kind],
       ["-endpoints", endpoints.join()],
@@ -48,8 +48,18 @@ export async function runLoad(
       ["-value", String(valueBytes)],
       ["-keys", String(keys)],
     ].flat(),
-    { signal },
+    signal,
   );
-  if (code !== 0) throw new Error(`kvload ended with ${code}: ${stderr.slice(-2000)}`);
   return JSON.parse(stdout) as { perSecond: number; p50us: number; p99us: number };
+}
+
+/** One put by a client that has just started. */
+export async function putOnce(world: World, endpoints: readonly string[], signal: AbortSignal): Promise<void> {
+  await run(world, ["-kind", "tikv", "-endpoints", endpoints.join(), "-op", "once"], signal);
+}
+
+async function run(world: World, args: readonly string[], signal: AbortSignal): Promise<string> {
+  const { code, stdout, stderr } = await world.processes.run(program, args, { signal });
+  if (code !== 0) throw new Error(`kvload ended with ${code}: ${stderr.slice(-2000)}`);
+  return stdout;
 }

@@ -73,7 +73,7 @@ func (s regionStore) txn(ctx context.Context, key, value []byte, revision int64)
 func main() {
 	kind := flag.String("kind", "", "etcd or tikv")
 	endpoints := flag.String("endpoints", "", "host:port,…")
-	op := flag.String("op", "put", "put, get, or txn: a put on condition, of keys that no other client has")
+	op := flag.String("op", "put", "put, get, once (a single put), or txn: a put on condition, of keys that no other client has")
 	clients := flag.Int("clients", 64, "requests under way")
 	seconds := flag.Float64("seconds", 5, "of measuring, after a second of warming up")
 	valueBytes := flag.Int("value", 256, "bytes of a value")
@@ -87,6 +87,12 @@ func main() {
 	}
 	ctx := context.Background()
 	key := func(n int) []byte { return []byte(fmt.Sprintf("load/%08d", n)) }
+	if *op == "once" {
+		if err := target.put(ctx, key(0), make([]byte, *valueBytes)); err != nil {
+			fail(err)
+		}
+		return
+	}
 	if *op == "get" {
 		load(ctx, *keys, *valueBytes, target, key)
 	}
