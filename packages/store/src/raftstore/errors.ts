@@ -10,7 +10,7 @@ const raftstore = <const Args extends readonly unknown[]>(code: number, message:
     ...(workaround === "" ? {} : { workaround }),
   });
 
-/** Errors of the Raft log and of the region peers. What clients are told about a region is a `RegionError`. */
+/** Errors of the Raft log and of the region peers. Clients get a `RegionError`. */
 export const raftstoreErrors = {
   /** Frames after the damage are whole, so it is not the torn end of a write. The store could forget a vote if it went on. */
   raftLogDamaged: raftstore(
@@ -50,7 +50,7 @@ export const raftstoreErrors = {
     (source: number, target: number) => `region ${source} is missing on this store, and region ${target} is to take it in`,
     "Remove this store from the cluster and start it again with an empty data folder.",
   ),
-  /** The placement driver was told a later age of the folder than it has (`folder-age.ts`). */
+  /** The placement driver has recorded a later age of the folder than it has (`folder-age.ts`). */
   olderFolder: raftstore(
     72110,
     (storeId: number) => `the data folder is an older copy: store ${storeId} ran on after it was made`,
@@ -69,7 +69,7 @@ export const raftstoreErrors = {
   ),
 };
 
-/** Why a store cannot go on. What the engine's library says of a full disk has no code of ours. */
+/** Why a store cannot continue. What the engine's library says of a full disk has no code of ours. */
 export function failureOf(cause: unknown): Error {
   if (!(cause instanceof Error)) return new Error(String(cause));
   if (isCodedError(cause)) return cause;

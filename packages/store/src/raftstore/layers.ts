@@ -72,7 +72,7 @@ export interface RaftStoreConfig {
   readonly repairDamagedLog?: boolean;
   /** Keys of the engine that damage took: replicas of regions with any of them are given up. */
   readonly damagedSpans?: readonly KeySpan[];
-  /** Called once when the store cannot go on (its log or engine failed): the process must end. */
+  /** Called once when the store cannot continue (its log or engine failed): the process must end. */
   readonly onFatal?: (error: Error) => void;
 }
 

@@ -80,7 +80,7 @@ export interface PdLink {
   /** What is said in answer reaches `onRegionAction`. False: it was not taken, because nobody listens or too much is on its way. */
   regionHeartbeat(report: RegionReport): boolean;
   onRegionAction(listener: (action: RegionAction) => void): void;
-  /** The placement driver may know nothing of what it was told before. */
+  /** The placement driver may have lost earlier reports. */
   onConnected(listener: () => void): void;
   /** After a report was not taken: more is taken now. */
   onRoom(listener: () => void): void;

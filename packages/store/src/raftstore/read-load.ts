@@ -1,4 +1,4 @@
-/** What clients read of a region on this store: counted as it is read, told in heartbeats. */
+/** What clients read of a region on this store: counted as it is read, reported in heartbeats. */
 import type { EngineReader, Family, KeyRange, Pair, ReadTally, ScanOptions } from "../engine/engine.ts";
 
 /** Keys count once for each version and lock that was looked at, bytes are those of keys and values. */

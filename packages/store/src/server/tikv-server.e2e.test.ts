@@ -198,7 +198,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     await says(store, "the store serves");
     first.pd.child.kill("SIGKILL");
     await first.pd.ended;
-    await says(store, "the placement driver hears nothing of this store");
+    await says(store, "the placement driver receives no heartbeats from this store");
     using client = createRpcClient(world, `127.0.0.1:${ports[0]}`);
     const context = { region_id: 2, region_epoch: { conf_ver: 1, version: 1 } };
     const put = await client.request(methods.RawPut, { context, key: Buffer.from("alone"), value: Buffer.from("v") });

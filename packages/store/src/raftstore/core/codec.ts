@@ -146,7 +146,7 @@ export function beginWrites(out: Encoder, version: number): void {
 }
 
 const families = ["default", "lock", "write"] as const;
-/** One byte tells kind and family. */
+/** One byte holds kind and family. */
 const writeKinds = { put: 0, delete: 3, deleteRange: 6 } as const;
 
 export function encodeWrites(out: Encoder, writes: readonly RegionWrite[]): void {
@@ -158,7 +158,7 @@ export function encodeWrites(out: Encoder, writes: readonly RegionWrite[]): void
   }
 }
 
-/** It changes the region itself, and no pairs: told without reading it. */
+/** Whether an entry changes the region itself instead of its pairs. */
 export function isAdministrative(data: Uint8Array): boolean {
   return data.length > 0 && data[0] !== command.writes;
 }

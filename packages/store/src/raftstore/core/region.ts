@@ -78,7 +78,7 @@ export type ChangeResult = { readonly region: Region } | { readonly refused: str
 
 /**
  * The region after a change of peers (`change_peer_v2`): one change is made at once, several enter a joint configuration, none
- * leaves it. Texts of refusals are the field's.
+ * leaves it. Texts of refusals match TiKV's.
  */
 export function changePeers(region: Region, changes: readonly PeerChange[], leaderId: number): ChangeResult {
   if (changes.length === 0) return leaveJointRegion(region, leaderId);

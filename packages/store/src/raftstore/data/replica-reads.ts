@@ -1,5 +1,5 @@
 /**
- * Reads of transactions at replicas. The leader must hear of a read's timestamp before it says up to which index the replica has to be:
+ * Reads of transactions at replicas. The leader must learn a read's timestamp before it says up to which index the replica has to be:
  * no commit may then choose a time at or before it, and those that chose one are in the log. The timestamp comes in the name of the
  * question, behind an `@`.
  */

@@ -17,7 +17,7 @@ export function bytesOf(writes: readonly RegionWrite[]): number {
 }
 
 /**
- * Throws `keyNotInRegion`. The store's engine would take a key of anywhere, and acknowledge it; but whoever owns it never hears of
+ * Throws `keyNotInRegion`. The store's engine would take a key of anywhere, and acknowledge it; but its own region would never see
  * the write. With the region's version, which is checked again when it is applied, its range stays the same until then. The
  * timestamp behind a transaction's key keeps it between the same boundaries.
  */

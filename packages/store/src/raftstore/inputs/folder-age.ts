@@ -1,6 +1,6 @@
 /**
  * How old a data folder is, as a number that only grows: raised with each start of its store and each minute that it runs, in the folder
- * first, and then told to the placement driver. A folder with a smaller number than that is a copy that was made before, and lacks
+ * first, and then reported to the placement driver. A folder with a smaller number than that is a copy that was made before, and lacks
  * what the store promised and acknowledged since.
  */
 import type { Engine } from "../../engine/engine.ts";
@@ -17,7 +17,7 @@ export class FolderAge {
     this.#now = bytes === null ? 0 : new Decoder(bytes).varint();
   }
 
-  /** 0: it was never told. */
+  /** 0: it was never raised. */
   get now(): number {
     return this.#now;
   }

@@ -113,7 +113,7 @@ export class Inbox {
       return lifecycle.giveUp(peer);
     }
     // The placement driver waits for a new peer to catch up before its next step.
-    if (peer.pendingTold.includes(from.id) && !isPending(peer, from.id)) reports.region(peer);
+    if (peer.pendingReported.includes(from.id) && !isPending(peer, from.id)) reports.region(peer);
     if (content.sleep && body.kind === "heartbeat") sleep.follow(peer);
     turn.markDirty(peer);
   }

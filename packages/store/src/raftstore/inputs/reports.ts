@@ -1,4 +1,4 @@
-/** What the placement driver is told: of each region that is led here, and of the store. */
+/** Heartbeats to the placement driver: for each region that is led here, and for the store. */
 
 import { raftstoreErrors } from "../errors.ts";
 import type { PdLink, PeerReads, StoreReport } from "../pd-link.ts";
@@ -39,7 +39,7 @@ export class Reports {
   /** Those whose turn has not come in this round. */
   #reportQueue: Iterator<Peer, undefined> = ([] as Peer[]).values();
   #nextReport = 0;
-  /** Those that have something to tell, in the order in which it happened. */
+  /** Those that have something to report, in the order in which it happened. */
   readonly #waiting = new Set<Peer>();
   readonly #traffic = { bytesWritten: 0, keysWritten: 0 };
   #startS = 0;
@@ -65,7 +65,7 @@ export class Reports {
 
   tick(): void {
     const { runtime, replicas } = this.#uses;
-    // A part of the leaders with each tick, so that all are told of within an interval, asleep or not.
+    // A part of the leaders with each tick, so that all are reported within an interval, asleep or not.
     this.sendWaiting();
     const leaders = replicas.peers.size;
     if (leaders === 0) return;
@@ -83,7 +83,7 @@ export class Reports {
     }
   }
 
-  /** A report that is not taken is told as soon as there is room: until then nobody would find a region that is new. */
+  /** A report that is not taken is sent as soon as there is room: until then nobody would find a region that is new. */
   region(peer: Peer): void {
     this.#waiting.add(peer);
     this.sendWaiting();
@@ -120,18 +120,18 @@ export class Reports {
       approximateKeys: peer.approximateKeys,
       bytesWritten: peer.bytesWritten,
       keysWritten: peer.keysWritten,
-      reads: readsSince(peer.reads, peer.readsTold),
+      reads: readsSince(peer.reads, peer.readsReported),
       intervalStartS: peer.reportedAtS === 0 ? nowS : peer.reportedAtS,
       intervalEndS: nowS,
     });
     if (!isTaken) return false;
-    peer.pendingTold = pendingPeers;
+    peer.pendingReported = pendingPeers;
     peer.reportedAtS = nowS;
     this.#traffic.bytesWritten += peer.bytesWritten;
     this.#traffic.keysWritten += peer.keysWritten;
     peer.bytesWritten = 0;
     peer.keysWritten = 0;
-    peer.readsTold = { ...peer.reads };
+    peer.readsReported = { ...peer.reads };
     return true;
   }
 
@@ -159,30 +159,30 @@ export class Reports {
     this.#traffic.bytesWritten = 0;
     this.#traffic.keysWritten = 0;
     this.#reportedAtS = nowS;
-    // A placement driver that cannot be reached hears of it with the next one.
+    // A placement driver that cannot be reached gets the next one.
     const { log } = runtime.world;
     try {
       const { isRecovering } = await pd.storeHeartbeat(report);
       if (isRecovering) this.#uses.unsafeRecovery.join();
-      if (this.#failedInRow > 0) log.info("the placement driver hears of this store again");
+      if (this.#failedInRow > 0) log.info("the placement driver receives heartbeats from this store again");
       this.#failedInRow = 0;
     } catch (error) {
       if (runtime.isClosed) return;
       // Its regions continue without it. With others like it, it could still acknowledge writes that nobody will ever read.
       if (raftstoreErrors.storeTombstone.is(error) && replicas.peers.size > 0) return runtime.fatal(error);
       if (this.#failedInRow++ % saidEvery === 0)
-        log.warn("the placement driver hears nothing of this store, which serves on by what it knows", { error });
+        log.warn("the placement driver receives no heartbeats from this store, which keeps serving", { error });
     }
   }
 
-  /** Since the last time. What replicas that follow serve is told here only. */
+  /** Since the last time. Reads at followers are reported only here. */
   #reads(): Pick<StoreReport, "reads" | "peerReads"> {
     const reads = { ...noReads };
     let peerReads: PeerReads[] = [];
     for (const peer of this.#uses.replicas.peers.values()) {
-      const since = readsSince(peer.reads, peer.readsToldOfStore);
+      const since = readsSince(peer.reads, peer.readsReportedByStore);
       if (since.gets === 0 && since.scans === 0 && since.keys === 0) continue;
-      peer.readsToldOfStore = { ...peer.reads };
+      peer.readsReportedByStore = { ...peer.reads };
       for (const what of ["bytes", "keys", "gets", "scans"] as const) reads[what] += since[what];
       peerReads.push({ regionId: peer.regionId, ...since });
     }

@@ -1,4 +1,4 @@
-/** What became of the region of a replica that hears of no leader, by what the placement driver knows. */
+/** Asks the placement driver what became of the region of a replica that has no leader. */
 import { compareBytes } from "@skein/base";
 import { peerById, type Region, sameEpoch } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";

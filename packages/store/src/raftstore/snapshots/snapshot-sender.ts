@@ -38,7 +38,7 @@ export class SnapshotSender {
     this.#uses = uses;
   }
 
-  /** What it holds is newer than what was asked for, or as new. The peer's Raft is told how it ended. */
+  /** What it holds is newer than what was asked for, or as new. The peer's Raft learns how it ended. */
   send(peer: Peer, to: number): void {
     const storeId = peer.storeOf.get(to);
     if (storeId === undefined) return this.#endLater(peer, to);
@@ -63,7 +63,7 @@ export class SnapshotSender {
     turn.markDirty(peer);
   }
 
-  /** It was not sent. Not told at once: whatever was in the way may need a moment. */
+  /** It was not sent. Reported after a tick: whatever was in the way may need a moment. */
   #endLater(peer: Peer, to: number): void {
     const { runtime } = this.#uses;
     runtime.world.clock.timer(runtime.options.tickMs, () => this.#end(peer, to, false));

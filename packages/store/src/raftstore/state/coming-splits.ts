@@ -1,4 +1,4 @@
-/** Regions that a split in the log of another one makes here: who asks for them meanwhile is told to wait. */
+/** Regions that a logged split is about to create on this store. */
 import type { Entry } from "@skein/raft";
 import { decodeCommand, isAdministrative } from "../core/codec.ts";
 import type { Peer } from "./peer.ts";

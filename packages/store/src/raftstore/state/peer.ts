@@ -95,8 +95,8 @@ export class Peer {
   leaseFromMs = Number.NEGATIVE_INFINITY;
   /** No lease before this index is applied: an entry up to it moves keys to another region. */
   leaseBlockedTo = 0;
-  /** Peers that wait for a snapshot, as the placement driver was told last. */
-  pendingTold: readonly number[] = [];
+  /** Peers that wait for a snapshot, as last reported. */
+  pendingReported: readonly number[] = [];
   /** Peers → the tick at which they were last heard of. */
   heardAt: Map<number, number> | null = null;
 
@@ -136,9 +136,9 @@ export class Peer {
   keysWritten = 0;
   /** Since this store started. */
   readonly reads: ReadLoad = { bytes: 0, keys: 0, gets: 0, scans: 0 };
-  /** Of them, what the region's heartbeats have told; and the store's. */
-  readsTold: ReadLoad = noReads;
-  readsToldOfStore: ReadLoad = noReads;
+  /** Of them, what the region's heartbeats have reported; and the store's. */
+  readsReported: ReadLoad = noReads;
+  readsReportedByStore: ReadLoad = noReads;
   reportedAtS = 0;
   compactHeldTicks = 0;
   hash: { readonly index: number; readonly hash: number } | null = null;

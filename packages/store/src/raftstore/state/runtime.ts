@@ -102,7 +102,7 @@ export class Runtime {
     if (this.#isClosed) return;
     const error = failureOf(cause);
     this.stop(error, "the store failed");
-    this.world.log.error("the store cannot go on", { error: error.message });
+    this.world.log.error("the store cannot continue", { error: error.message });
     this.#events.onFatal(error);
   }
 

@@ -4,7 +4,7 @@
  *
  *   not known ──▶ asked, once
  *   known ──▶ asked, for a moment ─┬─ an answer: kept
- *                                  └─ none: the last one is used, and it is asked until it answers; whoever has moved is told of
+ *                                  └─ none: the last one is used, and it is asked until it answers; moves are reported
  */
 import type { World } from "@skein/base";
 import type { Engine, EngineWrite } from "../../engine/engine.ts";

@@ -65,7 +65,7 @@ export async function connectPeer(
     signal,
     ...(tls === undefined ? {} : { tls }),
   });
-  stream.on("error", () => {}); // told by "close"
+  stream.on("error", () => {}); // handled on "close"
   const hello = Buffer.alloc(helloBytes);
   hello.set(peerPrefix, 0);
   hello.writeUInt8(version, 4);
