@@ -185,3 +185,17 @@ test("removed stores that kept a quorum among themselves cannot overwrite a surv
   expect(pair?.raft.term).toBeGreaterThan(100);
   expect(cluster.leader(id)?.peer.raft.term).toBeLessThan(100);
 });
+
+test("a peer whose removal the survivor missed is removed again", async () => {
+  const { cluster, recovery, leader, survivor, left } = await twoRegions();
+  const before = await versionsOn(cluster);
+  for (const { storeId } of cluster.machines) cluster.messages.cut(survivor.storeId, storeId);
+  const second = left.peers.slice(1, 2).map(({ id, storeId }) => ({ kind: "remove" as const, peerId: id, storeId }));
+  await cluster.sim.complete(leader.changePeers(left.id, second));
+  await cluster.until("its replica is destroyed", () => cluster.peersOf(left.id).length === 2);
+  const failed = fail(cluster, cluster.machines.slice(0, 1), "crash");
+  cluster.messages.heal();
+  expect(await recovery.recover(failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
+  await check(cluster, failed, [], before);
+  expect(cluster.leader(left.id)?.peer.region.peers).toHaveLength(1);
+});

@@ -26,8 +26,12 @@ export function repliesOfTombstone({ region, merge, peerId }: RegionState, envel
     replies.push({ ...back, content: { kind: "merged", targetId: merge.target.id } });
   // A sender without data has no epoch, and may have been added since.
   if (epoch.confVer !== 0 && isFromRemovedPeer(region, envelope)) replies.push({ ...back, content: { kind: "removed" } });
-  // A replica that was given up before it had data knew no members.
-  const wasGivenUp = merge === null && peerId === to.id && (region.peers.length === 0 || peerById(region, to.id) !== undefined);
-  if (wasGivenUp && isFromLeader(envelope) && epoch.confVer >= region.confVer) replies.push({ ...back, epoch, content: { kind: "gone" } });
+  if (merge === null && to.id <= peerId) replies.push(...repliesOfRetiredPeer(envelope));
   return replies;
+}
+
+/** A leader counts on a peer that will never exist again: it was given up, or an unsafe recovery lost the entry that removed it. */
+export function repliesOfRetiredPeer(envelope: Envelope): Envelope[] {
+  const { regionId, from, to, epoch } = envelope;
+  return isFromLeader(envelope) ? [{ regionId, from: to, to: from, epoch, content: { kind: "gone" } }] : [];
 }

@@ -2,7 +2,7 @@
 
 import type { Message } from "@skein/raft";
 import type { Envelope, EnvelopeBody } from "../core/codec.ts";
-import { isFromRemovedPeer, needsReplica, repliesOfTombstone } from "../core/messages.ts";
+import { isFromRemovedPeer, needsReplica, repliesOfRetiredPeer, repliesOfTombstone } from "../core/messages.ts";
 import { isJointRegion, peerById, peerOn } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
 import type { ReplicaReads } from "../data/replica-reads.ts";
@@ -89,7 +89,10 @@ export class Inbox {
     const { from, to } = envelope;
     const { body } = content;
     if (to.id > peer.id) return lifecycle.destroySoon(peer); // it has a successor
-    if (to.id < peer.id) return;
+    if (to.id < peer.id) {
+      for (const reply of repliesOfRetiredPeer(envelope)) outbox.post(reply);
+      return;
+    }
     if (isFromRemovedPeer(peer.region, envelope)) return outbox.notify(peer, from, { kind: "removed" });
     peer.storeOf.set(from.id, from.storeId);
     if (body.kind === "append") {
