@@ -1,7 +1,7 @@
 /** Unsafe recovery with real processes, by the commands of the runbook. */
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
-import { planTopology, type RegionCluster } from "@skein/cli";
+import { httpCall, planTopology, type RegionCluster } from "@skein/cli";
 import { checkoutFolder } from "@skein/servers";
 import { expect, test, vi } from "vitest";
 import { type OpenCluster, openCluster } from "../support/region-cluster.ts";
@@ -128,9 +128,9 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
   await untilFinished(cluster);
   expect(JSON.parse(await unsafe(cluster, "history 1"))).toMatchObject({
     ranges: [
-      { outcome: "may lose writes", start_key: "62" },
+      { outcome: "may lose writes", start_key: "62", missing_entries: 0 },
       { outcome: "may lose writes", start_key: "64" },
-      { outcome: "lost", start_key: "63", end_key: "64" },
+      { outcome: "lost", start_key: "63", end_key: "64", approximate_bytes: 2 ** 20 },
     ],
   });
 
@@ -175,13 +175,16 @@ test.concurrent("the survivor missed splits, and others are in flight with merge
   );
   await vi.waitUntil(async () => (await regionsOf(cluster)).length === 21, patience);
   const regions = (await regionsOf(cluster)).toSorted((a, b) => a.start_key.localeCompare(b.start_key));
+  const survivor = cluster.find("store-3");
+  await vi.waitFor(async () => {
+    expect(JSON.parse((await httpCall(world, survivor.statusAddress, "GET", "/debug/state")).text)).toHaveProperty("regions", 21);
+  }, patience);
 
   const operate = (operator: object) => cluster.post(`${api}/operators`, operator);
   for (const at of [1, 4, 7, 10, 13]) {
     await operate({ name: "split-region", region_id: regions[at]?.id, policy: "usekey", keys: [`${regions[at]?.start_key}00`] });
     await operate({ name: "merge-region", source_region_id: regions[at + 1]?.id, target_region_id: regions[at + 2]?.id });
   }
-  const survivor = cluster.find("store-3");
   await survivor.kill("SIGKILL");
   await client.split([bytes("k49"), bytes("k5")], { isRaw: true });
   await raw.put(bytes("k6"), bytes("only on the failed stores"));

@@ -5,7 +5,7 @@
 import type { StoreId } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import type { Metadata } from "../server/services.ts";
-import { decisionOf, type Loss } from "./core/losses.ts";
+import { type Loss, manifestOf } from "./core/losses.ts";
 
 /** An element of `show`. */
 export interface StageOutput {
@@ -18,8 +18,8 @@ export interface StageOutput {
 export interface Lists {
   readonly stages: readonly StageOutput[];
   readonly losses: readonly Loss[];
-  /** The dry run that the operator confirmed by its hash. */
-  readonly approved: readonly Loss[];
+  /** The dry run that the operator confirmed by its hash; without one, the gaps that the first reports showed. */
+  readonly expected: readonly Loss[];
 }
 
 export interface RunRecord {
@@ -70,7 +70,7 @@ export class Journal {
   /** Saves the newest run and appends to its lists, all or nothing. */
   async save(run: RunRecord, added: Partial<Lists>): Promise<RunRecord> {
     const pages = { ...run.pages };
-    for (const list of ["stages", "losses", "approved"] as const) {
+    for (const list of ["stages", "losses", "expected"] as const) {
       const items = added[list] ?? [];
       if (items.length === 0) continue;
       // The pages of a list add up to a JSON array without its brackets.
@@ -103,15 +103,8 @@ export class Journal {
     return parse(prefix, Buffer.concat([Buffer.from("["), ...pages, Buffer.from("]")])) as Lists[List];
   }
 
-  /** A lost range is recorded again when its empty region had to be ordered again; the last order is the one that took effect. */
   async manifest(run: RunRecord): Promise<Loss[]> {
-    const byDecision = new Map<string, Loss>();
-    for (const loss of await this.read(run, "losses")) {
-      const key = decisionOf(loss);
-      const first = byDecision.get(key);
-      byDecision.set(key, first?.outcome === "lost" ? { ...first, region_id: loss.region_id, store_id: loss.store_id } : loss);
-    }
-    return [...byDecision.values()];
+    return manifestOf(await this.read(run, "expected"), await this.read(run, "losses"));
   }
 }
 

@@ -73,11 +73,11 @@ export class Recoveries {
       if (planHash !== null && plan?.hash !== planHash) throw recoveryErrors.planChanged([planHash]);
       const startedMs = this.#pd.cluster.nowMs;
       const id = (this.journal.runs.at(-1)?.id ?? 0) + 1;
-      const pages = { stages: 0, losses: 0, approved: 0 };
+      const pages = { stages: 0, losses: 0, expected: 0 };
       const info = `Unsafe recovery enters collect report stage: failed stores ${isAutoDetect ? "are detected automatically" : idList(failedStores)}`;
       const record = await this.journal.save(
         { ...request, id, state: "running", startedMs, endedMs: null, error: null, pages },
-        { stages: [{ info, time: timeText(startedMs) }], approved: plan?.ranges ?? [] },
+        { stages: [{ info, time: timeText(startedMs) }], expected: plan?.ranges ?? [] },
       );
       this.#launch(record);
     });

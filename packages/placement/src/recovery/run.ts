@@ -9,7 +9,7 @@ import type { RegionId, RegionMeta, StoreId } from "../core/model.ts";
 import { detailOf, pdErrors } from "../errors.ts";
 import type { PdServices } from "../server/services.ts";
 import { failedStoresOf, lastKnownIn, recordsAhead } from "./cluster-facts.ts";
-import { beyondPlan, idList, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
+import { beyondPlan, expectedGaps, idList, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
 import { nextRound, type Round, type Stage } from "./core/planner.ts";
 import { emptyPlan, planLines, type StorePlan, storePlans } from "./core/store-plans.ts";
 import { type StoreReport, type Survey, surveyOf } from "./core/survey.ts";
@@ -100,6 +100,7 @@ export class Run {
       .map((region) => rewoundRange(region, lastKnownIn(cluster)));
     const plans = await this.#plansOf(survey, round, losses);
     await this.#checkApproved(losses);
+    await this.#noteGaps(survey);
     await this.#bury(failed, signal);
     if (round !== null && !(await this.#journalRound(round.stage, plans, losses))) await world.clock.sleep(retryMs, signal);
     regions.drop(recordsAhead(cluster, survey, (id) => this.#recovered.has(id)));
@@ -137,11 +138,18 @@ export class Run {
   async #checkApproved(losses: readonly Loss[]): Promise<void> {
     const { planHash } = this.#record;
     if (planHash === null || losses.length === 0) return;
-    const extra = beyondPlan(await this.#journal.read(this.#record, "approved"), losses);
+    const extra = beyondPlan(await this.#journal.read(this.#record, "expected"), losses);
     if (extra !== undefined)
       throw recoveryErrors.stopped([
         `keys ["${extra.start_key}", "${extra.end_key}") would lose more than plan ${planHash} allows; repeat the dry run`,
       ]);
+  }
+
+  /** Gaps are filled last, and by then their sizes may be forgotten. */
+  async #noteGaps(survey: Survey): Promise<void> {
+    const { planHash, pages } = this.#record;
+    if (planHash !== null || pages.expected > 0 || survey.gaps.length === 0) return;
+    this.#record = await this.#journal.save(this.#record, { expected: expectedGaps(survey, lastKnownIn(this.#pd.cluster)) });
   }
 
   /** The point of no return. */

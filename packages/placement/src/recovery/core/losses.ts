@@ -46,8 +46,12 @@ export const rangeOf = (loss: Loss): KeyRange => ({ start: loss.start_key, end: 
 export function expectedLosses(survey: Survey, lastKnown: LastKnown): Loss[] {
   return [
     ...survey.regions.filter(({ hasQuorum }) => !hasQuorum).map((region) => rewoundRange(region, lastKnown)),
-    ...survey.gaps.map((gap) => lostRange(gap, storeForGap(survey, gap), lastKnown)),
+    ...expectedGaps(survey, lastKnown),
   ].sort((a, b) => byStart(rangeOf(a), rangeOf(b)));
+}
+
+export function expectedGaps(survey: Survey, lastKnown: LastKnown): LostRange[] {
+  return survey.gaps.map((gap) => lostRange(gap, storeForGap(survey, gap), lastKnown));
 }
 
 export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown): RewoundRange {
@@ -87,6 +91,18 @@ export function lostRange(gap: KeyRange, storeId: StoreId, lastKnown: LastKnown)
 /** What a plan's hash covers. The store of an empty region is left out: it follows a healthy neighbour, which may move. */
 export function decisionOf(loss: Loss): string {
   return `${loss.start_key}-${loss.end_key} ${loss.outcome === "lost" ? "lost" : `${loss.region_id}@${loss.store_id}`}`;
+}
+
+/**
+ * Figures come from the earliest entry of a range, because a later placement driver never heard from the failed stores. An empty region
+ * that had to be ordered again has the id of the last order.
+ */
+export function manifestOf(expected: readonly Loss[], recorded: readonly Loss[]): Loss[] {
+  const earliest = new Map([...expected, ...recorded].reverse().map((loss) => [decisionOf(loss), loss]));
+  return [...new Map(recorded.map((loss) => [decisionOf(loss), loss]))].map(([decision, last]) => {
+    const first = earliest.get(decision) ?? last;
+    return first.outcome === "lost" ? { ...first, region_id: last.region_id, store_id: last.store_id } : first;
+  });
 }
 
 /** The first loss that is worse than what the operator approved. `approved` is in key order. */
