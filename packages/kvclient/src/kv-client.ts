@@ -5,6 +5,7 @@ import { tikvpb } from "@skein/store/wire";
 import { kvErrors } from "./errors.ts";
 import { eitherOf, Patience } from "./patience.ts";
 import { createRawClient, type RawClient, type RawOptions } from "./raw/raw-client.ts";
+import { sendByRegion, wholeKeys } from "./regions/by-region.ts";
 import { RegionCache } from "./regions/region-cache.ts";
 import { moved, RegionRequests } from "./regions/region-requests.ts";
 import type { StoreConnection } from "./regions/store-connection.ts";
@@ -163,28 +164,31 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
     split: async (keys, { isRaw = false } = {}) => {
       const { regions } = isRaw ? rawRequests : requests;
       const patience = new Patience(world, "a split", 30_000, controller.signal);
-      let left: readonly Uint8Array[] = keys;
       let refusals = 0;
-      while (left.length > 0) {
-        const again: Uint8Array[] = [];
-        let refused: Error | null = null;
-        for (const [region, group] of await regions.group(left, (key) => key, patience)) {
+      let refused: Error | null = null;
+      await sendByRegion(regions, keys, patience, {
+        ...wholeKeys,
+        concurrencyMax: 1,
+        send: async (region, group) => {
           const inside = group.filter((key) => Buffer.compare(key, region.startKey) !== 0);
-          if (inside.length === 0) continue;
+          if (inside.length === 0) return [];
           const request = { split_keys: inside, is_raw_kv: isRaw };
           const answer = await (isRaw ? rawRequests : requests).call(region, tikvpb.tikv.methods.SplitRegion, request, patience);
-          if (answer === moved) again.push(...group);
-          else if (answer.errors.length > 0) {
+          if (answer === moved) return group;
+          if (answer.errors.length > 0) {
             refused = kvErrors.refused(["a split", answer.errors[0]?.abort || "for no reason"]);
-            again.push(...group);
-          } else regions.learn(answer.regions, region.replicas[region.leader]?.storeId ?? 0);
-        }
-        if (refused !== null) {
+            return group;
+          }
+          regions.learn(answer.regions, region.replicas[region.leader]?.storeId ?? 0);
+          return [];
+        },
+        afterRound: async () => {
+          if (refused === null) return;
           if (++refusals > splitRefusalsMax) throw refused;
           await patience.wait("placement", refused);
-        }
-        left = again;
-      }
+          refused = null;
+        },
+      });
     },
     gc: async (safePoint) => {
       const locksSettled = await resolver.resolveAllBefore(safePoint);

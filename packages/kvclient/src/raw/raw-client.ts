@@ -4,11 +4,11 @@
  */
 import { compareBytes, type World } from "@skein/base";
 import { type kvrpcpb, tikvpb } from "@skein/store/wire";
-import { forEachOf } from "../concurrency.ts";
 import { earlierEnd, laterKey, mapKey, nextKey } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
+import { batchBytesMax, batchKeysMax, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests, type SendOptions } from "../regions/region-requests.ts";
 
 export interface RawOptions {
@@ -85,10 +85,7 @@ export interface RawClient {
   checksum(range: ScanRange): Promise<{ readonly crc64Xor: bigint; readonly keys: number; readonly bytes: number }>;
 }
 
-const batchBytesMax = 64 * 1024;
-const batchKeysMax = 1024;
 const scanPageMax = 1024;
-const concurrencyMax = 16;
 
 export function createRawClient(world: World, requests: RegionRequests, closing: AbortSignal, options: RawOptions = {}): RawClient {
   const { regions } = requests;
@@ -117,17 +114,11 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     run: (region: CachedRegion, batch: readonly T[], patience: Patience) => Promise<boolean>,
   ): Promise<void> => {
     const patience = patienceFor(what);
-    let left: readonly T[] = items;
-    while (left.length > 0) {
-      const again: T[] = [];
-      const batches = [...(await regions.group(left, keyOf, patience))].flatMap(([region, group]) =>
-        batchesOf(group, sizeOf).map((batch) => ({ region, batch })),
-      );
-      await forEachOf(batches, concurrencyMax, async ({ region, batch }) => {
-        if (!(await run(region, batch, patience))) again.push(...batch);
-      });
-      left = again;
-    }
+    await sendByRegion(regions, items, patience, {
+      keyOf,
+      sizeOf,
+      send: async (region, batch) => ((await run(region, batch, patience)) ? [] : batch),
+    });
   };
   const lost = (what: string) => (error: unknown) => {
     throw kvErrors.writeUndetermined([what], error);
@@ -302,23 +293,4 @@ function lastOfEach(pairs: readonly KeyValue[]): readonly KeyValue[] {
   for (const pair of pairs) bytes += sizeOfPair(pair);
   if (pairs.length <= batchKeysMax && bytes <= batchBytesMax) return pairs;
   return [...new Map(pairs.map((pair) => [mapKey(pair.key), pair])).values()];
-}
-
-/** Cuts into batches of at most `batchKeysMax` items and about `batchBytesMax`. */
-export function batchesOf<T>(items: readonly T[], sizeOf: (item: T) => number): (readonly T[])[] {
-  const batches: T[][] = [];
-  let batch: T[] = [];
-  let size = 0;
-  for (const item of items) {
-    const itemSize = sizeOf(item);
-    if (batch.length > 0 && (batch.length >= batchKeysMax || size + itemSize > batchBytesMax)) {
-      batches.push(batch);
-      batch = [];
-      size = 0;
-    }
-    batch.push(item);
-    size += itemSize;
-  }
-  if (batch.length > 0) batches.push(batch);
-  return batches;
 }

@@ -11,11 +11,10 @@ import { compareBytes, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import type { Input } from "@skein/rpc";
 import type { kvrpcpb } from "@skein/store/wire";
-import { forEachOf } from "../concurrency.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
-import { batchesOf } from "../raw/raw-client.ts";
+import { batchedKeys, batchesOf, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
@@ -54,7 +53,6 @@ export interface CommitTools {
 
 const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
-const concurrencyMax = 16;
 /** A schema change, or a store that hangs, must not let a commit timestamp come true long after. */
 const commitWindowMs = 2000n;
 const physicalShift = 18n;
@@ -109,9 +107,9 @@ export class Committer {
   /** Takes away what was locked for the commit. */
   async rollback(): Promise<void> {
     const patience = new Patience(this.tools.world, "a rollback", 20_000, this.tools.closing);
-    await this.inRegions(this.keys(), patience, async (region, keys) => {
+    await this.settle(this.keys(), patience, (region, keys) => {
       const request = { start_version: this.plan.startTs, keys };
-      return await this.settled(patience, () => this.tools.requests.command(region, "BatchRollback", request, patience));
+      return this.tools.requests.command(region, "BatchRollback", request, patience);
     });
   }
 
@@ -142,18 +140,12 @@ export class Committer {
       use_async_commit: tryAsync,
       try_one_pc: tryOnePhase,
     };
-    let left: readonly Mutation[] = plan.mutations;
-    for (let round = 0; left.length > 0; round++) {
-      const again: Mutation[] = [];
-      const batches = [...(await tools.requests.regions.group(left, ({ key }) => key, patience))].flatMap(([region, group]) =>
-        batchesOf(group, sizeOf).map((batch) => ({ region, batch })),
-      );
-      const isOnePhase = tryOnePhase && batches.length === 1;
-      await forEachOf(batches, concurrencyMax, async ({ region, batch }) => {
-        if (!(await this.prewrite(region, batch, { ...common, try_one_pc: isOnePhase }, state))) again.push(...batch);
-      });
-      left = again;
-    }
+    await sendByRegion(tools.requests.regions, plan.mutations, patience, {
+      keyOf: ({ key }) => key,
+      sizeOf,
+      send: async (region, batch, isOnly) =>
+        (await this.prewrite(region, batch, { ...common, try_one_pc: tryOnePhase && isOnly }, state)) ? [] : batch,
+    });
     return state;
   }
 
@@ -261,41 +253,29 @@ export class Committer {
   /** What is left undone is settled by whoever meets the locks. */
   private async commitKeys(keys: readonly Uint8Array[], commitTs: bigint): Promise<void> {
     const patience = new Patience(this.tools.world, "the commit of secondaries", 20_000, this.tools.closing);
-    await this.inRegions(keys, patience, async (region, batch) => {
+    await this.settle(keys, patience, (region, batch) => {
       const request = { start_version: this.plan.startTs, keys: batch, commit_version: commitTs };
-      return await this.settled(patience, () => this.tools.requests.command(region, "Commit", request, patience));
+      return this.tools.requests.command(region, "Commit", request, patience);
     });
   }
 
-  /** False when the region moved. A store that failed is asked again: others would wait for as long as the locks may live. */
-  private async settled(
-    patience: Patience,
-    ask: () => Promise<{ readonly error: kvrpcpb.KeyError | null } | typeof moved>,
-  ): Promise<boolean> {
-    for (;;) {
-      const answer = await ask();
-      if (answer === moved) return false;
-      if (answer.error === null || answer.error.abort === "") return true;
-      await patience.wait("store", keyError(answer.error, this.plan.startTs));
-    }
-  }
-
-  private async inRegions(
+  /** A store that failed is asked again: others would wait for as long as the locks may live. */
+  private settle(
     keys: readonly Uint8Array[],
     patience: Patience,
-    run: (region: CachedRegion, keys: readonly Uint8Array[]) => Promise<boolean>,
+    ask: (region: CachedRegion, batch: readonly Uint8Array[]) => Promise<{ readonly error: kvrpcpb.KeyError | null } | typeof moved>,
   ): Promise<void> {
-    let left = keys;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      const batches = [...(await this.tools.requests.regions.group(left, (key) => key, patience))].flatMap(([region, group]) =>
-        batchesOf(group, (key) => key.length).map((batch) => ({ region, batch })),
-      );
-      await forEachOf(batches, concurrencyMax, async ({ region, batch }) => {
-        if (!(await run(region, batch))) again.push(...batch);
-      });
-      left = again;
-    }
+    return sendByRegion(this.tools.requests.regions, keys, patience, {
+      ...batchedKeys,
+      send: async (region, batch) => {
+        for (;;) {
+          const answer = await ask(region, batch);
+          if (answer === moved) return batch;
+          if (answer.error === null || answer.error.abort === "") return [];
+          await patience.wait("store", keyError(answer.error, this.plan.startTs));
+        }
+      },
+    });
   }
 }
 

@@ -8,11 +8,10 @@
 import type { World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import type { kvrpcpb } from "@skein/store/wire";
-import { forEachOf } from "../concurrency.ts";
 import { mapKey } from "../core/keys.ts";
-import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
+import { type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 
 /** What became of a transaction. `alive` has the milliseconds until others may end it. */
@@ -155,23 +154,19 @@ export class LockResolver {
     let isMissing = false;
     let recordedTs = 0n;
     let isMixed = false;
-    let left: readonly Uint8Array[] = primary.secondaries;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      await forEachOf(await this.requests.regions.group(left, (key) => key, patience), 8, async ([region, keys]) => {
-        const request = { keys, start_version: primary.lock_version };
-        const answer = await this.requests.command(region, "CheckSecondaryLocks", request, patience);
-        if (answer === moved) return void again.push(...keys);
-        if (answer.error !== null) throw kvErrors.refused(["a look at secondary locks", answer.error.abort || answer.error.retryable]);
-        for (const lock of answer.locks) {
-          if (!lock.use_async_commit) isMixed = true;
-          if (lock.min_commit_ts > commitTs) commitTs = lock.min_commit_ts;
-        }
-        if (answer.commit_ts > 0n) recordedTs = answer.commit_ts;
-        else if (answer.locks.length < keys.length) isMissing = true;
-      });
-      left = again;
-    }
+    await this.inRegions(primary.secondaries, patience, async (region, keys) => {
+      const request = { keys, start_version: primary.lock_version };
+      const answer = await this.requests.command(region, "CheckSecondaryLocks", request, patience);
+      if (answer === moved) return keys;
+      if (answer.error !== null) throw kvErrors.refused(["a look at secondary locks", answer.error.abort || answer.error.retryable]);
+      for (const lock of answer.locks) {
+        if (!lock.use_async_commit) isMixed = true;
+        if (lock.min_commit_ts > commitTs) commitTs = lock.min_commit_ts;
+      }
+      if (answer.commit_ts > 0n) recordedTs = answer.commit_ts;
+      else if (answer.locks.length < keys.length) isMissing = true;
+      return [];
+    });
     if (recordedTs > 0n) return { kind: "committed", commitTs: recordedTs };
     if (isMissing) {
       // The store wrote a rollback at the missing secondary; the primary must follow.
@@ -203,9 +198,9 @@ export class LockResolver {
         },
         patience,
       );
-      if (answer === moved) return false;
+      if (answer === moved) return group;
       if (answer.error !== null) throw kvErrors.refused(["the end of a transaction", answer.error.abort || answer.error.retryable]);
-      return true;
+      return [];
     });
     const forUpdateTs = pessimistic.reduce((latest, lock) => (lock.lock_for_update_ts > latest ? lock.lock_for_update_ts : latest), 0n);
     await this.inRegions(
@@ -213,24 +208,13 @@ export class LockResolver {
       patience,
       async (region, group) => {
         const request = { start_version: first.lock_version, for_update_ts: forUpdateTs, keys: group };
-        return (await this.requests.command(region, "PessimisticRollback", request, patience)) !== moved;
+        return (await this.requests.command(region, "PessimisticRollback", request, patience)) === moved ? group : [];
       },
     );
   }
 
-  private async inRegions(
-    keys: readonly Uint8Array[],
-    patience: Patience,
-    run: (region: CachedRegion, keys: readonly Uint8Array[]) => Promise<boolean>,
-  ): Promise<void> {
-    let left = keys;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      await forEachOf(await this.requests.regions.group(left, (key) => key, patience), 8, async ([region, group]) => {
-        if (!(await run(region, group))) again.push(...group);
-      });
-      left = again;
-    }
+  private inRegions(keys: readonly Uint8Array[], patience: Patience, send: RegionWork<Uint8Array>["send"]): Promise<void> {
+    return sendByRegion(this.requests.regions, keys, patience, { ...wholeKeys, concurrencyMax: 8, send });
   }
 
   /** For garbage collection: settles all locks that are older than `safePoint`. Counts them. */

@@ -1,11 +1,11 @@
 /** All data as it was at one timestamp. */
 import { compareBytes, type World } from "@skein/base";
 import type { kvrpcpb } from "@skein/store/wire";
-import { forEachOf } from "../concurrency.ts";
 import { earlierEnd, laterKey, mapKey, nextKey } from "../core/keys.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import type { KeyValue, ScanRange } from "../raw/raw-client.ts";
+import { batchedKeys, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests, type SendOptions } from "../regions/region-requests.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
@@ -39,8 +39,6 @@ export interface SnapshotReads {
 }
 
 const pageMax = 256;
-const batchKeysMax = 1024;
-const concurrencyMax = 16;
 
 export class RegionSnapshot implements Snapshot {
   readonly timestamp: bigint;
@@ -73,23 +71,18 @@ export class RegionSnapshot implements Snapshot {
   async batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]> {
     const patience = this.patience("a batch get");
     const found = new Map<string, KeyValue>();
-    let left: readonly Uint8Array[] = keys;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      const errors: kvrpcpb.KeyError[] = [];
-      const groups = [...(await this.requests.regions.group(left, (key) => key, patience))].flatMap(([region, group]) => {
-        const parts = [];
-        for (let at = 0; at < group.length; at += batchKeysMax) parts.push({ region, part: group.slice(at, at + batchKeysMax) });
-        return parts;
-      });
-      await forEachOf(groups, concurrencyMax, async ({ region, part }) => {
+    const errors: kvrpcpb.KeyError[] = [];
+    await sendByRegion(this.requests.regions, keys, patience, {
+      ...batchedKeys,
+      send: async (region, part) => {
         const request = { keys: part, version: this.timestamp };
         const answer = await this.requests.command(region, "BatchGet", request, patience, this.options());
-        if (answer === moved) return void again.push(...part);
+        if (answer === moved) return part;
         if (answer.error !== null) {
           errors.push(answer.error);
-          return void again.push(...part);
+          return part;
         }
+        const again: Uint8Array[] = [];
         for (const pair of answer.pairs) {
           if (pair.error === null) found.set(mapKey(pair.key), { key: pair.key, value: pair.value });
           else {
@@ -97,10 +90,12 @@ export class RegionSnapshot implements Snapshot {
             again.push(pair.key.length > 0 ? pair.key : (pair.error.locked?.key ?? pair.key));
           }
         }
-      });
-      if (errors.length > 0) await this.pass(errors, patience);
-      left = again;
-    }
+        return again;
+      },
+      afterRound: async () => {
+        if (errors.length > 0) await this.pass(errors.splice(0), patience);
+      },
+    });
     return keys.flatMap((key) => found.get(mapKey(key)) ?? []);
   }
 

@@ -5,13 +5,12 @@
  * transactions, and read what is newest.
  */
 import { compareBytes, copyBytes, type Timer } from "@skein/base";
-import { forEachOf } from "../concurrency.ts";
 import { inRange, mapKey } from "../core/keys.ts";
 import { type BufferLimits, defaultLimits, MemoryBuffer } from "../core/memory-buffer.ts";
 import { kvErrors } from "../errors.ts";
 import { eitherOf, Patience } from "../patience.ts";
 import type { KeyValue } from "../raw/raw-client.ts";
-import { batchesOf } from "../raw/raw-client.ts";
+import { batchedKeys, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved } from "../regions/region-requests.ts";
 import { type CommitTools, Committer, keyError, type Mutation } from "./committer.ts";
 import { RegionSnapshot, type SnapshotScan } from "./snapshot.ts";
@@ -334,18 +333,10 @@ export class KvTransaction implements Transaction {
   }
 
   private async lockKeys(keys: readonly Uint8Array[], lockMs: number, patience: Patience): Promise<void> {
-    const { requests } = this.tools;
-    let left = keys;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      const batches = [...(await requests.regions.group(left, (key) => key, patience))].flatMap(([region, group]) =>
-        batchesOf(group, (key) => key.length).map((batch) => ({ region, batch })),
-      );
-      await forEachOf(batches, 16, async ({ region, batch }) => {
-        if (!(await this.lockBatch(region, batch, lockMs, patience))) again.push(...batch);
-      });
-      left = again;
-    }
+    await sendByRegion(this.tools.requests.regions, keys, patience, {
+      ...batchedKeys,
+      send: async (region, batch) => ((await this.lockBatch(region, batch, lockMs, patience)) ? [] : batch),
+    });
   }
 
   /** False when the region moved. */
@@ -403,16 +394,14 @@ export class KvTransaction implements Transaction {
     if (keys.length === 0) return;
     const { requests } = this.tools;
     const patience = new Patience(this.tools.world, "the release of locks", 20_000, this.tools.closing);
-    let left = keys;
-    while (left.length > 0) {
-      const again: Uint8Array[] = [];
-      await forEachOf(await requests.regions.group(left, (key) => key, patience), 16, async ([region, group]) => {
+    await sendByRegion(requests.regions, keys, patience, {
+      ...wholeKeys,
+      send: async (region, group) => {
         const request = { start_version: this.startTs, for_update_ts: forUpdateTs, keys: group };
         const answer = await requests.command(region, "PessimisticRollback", request, patience);
-        if (answer === moved) again.push(...group);
-      });
-      left = again;
-    }
+        return answer === moved ? group : [];
+      },
+    });
   }
 
   /** Says at the primary, again and again, that the transaction lives. */
