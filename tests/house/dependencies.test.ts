@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { readSources } from "./files.ts";
 import { importsOf } from "./source-text.ts";
 
-/** Run as programs or read by the compiler, never imported. */
-const tools = ["@biomejs/biome", "@types/node", "oxlint", "oxlint-tsgolint", "typescript"];
+/** Run as programs, read by the compiler or added to a bundle, never imported. */
+const tools = ["@biomejs/biome", "@types/node", "core-js", "oxlint", "oxlint-tsgolint", "typescript"];
 
 const imports = [...readSources(/\.ts$/)].flatMap(([path, text]) =>
   importsOf(text)

@@ -35,3 +35,7 @@ export function lineOfPath(document: ConfigDocument | undefined, path: string): 
 export function withoutPlaces(value: unknown, file: string): ConfigDocument {
   return { file, value, placeOf: () => undefined };
 }
+
+export function lowerFirst(text: string): string {
+  return text.charAt(0).toLowerCase() + text.slice(1);
+}

@@ -1,6 +1,6 @@
 /** YAML and JSON with the places of their values. The parser tells where things stand; keys are kept as typed, like texts. */
 import { type Alias, type Document, isAlias, isCollection, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
-import { type ConfigDocument, joinPath, type Place } from "./config-document.ts";
+import { type ConfigDocument, joinPath, lowerFirst, type Place } from "./config-document.ts";
 import { ConfigError, type ConfigProblem } from "./core/config-problem.ts";
 import { isSecretKey } from "./core/config-values.ts";
 import { isTypographicallyQuoted, oddSignHint } from "./core/odd-signs.ts";
@@ -116,8 +116,4 @@ class Walk {
 function quotesHint(source: string): string {
   const word = /^(?!```)[*&!%@`][^\s,\]}]*/.exec(source)?.[0];
   return word === undefined ? "" : `; a text that begins with ${word.charAt(0)} needs quotes: write ${JSON.stringify(word)}`;
-}
-
-function lowerFirst(text: string): string {
-  return text.charAt(0).toLowerCase() + text.slice(1);
 }

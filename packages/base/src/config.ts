@@ -7,7 +7,7 @@
 import { Kind, type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 import { Value, ValueErrorType } from "@sinclair/typebox/value";
 import { stringify as stringifyToml } from "smol-toml";
-import { type ConfigDocument, joinPath, lineOfPath, withoutPlaces } from "./config-document.ts";
+import { type ConfigDocument, joinPath, lineOfPath, lowerFirst, withoutPlaces } from "./config-document.ts";
 import { tomlDocument } from "./config-toml.ts";
 import { wordsOf } from "./config-words.ts";
 import { yamlDocument } from "./config-yaml.ts";
@@ -218,8 +218,4 @@ function partsOf(pointer: string): readonly string[] {
 /** `/mysql-instances/0/source-id` → `mysql-instances[0].source-id` */
 function dottedPath(pointer: string): string {
   return partsOf(pointer).reduce((path, part) => joinPath(path, /^\d+$/.test(part) ? Number(part) : part), "");
-}
-
-function lowerFirst(text: string): string {
-  return text.charAt(0).toLowerCase() + text.slice(1);
 }

@@ -67,6 +67,7 @@ export {
   formatCodedError,
   isCodedError,
 } from "./core/errors.ts";
+export { hexOfKey, isInRange, keyText } from "./core/keys.ts";
 export { nearestWord } from "./core/nearest.ts";
 export { type Random, randomFrom, seededRandom } from "./core/random.ts";
 export { Secret } from "./core/secret.ts";

@@ -32,6 +32,7 @@ export { Reader } from "./codec/reader.ts";
 export { isRpcError, neverReached, RpcError, type RpcStatus, rpcErrors, rpcStatusNames } from "./errors.ts";
 export { AnswerRoom, answerRoom, smallAnswerBytes } from "./grpc/answer-room.ts";
 export { ByteBudget, receivedBytes } from "./grpc/byte-budget.ts";
+export type { ServerStream, ServiceRegistration, StreamHandler, UnaryHandler } from "./grpc/registration.ts";
 export { type DecodeOptions, loadSchema, type Message, type MethodCodec, type Schema, type ServiceCodec } from "./schema.ts";
 export {
   createServer,
@@ -39,10 +40,6 @@ export {
   type RpcServer,
   type ServerLimits,
   type ServerOptions,
-  type ServerStream,
-  type ServiceRegistration,
-  type StreamHandler,
-  type UnaryHandler,
 } from "./server.ts";
 export {
   type CallContext,

@@ -18,28 +18,8 @@ import { rpcErrors } from "./errors.ts";
 import { type AnswerRoom, answerRoom } from "./grpc/answer-room.ts";
 import { type ByteBudget, receivedBytes } from "./grpc/byte-budget.ts";
 import { createGrpcServer } from "./grpc/grpc-server.ts";
-import { routesOf } from "./grpc/registration.ts";
-import type { Message, ServiceCodec } from "./schema.ts";
-import type { CallContext, Implementation } from "./service.ts";
-
-/** One request, one answer; an `RpcError` that it rejects with is answered as it is, any other as `unknown`. */
-export type UnaryHandler = (request: Message, context: CallContext) => Promise<Message>;
-/** Both directions; the stream ends when the handler returns. */
-export type StreamHandler = (stream: ServerStream, context: CallContext) => Promise<void>;
-
-/** The answering side of a stream, for handlers with promises. */
-export interface ServerStream {
-  readonly messages: AsyncIterable<Message>;
-  /** Resolves when there is room for the next. */
-  send(message: Message): Promise<void>;
-}
-
-/** Handlers by method name. A method without one answers `unimplemented`. */
-export interface ServiceRegistration {
-  readonly service: ServiceCodec;
-  readonly unary?: Readonly<Record<string, UnaryHandler>>;
-  readonly streams?: Readonly<Record<string, StreamHandler>>;
-}
+import { routesOf, type ServiceRegistration } from "./grpc/registration.ts";
+import type { Implementation } from "./service.ts";
 
 /** Where a server listens, and what it answers. */
 export interface ServerOptions {
@@ -49,10 +29,7 @@ export interface ServerOptions {
   /** With `allowedCommonNames` only clients whose certificate has one of them are served. */
   readonly tls?: TlsFiles & { readonly requestCert?: boolean; readonly allowedCommonNames?: readonly string[] };
   readonly services?: readonly (ServiceRegistration | Implementation)[];
-  /**
-   * Answers HTTP/1 requests, and those of HTTP/2 that are not gRPC, for example `(request, response) => app.routing(request, response)`
-   * of fastify. Without it: 404.
-   */
+  /** Answers HTTP/1 requests, and those of HTTP/2 that are not gRPC. Without it: 404. */
   readonly http?: RequestListener;
   readonly prefixed?: PrefixedConnections;
   readonly limits?: Partial<ServerLimits>;

@@ -1,6 +1,5 @@
 /** What a transaction has written and not yet committed. A key is written once: the last word counts. */
-import { compareBytes, copyBytes } from "@skein/base";
-import { inRange, mapKey } from "./keys.ts";
+import { compareBytes, copyBytes, isInRange, keyText } from "@skein/base";
 
 export interface BufferedWrite {
   readonly key: Uint8Array;
@@ -42,12 +41,12 @@ export class MemoryBuffer {
   }
 
   get(key: Uint8Array): BufferedWrite | undefined {
-    return this.writes.get(mapKey(key));
+    return this.writes.get(keyText(key));
   }
 
   /** Null when it was taken in, else which limit is in its way. */
   put(key: Uint8Array, value: Uint8Array | null, isInsert: boolean): Excess | null {
-    const name = mapKey(key);
+    const name = keyText(key);
     const old = this.writes.get(name);
     const entryBytes = key.length + (value?.length ?? 0);
     const bytes = this.bytes + entryBytes - (old === undefined ? 0 : old.key.length + (old.value?.length ?? 0));
@@ -76,7 +75,7 @@ export class MemoryBuffer {
 
   /** In key order, or against it. */
   range(start: Uint8Array, end: Uint8Array, reverse: boolean): readonly BufferedWrite[] {
-    const found = this.sorted().filter(({ key }) => inRange(key, start, end));
+    const found = this.sorted().filter(({ key }) => isInRange(key, start, end));
     return reverse ? found.reverse() : found;
   }
 }

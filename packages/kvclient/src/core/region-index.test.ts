@@ -1,7 +1,6 @@
-import { compareBytes } from "@skein/base";
+import { compareBytes, isInRange } from "@skein/base";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { inRange } from "./keys.ts";
 import { type RegionFacts, RegionIndex } from "./region-index.ts";
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
@@ -73,7 +72,7 @@ test("ranges never overlap, whatever comes in", () => {
       });
       const valid = [...new Set(put)].filter(({ isValid }) => isValid);
       expect(valid.length).toBe(index.size);
-      const holders = valid.filter(({ startKey, endKey }) => inRange(looked, startKey, endKey));
+      const holders = valid.filter(({ startKey, endKey }) => isInRange(looked, startKey, endKey));
       expect(holders.length).toBeLessThanOrEqual(1);
       expect(index.find(looked)).toBe(holders[0] ?? null);
     }),

@@ -1,6 +1,5 @@
 /** Regions by the keys they hold: a sorted list of ranges that never overlap; the newest word on a range wins. */
-import { compareBytes } from "@skein/base";
-import { inRange } from "./keys.ts";
+import { compareBytes, isInRange } from "@skein/base";
 
 export interface Replica {
   readonly id: number;
@@ -37,7 +36,7 @@ export class RegionIndex {
   /** The region that holds `key`. */
   find(key: Uint8Array): CachedRegion | null {
     const region = this.sorted[this.after(key) - 1];
-    return region !== undefined && inRange(key, region.startKey, region.endKey) ? region : null;
+    return region !== undefined && isInRange(key, region.startKey, region.endKey) ? region : null;
   }
 
   /** The region that holds the keys right before `key`; empty means the last one. */

@@ -2,9 +2,9 @@
  * Raw keys and values, without transactions. Each key is linearizable; calls over several keys are not atomic, and when one fails
  * part of it may have been done.
  */
-import { compareBytes, type World } from "@skein/base";
+import { compareBytes, keyText, type World } from "@skein/base";
 import { type kvrpcpb, tikvpb } from "@skein/store/wire";
-import { earlierEnd, laterKey, mapKey, nextKey } from "../core/keys.ts";
+import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
@@ -181,10 +181,10 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       await inRegions("a raw batch get", keys, same, lengthOf, async (region, batch, patience) => {
         const answer = await requests.command(region, "RawBatchGet", { keys: batch, cf }, patience);
         if (answer === moved) return false;
-        for (const pair of answer.pairs) found.set(mapKey(pair.key), okPair(pair));
+        for (const pair of answer.pairs) found.set(keyText(pair.key), okPair(pair));
         return true;
       });
-      return keys.flatMap((key) => found.get(mapKey(key)) ?? []);
+      return keys.flatMap((key) => found.get(keyText(key)) ?? []);
     },
     put: async (key, value, ttlS = 0) => {
       const request = { key, value, cf, ttl: ttlS, for_cas: options.forCas ?? false };
@@ -292,5 +292,5 @@ function lastOfEach(pairs: readonly KeyValue[]): readonly KeyValue[] {
   let bytes = 0;
   for (const pair of pairs) bytes += sizeOfPair(pair);
   if (pairs.length <= batchKeysMax && bytes <= batchBytesMax) return pairs;
-  return [...new Map(pairs.map((pair) => [mapKey(pair.key), pair])).values()];
+  return [...new Map(pairs.map((pair) => [keyText(pair.key), pair])).values()];
 }

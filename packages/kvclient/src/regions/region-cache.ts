@@ -1,9 +1,8 @@
 /** Where keys are: regions as the placement driver and the stores told, kept until an answer shows that they changed. */
-import { compareBytes, copyBytes, type TlsFiles, type World } from "@skein/base";
+import { compareBytes, copyBytes, isInRange, type TlsFiles, type World } from "@skein/base";
 import type { PdClient, RegionInfo } from "@skein/placement/client";
 import type { metapb } from "@skein/placement/wire";
 import { decodeKey, encodeKey } from "@skein/store/wire";
-import { inRange } from "../core/keys.ts";
 import { type CachedRegion, type RegionFacts, RegionIndex } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import type { Patience } from "../patience.ts";
@@ -18,7 +17,7 @@ const scanRegionsMax = 128;
 
 /** The first region begins with the empty key: only "before" it the empty key means the end. */
 function holds({ startKey, endKey }: RegionFacts, where: "at" | "before", key: Uint8Array): boolean {
-  if (where === "at") return inRange(key, startKey, endKey);
+  if (where === "at") return isInRange(key, startKey, endKey);
   if (key.length === 0) return endKey.length === 0;
   return compareBytes(startKey, key) < 0 && (endKey.length === 0 || compareBytes(key, endKey) <= 0);
 }

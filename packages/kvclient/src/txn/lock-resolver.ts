@@ -5,10 +5,9 @@
  *                                   ├─ alive ─ readers before its commit pass it; others wait
  *                                   └─ async commit, expired ─ CheckSecondaryLocks decides ─ ResolveLock
  */
-import type { World } from "@skein/base";
+import { keyText, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import type { kvrpcpb } from "@skein/store/wire";
-import { mapKey } from "../core/keys.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import { type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
@@ -184,7 +183,8 @@ export class LockResolver {
     const isSmall = first.txn_size > 0 && first.txn_size <= smallTxnKeysMax && locks.length <= smallTxnKeysMax;
     const keys = new Map<string, Uint8Array>();
     for (const lock of others)
-      for (const key of lock.use_async_commit ? [lock.primary_lock, ...lock.secondaries, lock.key] : [lock.key]) keys.set(mapKey(key), key);
+      for (const key of lock.use_async_commit ? [lock.primary_lock, ...lock.secondaries, lock.key] : [lock.key])
+        keys.set(keyText(key), key);
     const isAsync = others.some(({ use_async_commit }) => use_async_commit);
     await this.inRegions([...keys.values()], patience, async (region, group) => {
       const answer = await this.requests.command(
@@ -269,7 +269,7 @@ export class LockResolver {
   }
 }
 
-const nameOf = (lock: kvrpcpb.LockInfo) => `${lock.lock_version} ${mapKey(lock.primary_lock)}`;
+const nameOf = (lock: kvrpcpb.LockInfo) => `${lock.lock_version} ${keyText(lock.primary_lock)}`;
 
 function physicalOf(timestamp: bigint): number {
   return Number(timestamp >> physicalShift);

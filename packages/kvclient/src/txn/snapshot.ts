@@ -1,7 +1,7 @@
 /** All data as it was at one timestamp. */
-import { compareBytes, type World } from "@skein/base";
+import { compareBytes, keyText, type World } from "@skein/base";
 import type { kvrpcpb } from "@skein/store/wire";
-import { earlierEnd, laterKey, mapKey, nextKey } from "../core/keys.ts";
+import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import type { KeyValue, ScanRange } from "../raw/raw-client.ts";
@@ -84,7 +84,7 @@ export class RegionSnapshot implements Snapshot {
         }
         const again: Uint8Array[] = [];
         for (const pair of answer.pairs) {
-          if (pair.error === null) found.set(mapKey(pair.key), { key: pair.key, value: pair.value });
+          if (pair.error === null) found.set(keyText(pair.key), { key: pair.key, value: pair.value });
           else {
             errors.push(pair.error);
             again.push(pair.key.length > 0 ? pair.key : (pair.error.locked?.key ?? pair.key));
@@ -96,7 +96,7 @@ export class RegionSnapshot implements Snapshot {
         if (errors.length > 0) await this.pass(errors.splice(0), patience);
       },
     });
-    return keys.flatMap((key) => found.get(mapKey(key)) ?? []);
+    return keys.flatMap((key) => found.get(keyText(key)) ?? []);
   }
 
   async *scan({ start, end, limit = Number.MAX_SAFE_INTEGER, reverse = false, keysOnly = false }: SnapshotScan): AsyncGenerator<KeyValue> {

@@ -4,8 +4,7 @@
  * Optimistic: whoever commits first wins, others get `writeConflict`. Pessimistic: `lock` and `getForUpdate` wait for other
  * transactions, and read what is newest.
  */
-import { compareBytes, copyBytes, type Timer } from "@skein/base";
-import { inRange, mapKey } from "../core/keys.ts";
+import { compareBytes, copyBytes, isInRange, keyText, type Timer } from "@skein/base";
 import { type BufferLimits, defaultLimits, MemoryBuffer } from "../core/memory-buffer.ts";
 import { kvErrors } from "../errors.ts";
 import { eitherOf, Patience } from "../patience.ts";
@@ -121,7 +120,7 @@ export class KvTransaction implements Transaction {
 
   async get(key: Uint8Array): Promise<Uint8Array | null> {
     this.mustBeOpen();
-    const own = this.buffer.get(key) ?? this.locks.get(mapKey(key));
+    const own = this.buffer.get(key) ?? this.locks.get(keyText(key));
     return own === undefined ? this.snapshot.get(key) : handedOut(own.value);
   }
 
@@ -130,14 +129,14 @@ export class KvTransaction implements Transaction {
     const known = new Map<string, Uint8Array | null>();
     const others: Uint8Array[] = [];
     for (const key of keys) {
-      const name = mapKey(key);
+      const name = keyText(key);
       const own = this.buffer.get(key) ?? this.locks.get(name);
       if (own === undefined) others.push(key);
       else known.set(name, handedOut(own.value));
     }
-    for (const { key, value } of await this.snapshot.batchGet(others)) known.set(mapKey(key), value);
+    for (const { key, value } of await this.snapshot.batchGet(others)) known.set(keyText(key), value);
     return keys.flatMap((key) => {
-      const value = known.get(mapKey(key));
+      const value = known.get(keyText(key));
       return value === undefined || value === null ? [] : [{ key, value }];
     });
   }
@@ -176,7 +175,7 @@ export class KvTransaction implements Transaction {
   /** What it wrote, and read under locks, in the order of a scan: both stand over the snapshot. */
   private ownIn(start: Uint8Array, end: Uint8Array, reverse: boolean): readonly Pick<HeldLock, "key" | "value">[] {
     const written = this.buffer.range(start, end, reverse);
-    const held = [...this.locks.values()].filter(({ key }) => inRange(key, start, end) && this.buffer.get(key) === undefined);
+    const held = [...this.locks.values()].filter(({ key }) => isInRange(key, start, end) && this.buffer.get(key) === undefined);
     if (held.length === 0) return written;
     return [...written, ...held].sort((a, b) => (reverse ? compareBytes(b.key, a.key) : compareBytes(a.key, b.key)));
   }
@@ -212,8 +211,8 @@ export class KvTransaction implements Transaction {
   private async lockNow(keys: readonly Uint8Array[], options: LockOptions): Promise<void> {
     this.mustBeOpen();
     if (this.lostBy !== null) throw kvErrors.transactionLost([this.startTs, this.lostBy]);
-    const wanted = [...new Map(keys.map((key) => [mapKey(key), key])).values()]
-      .filter((key) => !this.locks.has(mapKey(key)))
+    const wanted = [...new Map(keys.map((key) => [keyText(key), key])).values()]
+      .filter((key) => !this.locks.has(keyText(key)))
       .map((key) => copyBytes(key));
     if (wanted.length === 0) return;
     wanted.sort(compareBytes);
@@ -230,7 +229,7 @@ export class KvTransaction implements Transaction {
         this.beat();
       }
       await this.lockKeys(
-        wanted.filter((key) => !this.locks.has(mapKey(key))),
+        wanted.filter((key) => !this.locks.has(keyText(key))),
         lockMs,
         patience,
       );
@@ -317,7 +316,7 @@ export class KvTransaction implements Transaction {
   /** By key. What was locked and not written keeps its lock until the commit, and leaves a record of it. */
   private mutations(): readonly Mutation[] {
     const written = this.buffer.sorted().map(({ key, value, isInsert, isRefused }): Mutation => {
-      const held = this.locks.get(mapKey(key));
+      const held = this.locks.get(keyText(key));
       if (isRefused || (isInsert && (held?.value ?? null) !== null)) throw kvErrors.alreadyExists([key]);
       const op = value !== null ? (isInsert ? "Insert" : "Put") : !isInsert ? "Del" : held === undefined ? "CheckNotExists" : "Lock";
       return { op, key, value: value ?? noBytes, isLocked: held !== undefined };
@@ -368,7 +367,7 @@ export class KvTransaction implements Transaction {
       if (answer.errors.length === 0) {
         batch.forEach((key, at) => {
           const value = answer.not_founds[at] === true ? null : (answer.values[at] ?? null);
-          this.locks.set(mapKey(key), { key, forUpdateTs, value });
+          this.locks.set(keyText(key), { key, forUpdateTs, value });
         });
         return true;
       }

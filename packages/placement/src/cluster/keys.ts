@@ -4,11 +4,6 @@
  */
 export type KeyText = string;
 
-/** Of the bytes from `start` to `end`; of all without them. */
-export function keyText(bytes: Uint8Array, start = 0, end = bytes.length): KeyText {
-  return Buffer.prototype.latin1Slice.call(bytes, start, end);
-}
-
 export function keyBytes(text: KeyText): Uint8Array {
   const bytes = new Uint8Array(text.length);
   if (text.length > 64) Buffer.prototype.latin1Write.call(bytes, text, 0, text.length);

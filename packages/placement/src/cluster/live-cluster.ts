@@ -3,10 +3,11 @@
  * Everything here is synchronous; what must be durable is told by return values and made so by the caller.
  */
 
+import { keyText } from "@skein/base";
 import type { ClusterView, RegionId, RegionMeta, RegionView, StoreId, StoreMeta, StoreStats, StoreView } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import { regionText } from "./core/proto-text.ts";
-import { isKey, type KeyText, keyText } from "./keys.ts";
+import { isKey, type KeyText } from "./keys.ts";
 import { type PeerKind, RegionIndex } from "./region-index.ts";
 import { metaOf, type RegionRecord, recordOf, takeState, viewOf } from "./region-record.ts";
 

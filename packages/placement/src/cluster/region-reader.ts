@@ -2,9 +2,11 @@
  * Regions as the storage keeps them (`metapb.Region`, without what heartbeats tell), read straight into records: a start reads all of
  * them, and what lies between a message and a record, a dozen small objects for each region, took most of its time.
  */
+
+import { keyText } from "@skein/base";
 import { Reader } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
-import { isKeyAt, type KeyText, keyText } from "./keys.ts";
+import { isKeyAt, type KeyText } from "./keys.ts";
 import { peerRoles, RegionRecord, witnessBit } from "./region-record.ts";
 
 /** Of fields 1 to 5 of the message, with their wire types. */

@@ -2,8 +2,10 @@
  * A region as the cluster model keeps it: one small object. What others read is a `RegionView` that is made when they ask; a million
  * of those would not fit.
  */
+
+import { keyText } from "@skein/base";
 import type { DownPeer, Peer, PeerRole, RegionMeta, RegionReplicationState, RegionView } from "../core/model.ts";
-import { type KeyText, keyBytes, keyText } from "./keys.ts";
+import { type KeyText, keyBytes } from "./keys.ts";
 
 /** A peer is four numbers in a row: id, store, role and witness, place in its store's list. */
 export const peerStride = 4;

@@ -1,6 +1,6 @@
 /** Online unsafe recovery as a component of the placement driver. */
 import { pdErrors } from "../errors.ts";
-import type { PdComponent } from "../server/services.ts";
+import type { PdComponent } from "../server/component.ts";
 import { Recoveries } from "./recoveries.ts";
 import { recoveryRoutes } from "./routes.ts";
 

@@ -1,9 +1,10 @@
 /** DR Auto-Sync as a component of the placement driver: its answers to stores, its routes and its metrics. */
 import { pdErrors } from "../errors.ts";
 import type { RuleSet } from "../rules/core/rule-set.ts";
+import type { PdComponent } from "../server/component.ts";
 import { api, json } from "../server/http-routes.ts";
 import { textOf } from "../server/metrics.ts";
-import type { PdComponent, PdServices } from "../server/services.ts";
+import type { PdServices } from "../server/services.ts";
 import { drStatus, recoveryPoint, standardStatus } from "./core/reports.ts";
 import { stateName } from "./core/state.ts";
 import { DrDriver } from "./dr-driver.ts";

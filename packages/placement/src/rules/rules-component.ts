@@ -1,6 +1,6 @@
 /** Placement rules as a part of the placement driver. */
 import type { ScheduleContext } from "../schedule/core/context.ts";
-import type { PdComponent } from "../server/services.ts";
+import type { PdComponent } from "../server/component.ts";
 import { createRuleManager, type RuleManager } from "./manager.ts";
 import { createRulePolicy, plainContext, type RulePolicy } from "./policy.ts";
 import { ruleRoutes } from "./routes.ts";

@@ -6,9 +6,9 @@
  */
 import { isAbort, type World } from "@skein/base";
 import { hexOfKey } from "../core/keys.ts";
-import type { HotKind } from "./core/hot-cache.ts";
+import type { PdServices } from "../server/services.ts";
+import type { HotCache, HotKind } from "./core/hot-cache.ts";
 import { peerById } from "./core/regions.ts";
-import type { SchedulingState } from "./state.ts";
 
 /** As the HTTP interface shows it. Rates are a second's. */
 export interface HotRecord {
@@ -103,8 +103,14 @@ function recordOf(line: string): HotRecord | null {
   }
 }
 
+interface HotState {
+  readonly services: PdServices;
+  readonly hot: HotCache;
+  readonly history: HotHistory;
+}
+
 /** All that is hot now. */
-export function hotNow(state: SchedulingState, nowMs: number): readonly HotRecord[] {
+export function hotNow(state: HotState, nowMs: number): readonly HotRecord[] {
   const { cluster, config } = state.services;
   const degreeMin = config.current.schedule.hotRegionCacheHitsThreshold;
   return (["read", "write"] as const).flatMap((kind) =>
@@ -138,7 +144,7 @@ export function hotNow(state: SchedulingState, nowMs: number): readonly HotRecor
 }
 
 /** Writes for as long as this member leads. A disk that fails costs records, not the lead. */
-export async function keepHotHistory(state: SchedulingState, signal: AbortSignal): Promise<void> {
+export async function keepHotHistory(state: HotState, signal: AbortSignal): Promise<void> {
   const { world, config, log } = state.services;
   const { clock } = world;
   let writtenMs = clock.monotonicMs();

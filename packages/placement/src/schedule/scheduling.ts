@@ -7,9 +7,10 @@
 import type { World } from "@skein/base";
 import type { PeerId, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
+import type { PdComponent, SplitAsk } from "../server/component.ts";
 import { readsOf, writesOf } from "../server/convert.ts";
 import type { HttpRoute } from "../server/http-routes.ts";
-import type { PdComponent, PdServices, SplitAsk } from "../server/services.ts";
+import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import { addAndPush, scatterRegion, scatterRegions, splitAt, wireStatus } from "./actions.ts";
 import { type CheckerName, checkRegion } from "./core/checkers/patrol.ts";

@@ -3,7 +3,7 @@ import { createUnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import { createReplicationMode } from "../replication/replication-mode.ts";
 import { createRulesComponent } from "../rules/rules-component.ts";
 import { createScheduling } from "../schedule/scheduling.ts";
-import type { PdComponent } from "./services.ts";
+import type { PdComponent } from "./component.ts";
 
 /** New ones for each server. Rules come first: the schedulers ask them from their start on. */
 export function pdComponents(): readonly PdComponent[] {

@@ -157,10 +157,6 @@ export function heartbeatOf(request: pdpb.RegionHeartbeatRequest): RegionView {
   };
 }
 
-export function leaderOf(region: RegionView): Peer | null {
-  return region.meta.peers.find(({ id }) => id === region.leaderPeerId) ?? null;
-}
-
 /** A region as answers carry it, with the peer that clients are to ask first. */
 export function regionAnswer(
   region: RegionView,

@@ -6,8 +6,9 @@ import type { RegionView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import { regionMessage } from "../wire/convert.ts";
 import * as pdpb from "../wire/pdpb.ts";
+import type { PdComponent } from "./component.ts";
 import { health } from "./health.ts";
-import type { PdComponent, PdServices } from "./services.ts";
+import type { PdServices } from "./services.ts";
 import { startTestPd, type TestPd, testRegion, testStore } from "./testing/pd-harness.ts";
 
 let pd: TestPd;

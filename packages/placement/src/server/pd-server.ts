@@ -9,6 +9,7 @@ import { isAbort, type Logger, type LogLevel, TaskGroup, type TlsFiles, type Wor
 import { etcdServices, type MemberStore, type Metastore, metastoreErrors } from "@skein/metastore";
 import { createServer, type RpcServer } from "@skein/rpc";
 import { releaseVersion } from "../version.ts";
+import type { PdComponent } from "./component.ts";
 import { type PdConfig, warningOf } from "./config/process-config.ts";
 import { processRoutes } from "./http-api.ts";
 import { createHttpRouter } from "./http-router.ts";
@@ -22,7 +23,6 @@ import { Pd } from "./pd.ts";
 import { pdServices } from "./pd-service.ts";
 import { openRegionStorage, type RegionStorage } from "./region-storage.ts";
 import { createResourceControl } from "./resource-control.ts";
-import type { PdComponent } from "./services.ts";
 
 export interface PdServerOptions {
   readonly config: PdConfig;

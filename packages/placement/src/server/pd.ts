@@ -24,30 +24,23 @@ import { peerStride } from "../cluster/region-record.ts";
 import type { Label, Peer, RegionId, RegionView, StoreId, StoreMeta, StoreView } from "../core/model.ts";
 import type { RegionAction } from "../core/region-action.ts";
 import { pdErrors } from "../errors.ts";
+import { leaderOf } from "../schedule/core/regions.ts";
 import { createIdAllocator, type ResettableIds } from "../tso/id-allocator.ts";
 import { startTso, type TsoSource } from "../tso/tso-driver.ts";
 import { peerMessage, storeMessage } from "../wire/convert.ts";
 import * as dr from "../wire/dr.ts";
 import * as metapb from "../wire/metapb.ts";
 import type * as pdpb from "../wire/pdpb.ts";
+import type { PdComponent, StoreHeartbeatAnswer } from "./component.ts";
 import { createConfigStore, type PdConfigStore } from "./config/config-store.ts";
 import type { DynamicConfig } from "./config/core/items.ts";
-import { actionMessage, leaderOf, regionOf, statsOf, storeOf } from "./convert.ts";
+import { actionMessage, regionOf, statsOf, storeOf } from "./convert.ts";
 import { bootstrapProblem } from "./core/bootstrap.ts";
 import { GcStates } from "./gc-states.ts";
 import type { Leadership } from "./leadership.ts";
 import { createMetadata, u64Bytes, u64Of } from "./metadata.ts";
 import type { RegionStorage } from "./region-storage.ts";
-import {
-  HeaderRefusal,
-  type Metadata,
-  type OperatorSink,
-  type PdComponent,
-  type PdServices,
-  type RegionAdmin,
-  type StoreAdmin,
-  type StoreHeartbeatAnswer,
-} from "./services.ts";
+import { HeaderRefusal, type Metadata, type OperatorSink, type PdServices, type RegionAdmin, type StoreAdmin } from "./services.ts";
 
 export interface PdOptions {
   readonly world: World;

@@ -1,8 +1,27 @@
 /** Services of both forms as routes: tables of typed methods, and handlers that take a stream's messages as an `AsyncIterable`. */
 import type { Codec } from "../codec/codec.ts";
-import type { Message, MethodCodec } from "../schema.ts";
-import type { ServerStream, ServiceRegistration, StreamHandler } from "../server.ts";
-import type { Implementation, Method, Route, StreamCall, StreamListener } from "../service.ts";
+import type { Message, MethodCodec, ServiceCodec } from "../schema.ts";
+import type { CallContext, Implementation, Method, Route, StreamCall, StreamListener } from "../service.ts";
+
+/** One request, one answer; an `RpcError` that it rejects with is answered as it is, any other as `unknown`. */
+export type UnaryHandler = (request: Message, context: CallContext) => Promise<Message>;
+
+/** Both directions; the stream ends when the handler returns. */
+export type StreamHandler = (stream: ServerStream, context: CallContext) => Promise<void>;
+
+/** The answering side of a stream, for handlers with promises. */
+export interface ServerStream {
+  readonly messages: AsyncIterable<Message>;
+  /** Resolves when there is room for the next. */
+  send(message: Message): Promise<void>;
+}
+
+/** Handlers by method name. A method without one answers `unimplemented`. */
+export interface ServiceRegistration {
+  readonly service: ServiceCodec;
+  readonly unary?: Readonly<Record<string, UnaryHandler>>;
+  readonly streams?: Readonly<Record<string, StreamHandler>>;
+}
 
 /** Messages of a stream that came and were not asked for. */
 const unreadMax = 16;

@@ -1,9 +1,9 @@
 /** The raw requests of `tikvpb.Tikv`, but for their region errors: those are thrown as `RegionError`. */
-import { type Clock, compareBytes, copyBytes } from "@skein/base";
+import { type Clock, compareBytes, copyBytes, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
-import { type Leads, nameOf } from "../txn/concurrency.ts";
+import type { Leads } from "../txn/concurrency.ts";
 import { decodeKey, keyOfVersion, sameBytes, versionKey } from "../txn/core/keys.ts";
 import { removeRange } from "../txn/ranges.ts";
 import { after } from "../txn/reader.ts";
@@ -334,7 +334,7 @@ export class RawKv {
   }
 
   async #alone<T>(context: CommandContext, family: RawFamily, key: Uint8Array, run: () => Promise<T>): Promise<T> {
-    const name = family + nameOf(key);
+    const name = family + keyText(key);
     const ready = this.#latches.acquire(name, true);
     if (ready !== null) await ready;
     try {
@@ -354,7 +354,7 @@ export class RawKv {
     if (writes.length === 0) return {};
     if (this.#writes >= this.#writesMax)
       throw new RegionError({ kind: "serverIsBusy", reason: "too many raw writes are under way", backoffMs: 0 }, "busy");
-    const names = writes.map((write) => write.family + nameOf(write.kind === "deleteRange" ? write.start : write.key));
+    const names = writes.map((write) => write.family + keyText(write.kind === "deleteRange" ? write.start : write.key));
     // In one order for all, so that none waits in a circle.
     const unique = names.length === 1 ? names : [...new Set(names)].sort();
     this.#writes++;

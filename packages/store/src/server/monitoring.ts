@@ -1,6 +1,6 @@
 /** Where the metrics and status pages of a store get their values. */
 
-import type { World } from "@skein/base";
+import { hexOfKey, type World } from "@skein/base";
 import { stateKindOf } from "../raftstore/core/phase.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import { configDocument } from "./config.ts";
@@ -69,8 +69,8 @@ function regionPage(store: RaftStore, id: number): Readonly<Record<string, unkno
   const { region } = peer;
   return {
     id,
-    start_key: Buffer.from(region.startKey).toString("hex").toUpperCase(),
-    end_key: Buffer.from(region.endKey).toString("hex").toUpperCase(),
+    start_key: hexOfKey(region.startKey),
+    end_key: hexOfKey(region.endKey),
     epoch: { conf_ver: region.confVer, version: region.version },
     peers: region.peers.map(({ id: peerId, storeId, role }) => ({ id: peerId, store_id: storeId, role })),
     peer_id: peer.id,

@@ -7,7 +7,7 @@
  * A reader whose 1 came before a is older than the writer's timestamp. One whose 1 came after a meets the lock in 2, or what c
  * left behind in 3. So nobody reads at a timestamp twice and sees two states.
  */
-import { compareBytes } from "@skein/base";
+import { compareBytes, keyText } from "@skein/base";
 import type { KeyRange } from "../engine/engine.ts";
 import type { RegionDescription } from "../region-kv.ts";
 import { type KeyError, lockInfoOf } from "./core/key-state.ts";
@@ -15,11 +15,6 @@ import { decodeKey, maxTs } from "./core/keys.ts";
 import { blockedBy, lockForReader, type ReadOptions } from "./core/read.ts";
 import type { Lock } from "./core/records.ts";
 import type { LedTerm } from "./recent-writes.ts";
-
-/** Bytes as a key of a Map. */
-export function nameOf(bytes: Uint8Array): string {
-  return (bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)).toString("latin1");
-}
 
 interface HeldLock {
   readonly key: Uint8Array;
@@ -64,10 +59,10 @@ export class ConcurrencyManager {
   /** In the same synchronous step as the decision that read `maxTs`. */
   hold(locks: readonly HeldLock[]): Disposable {
     const waiters: (() => void)[] = [];
-    for (const { key, lock } of locks) this.#locks.set(nameOf(key), { key, lock, waiters });
+    for (const { key, lock } of locks) this.#locks.set(keyText(key), { key, lock, waiters });
     return {
       [Symbol.dispose]: () => {
-        for (const { key, lock } of locks) if (this.#locks.get(nameOf(key))?.lock === lock) this.#locks.delete(nameOf(key));
+        for (const { key, lock } of locks) if (this.#locks.get(keyText(key))?.lock === lock) this.#locks.delete(keyText(key));
         for (const each of waiters.splice(0)) each();
       },
     };
@@ -76,7 +71,7 @@ export class ConcurrencyManager {
   /** The lock that is in a reader's way. */
   check(userKey: Uint8Array, key: Uint8Array, options: ReadOptions): KeyError | null {
     if (this.#locks.size === 0) return null;
-    const held = this.#locks.get(nameOf(key));
+    const held = this.#locks.get(keyText(key));
     return held !== undefined && lockForReader(held.lock, userKey, options) === "blocks" ? blockedBy(held.lock, userKey, options) : null;
   }
 

@@ -1,8 +1,7 @@
 /** Commands on keys of one region: their locks and versions are loaded, and what is decided on them is written in the same term. */
-import { compareBytes } from "@skein/base";
+import { compareBytes, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { RegionContext, RegionKv } from "../region-kv.ts";
-import { nameOf } from "./concurrency.ts";
 import type { KeyState } from "./core/key-state.ts";
 import { encodeKey } from "./core/keys.ts";
 import type { Lock } from "./core/records.ts";
@@ -37,7 +36,7 @@ export class KeyCommands {
     act: (acting: Acting, states: readonly KeyState[]) => Promise<T> | T,
   ): Promise<T> {
     const keys = items.map(({ key }) => encodeKey(key));
-    const names = keys.map(nameOf);
+    const names = keys.map((key) => keyText(key));
     const run = (acting: Acting) => {
       const { led, reader } = acting;
       const load = ({ key: userKey }: { readonly key: Uint8Array }, index: number): KeyState => {

@@ -1,6 +1,5 @@
 /** Pessimistic locks that wait for others to be let go: until then, for a limited time, or until waiting would be a deadlock. */
-import type { Clock, Timer } from "@skein/base";
-import { nameOf } from "./concurrency.ts";
+import { type Clock, keyText, type Timer } from "@skein/base";
 import type { Deadlock, WaitEdge } from "./core/wait-graph.ts";
 
 export interface DeadlockDetector {
@@ -51,7 +50,7 @@ export class LockWaits {
     if (this.#count >= this.#waitersMax || waitMs <= 0 || signal?.aborted === true) return { kind: "timeout" };
     const { promise, resolve } = Promise.withResolvers<WaitEnd>();
     const waiter: Waiter = { edge, sinceMs: this.#clock.monotonicMs(), end: resolve, later: null };
-    const name = nameOf(key);
+    const name = keyText(key);
     const line = this.#waiters.get(name) ?? [];
     line.push(waiter);
     this.#waiters.set(name, line);
@@ -81,7 +80,7 @@ export class LockWaits {
   released(keys: readonly Uint8Array[]): void {
     if (this.#count === 0) return;
     for (const key of keys) {
-      const line = this.#waiters.get(nameOf(key));
+      const line = this.#waiters.get(keyText(key));
       if (line === undefined) continue;
       const [first, ...others] = [...line].sort((a, b) => (a.edge.txn < b.edge.txn ? -1 : 1));
       first?.end({ kind: "released" });

@@ -4,10 +4,10 @@
  * In a newer term the decision may be wrong, as another leader may have written in between: the write is refused then. What the
  * memory locks of a command promise to readers holds until its writes are applied, or can never be.
  */
-import { compareBytes } from "@skein/base";
+import { compareBytes, keyText } from "@skein/base";
 import type { EngineReader } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
-import { type ConcurrencyManager, nameOf } from "./concurrency.ts";
+import type { ConcurrencyManager } from "./concurrency.ts";
 import { Changes } from "./core/key-state.ts";
 import type { Lock } from "./core/records.ts";
 import { Latches } from "./latches.ts";
@@ -66,7 +66,7 @@ export class Scheduler {
     context: CommandContext,
     keys: readonly Uint8Array[],
     act: (acting: Acting) => Promise<T> | T,
-    names: readonly string[] = keys.map(nameOf),
+    names: readonly string[] = keys.map((key) => keyText(key)),
   ): Promise<T> {
     if (this.#running >= (this.#options.commandsMax ?? 20_000) || this.#pendingBytes > (this.#options.pendingBytesMax ?? 100 * 1024 * 1024))
       throw new RegionError({ kind: "serverIsBusy", reason: "scheduler is busy", backoffMs: 0 }, "too many commands at once");

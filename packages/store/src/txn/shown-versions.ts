@@ -1,7 +1,8 @@
 /** All that is stored of a key, for people. */
+
+import { keyText } from "@skein/base";
 import type { RegionContext, RegionKv } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
-import { nameOf } from "./concurrency.ts";
 import type { KeyState } from "./core/key-state.ts";
 import { encodeKey } from "./core/keys.ts";
 import type { Answer } from "./key-commands.ts";
@@ -15,7 +16,7 @@ export async function mvccByKey(
 ): Promise<Answer<kvrpcpb.MvccGetByKeyResponse>> {
   using snapshot = await kv.snapshot(context);
   const key = encodeKey(request.key);
-  const state: KeyState = { userKey: request.key, key, name: nameOf(key), lock: lockOf(snapshot.reader, key), versions: null };
+  const state: KeyState = { userKey: request.key, key, name: keyText(key), lock: lockOf(snapshot.reader, key), versions: null };
   checkInRegion(state.key, snapshot.region);
   await loadAllVersions(snapshot.reader, state);
   const kinds = { put: "Put", delete: "Del", lock: "Lock", rollback: "Rollback", pessimistic: "PessimisticLock" } as const;

@@ -1,10 +1,10 @@
 /** The transactional requests of `tikvpb.Tikv`, but for their region errors: those are thrown as `RegionError`. */
-import { type Clock, compareBytes } from "@skein/base";
+import { type Clock, compareBytes, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { KeyRange } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionSnapshot } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
-import { ConcurrencyManager, Leads, nameOf } from "./concurrency.ts";
+import { ConcurrencyManager, Leads } from "./concurrency.ts";
 import { abort, type KeyError, type KeyState, lockInfoOf, outcomeOf } from "./core/key-state.ts";
 import { encodeKey, maxTs } from "./core/keys.ts";
 import { needsVersions, prewrite } from "./core/prewrite.ts";
@@ -190,7 +190,7 @@ export class Transactions {
    */
   #known({ region, term }: RegionSnapshot, { ts, ignoreLocks }: ReadOptions): KnownVersions {
     const led = ignoreLocks ? null : this.leads.led(region.id, term);
-    return led === null ? () => null : (key) => this.recent.newestAt(nameOf(key), led, ts);
+    return led === null ? () => null : (key) => this.recent.newestAt(keyText(key), led, ts);
   }
 
   /** Memory locks of other regions are not in this scan's way. */
@@ -348,17 +348,17 @@ export class Transactions {
       this.#commands.run(context, keysOf(keys), async (acting, states): Promise<Answer<kvrpcpb.ResolveLockResponse>> => {
         const settled = new Set(
           // Found by a scan, and gone since: whoever took it away has settled it.
-          request.keys.length > 0 ? states : states.filter((state) => state.lock?.startTs === wanted.get(nameOf(state.key))),
+          request.keys.length > 0 ? states : states.filter((state) => state.lock?.startTs === wanted.get(keyText(state.key))),
         );
         const unsure = [...settled].filter((state) => {
-          const startTs = wanted.get(nameOf(state.key)) as bigint;
+          const startTs = wanted.get(keyText(state.key)) as bigint;
           return state.lock?.startTs !== startTs || (commits.get(startTs) ?? 0n) === 0n;
         });
         let oldest = maxTs;
         for (const startTs of wanted.values()) if (startTs < oldest) oldest = startTs;
         await loadVersionsOf(acting.reader, unsure, oldest);
         for (const state of settled) {
-          const startTs = wanted.get(nameOf(state.key)) as bigint;
+          const startTs = wanted.get(keyText(state.key)) as bigint;
           const commitTs = commits.get(startTs) ?? 0n;
           if (commitTs !== 0n) {
             const error = commitKey(state, startTs, commitTs, acting.changes);
@@ -371,14 +371,14 @@ export class Transactions {
         return {};
       });
     if (request.keys.length > 0)
-      return settle(request.keys, new Map(request.keys.map((key) => [nameOf(encodeKey(key)), request.start_version])));
+      return settle(request.keys, new Map(request.keys.map((key) => [keyText(encodeKey(key)), request.start_version])));
     let from: Uint8Array | null = null;
     for (;;) {
       const found = await this.#commands.locksIn(context, from, (lock) => commits.has(lock.startTs));
       if (found.length === 0) return {};
       const answer = await settle(
         found.map(({ userKey }) => userKey),
-        new Map(found.map(({ key, lock }) => [nameOf(key), lock.startTs])),
+        new Map(found.map(({ key, lock }) => [keyText(key), lock.startTs])),
       );
       if (answer.error !== undefined) return answer;
       from = after((found.at(-1) as { key: Uint8Array }).key);

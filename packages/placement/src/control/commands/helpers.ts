@@ -95,14 +95,3 @@ function unescapeKey(text: string): Uint8Array {
   }
   return Uint8Array.from(bytes);
 }
-
-/** Every byte that is not plain in a URL is escaped. */
-export function escapeBytes(key: Uint8Array): string {
-  return [...key]
-    .map((byte) =>
-      /[A-Za-z0-9_.~-]/.test(String.fromCharCode(byte))
-        ? String.fromCharCode(byte)
-        : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`,
-    )
-    .join("");
-}

@@ -1,7 +1,9 @@
 /** `pd-ctl region …` */
+
+import { percentText } from "../../core/keys.ts";
 import { goJson } from "../../server/json.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
-import { escapeBytes, getFiltered, getOr, KeyError, keyBytes, parseJson, printFiltered, wholeNumber } from "./helpers.ts";
+import { getFiltered, getOr, KeyError, keyBytes, parseJson, printFiltered, wholeNumber } from "./helpers.ts";
 
 const jqFlag = { name: "jq", kind: "string", about: "an expression that picks from the answer, as jq takes it" } as const;
 const formatFlag = { name: "format", kind: "string", about: "how keys are typed: raw, encode or hex", fallback: "hex" } as const;
@@ -61,7 +63,7 @@ async function scan(context: CommandContext): Promise<void> {
     regions.push(...page);
     const last = page.at(-1);
     if (last === undefined || last.end_key === "" || page.length < 1024) break;
-    key = escapeBytes(keyBytes(last.end_key, "hex") as Uint8Array);
+    key = percentText(keyBytes(last.end_key, "hex") as Uint8Array);
   }
   const whole = goJson({ count: regions.length, regions }, true);
   const expression = context.flag("jq");
@@ -103,7 +105,7 @@ export const regionCommand: Command = {
       run: async (context) => {
         if (context.args.length !== 1) return context.usage();
         const key = keyOf(context, context.args[0] as string);
-        if (key !== null) await getOr(context, `region/key/${escapeBytes(key)}`, failed);
+        if (key !== null) await getOr(context, `region/key/${percentText(key)}`, failed);
       },
     },
     {
@@ -115,11 +117,11 @@ export const regionCommand: Command = {
         if (args.length < 1 || args.length > 3) return context.usage();
         const start = keyOf(context, args[0] as string);
         if (start === null) return;
-        let query = `key=${escapeBytes(start)}`;
+        let query = `key=${percentText(start)}`;
         if (args.length >= 2) {
           const end = keyOf(context, args[1] as string);
           if (end === null) return;
-          query += `&end_key=${escapeBytes(end)}`;
+          query += `&end_key=${percentText(end)}`;
         }
         if (args.length === 3) {
           if (!wholeNumber.test(args[2] as string)) return context.print("limit should be a number");

@@ -7,6 +7,7 @@
  * What cannot be done is skipped and reported as a block.
  */
 import type { ClusterView, Peer, PeerId, RegionView, StoreId, StoreView } from "../../core/model.ts";
+import { leaderOf } from "../../schedule/core/regions.ts";
 import { applyTarget } from "./apply.ts";
 import { compareRegionFit, extraCount, fitOfPeer, fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from "./fit.ts";
 import { type Rule, ruleName } from "./rule.ts";
@@ -85,11 +86,6 @@ export function isTooNear(store: StoreView, others: readonly StoreView[], labels
     for (let i = 0; i <= depth; i++) if (labelValue(store, labels[i] as string) !== labelValue(other, labels[i] as string)) return false;
     return true;
   });
-}
-
-function leaderOf(region: RegionView): Peer | null {
-  for (const peer of region.meta.peers) if (peer.id === region.leaderPeerId) return peer;
-  return null;
 }
 
 type Target = Map<StoreId, "voter" | "learner">;

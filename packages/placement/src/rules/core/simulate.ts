@@ -3,6 +3,7 @@
  * settles. Limits and silent stores of the moment are left out of it; stores that are gone, leaving or full are not.
  */
 import type { ClusterView, Peer, RegionView, StoreId, StoreView } from "../../core/model.ts";
+import { leaderStore } from "../../schedule/core/regions.ts";
 import { applyTarget } from "./apply.ts";
 import { checkRegion } from "./checker.ts";
 import { LayoutCache } from "./layout-cache.ts";
@@ -123,7 +124,7 @@ export function* simulateRules(rules: RuleSet, regions: Iterable<RegionView>, fa
             entry.deltaMib += now.approximateSize;
           }
           const next = applyTarget(now, target, leader, () => nextId++);
-          if (storeOfLeader(next) !== storeOfLeader(now)) sum.leaderTransfers++;
+          if (leaderStore(next) !== leaderStore(now)) sum.leaderTransfers++;
           now = next;
           continue;
         }
@@ -159,10 +160,6 @@ export function* simulateRules(rules: RuleSet, regions: Iterable<RegionView>, fa
     unmet: [...unmet].map(([reason, entry]) => ({ reason, ...entry })).sort((a, b) => b.regions - a.regions),
     findings: lintRules(rules, facts.stores),
   };
-}
-
-function storeOfLeader(region: RegionView): StoreId {
-  return region.meta.peers.find((peer) => peer.id === region.leaderPeerId)?.storeId ?? 0;
 }
 
 function splitAt(region: RegionView, keys: readonly Uint8Array[]): readonly RegionView[] {

@@ -4,10 +4,10 @@
  */
 import type { Random } from "@skein/base";
 import type { ClusterView, PeerId, RegionId, RegionView, StoreId, StoreView } from "../../core/model.ts";
+import { labelValue } from "../../rules/core/store-labels.ts";
 import type { LabelProperty, ReplicationConfig, ScheduleConfig } from "../../server/config/core/items.ts";
 import type { TargetRole } from "./builder.ts";
 import type { OperatorController } from "./controller.ts";
-import { labelOf } from "./store-facts.ts";
 import type { StoreLimits } from "./store-limits.ts";
 
 /** A change of a region that its rules ask for. */
@@ -58,5 +58,5 @@ export interface ScheduleContext {
 
 /** A label property says that leaders are not wanted on such stores. */
 export function rejectsLeaders(context: Pick<ScheduleContext, "labelProperty">, store: StoreView): boolean {
-  return (context.labelProperty["reject-leader"] ?? []).some(({ key, value }) => labelOf(store, key) === value);
+  return (context.labelProperty["reject-leader"] ?? []).some(({ key, value }) => labelValue(store, key) === value);
 }

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { storeStats } from "../../core/testing/views.ts";
+import { compareLocation, scoreAmong } from "../../rules/core/store-labels.ts";
 import { nowMs, storeOf } from "../testing/plain-view.ts";
-import { compareLocation, isLowSpace, isolationScore, leaderScore, regionScore, shownState } from "./store-facts.ts";
+import { isLowSpace, leaderScore, regionScore, shownState } from "./store-facts.ts";
 import { createStoreLimits, limitCosts } from "./store-limits.ts";
 
 const gib = 1024 ** 3;
@@ -47,7 +48,7 @@ test("places are compared label by label; what one lacks is equal", () => {
   expect(compareLocation(labelled(1, "z1", "r1", "h1"), labelled(2, "Z1", "r2", "h1"), names)).toBe(1);
   expect(compareLocation(labelled(1, "z1", "r1"), labelled(2, "z1", "r1", "h1"), names)).toBe(-1);
   expect(
-    isolationScore(labelled(1, "z1", "r1", "h1"), [labelled(2, "z2"), labelled(3, "z1", "r2"), labelled(4, "z1", "r1", "h2")], names),
+    scoreAmong(labelled(1, "z1", "r1", "h1"), [labelled(2, "z2"), labelled(3, "z1", "r2"), labelled(4, "z1", "r1", "h2")], names),
   ).toBe(10_101);
 });
 

@@ -1,8 +1,9 @@
 /** What follows from a store's state and the time of its last heartbeat, and its scores. */
-import type { StoreView } from "../../core/model.ts";
 
-/** A store that has been silent for longer is shown as Disconnected. */
-export const disconnectedAfterMs = 20_000;
+import { disconnectedAfterMs } from "../../cluster/core/store-state.ts";
+import type { StoreView } from "../../core/model.ts";
+import { labelValue } from "../../rules/core/store-labels.ts";
+
 /** A store that has been silent for longer is not asked for anything that matters. */
 export const unhealthyAfterMs = 600_000;
 
@@ -82,33 +83,6 @@ export function shownState(store: StoreView, nowMs: number, storeDownMs: number)
   return isDisconnected(store, nowMs) ? "Disconnected" : "Up";
 }
 
-/** By the first of these labels whose values differ; -1 when all are equal. A label that one of them lacks counts as equal. */
-export function compareLocation(a: StoreView, b: StoreView, labels: readonly string[]): number {
-  for (let index = 0; index < labels.length; index++) {
-    const name = labels[index] as string;
-    const [left, right] = [labelOf(a, name), labelOf(b, name)];
-    if (left !== "" && right !== "" && left.toLowerCase() !== right.toLowerCase()) return index;
-  }
-  return -1;
-}
-
-/** "" when the store has none; names are compared without regard to case. */
-export function labelOf(store: StoreView, name: string): string {
-  const wanted = name.toLowerCase();
-  return store.meta.labels.find((label) => label.key.toLowerCase() === wanted)?.value ?? "";
-}
-
 export function isTiFlash(store: StoreView): boolean {
-  return labelOf(store, "engine").toLowerCase().startsWith("tiflash");
-}
-
-/** How well a store is apart from the others: each level that differs counts a hundred times the next one. */
-export function isolationScore(store: StoreView, others: readonly StoreView[], labels: readonly string[]): number {
-  let score = 0;
-  for (const other of others) {
-    if (other.meta.id === store.meta.id) continue;
-    const index = compareLocation(store, other, labels);
-    if (index !== -1) score += 100 ** (labels.length - index - 1);
-  }
-  return score;
+  return labelValue(store, "engine").toLowerCase().startsWith("tiflash");
 }

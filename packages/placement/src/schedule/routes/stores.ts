@@ -5,10 +5,11 @@ import { servingFromMib } from "../../cluster/core/store-state.ts";
 import type { StoreView } from "../../core/model.ts";
 import { numberOf } from "../../core/value-words.ts";
 import { pdErrors } from "../../errors.ts";
+import { labelValue } from "../../rules/core/store-labels.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
 import { flagOf, objectOf, storeIdOf } from "../../server/http-values.ts";
 import type { PdServices } from "../../server/services.ts";
-import { labelOf, shownState } from "../core/store-facts.ts";
+import { shownState } from "../core/store-facts.ts";
 import { defaultLimitScene, type LimitScene, ratesOf, unlimitedRate } from "../core/store-limits.ts";
 import { storeJson } from "../json.ts";
 import type { StateOf } from "./state-of.ts";
@@ -151,7 +152,7 @@ export function storeRoutes(state: StateOf): readonly HttpRoute[] {
         const { rate, types, labels } = limitBody(request);
         const stores = request.pd.cluster
           .stores()
-          .filter((store) => store.meta.state !== "tombstone" && labels.every(([key, value]) => labelOf(store, key) === value));
+          .filter((store) => store.meta.state !== "tombstone" && labels.every(([key, value]) => labelValue(store, key) === value));
         await setLimits(request.pd, stores, rate, types);
         return json("Set store limit successfully.");
       },

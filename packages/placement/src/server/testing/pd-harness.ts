@@ -6,9 +6,9 @@ import { freePort, type LogLevel, nodeWorld, type World } from "@skein/base";
 
 import type { RegionMeta, StoreMeta } from "../../core/model.ts";
 import { storeMeta } from "../../core/testing/views.ts";
+import type { PdComponent } from "../component.ts";
 import { launchPd } from "../config/process-config.ts";
 import { type PdServer, startPdServer } from "../pd-server.ts";
-import type { PdComponent } from "../services.ts";
 
 export interface TestPd extends AsyncDisposable {
   readonly world: World;

@@ -209,9 +209,3 @@ export function conflictError(
 /** Texts that clients take for "begin again". */
 export const retryable = (text: string): KeyError => ({ retryable: text });
 export const abort = (text: string): KeyError => ({ abort: text });
-
-export function hex(bytes: Uint8Array): string {
-  let out = "";
-  for (const byte of bytes) out += byte.toString(16).padStart(2, "0").toUpperCase();
-  return out;
-}

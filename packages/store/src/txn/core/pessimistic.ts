@@ -1,5 +1,7 @@
 /** Locks that a transaction takes before it knows what it will write. */
-import { abort, Changes, conflictError, exists, hex, type KeyError, type KeyState, lockedError, retryable } from "./key-state.ts";
+
+import { hexOfKey } from "@skein/base";
+import { abort, type Changes, conflictError, exists, type KeyError, type KeyState, lockedError, retryable } from "./key-state.ts";
 import type { Lock } from "./records.ts";
 
 export interface PessimisticOptions {
@@ -32,7 +34,7 @@ export function lockKey(state: KeyState, shouldNotExist: boolean, options: Pessi
   if (lock !== null && lock.startTs !== startTs) return failed(lockedError(state, lock), lock);
   if (lock !== null) {
     if (lock.kind !== "pessimistic")
-      return failed(abort(`LockTypeNotMatch { start_ts: TimeStamp(${startTs}), key: "${hex(state.userKey)}", pessimistic: false }`));
+      return failed(abort(`LockTypeNotMatch { start_ts: TimeStamp(${startTs}), key: "${hexOfKey(state.userKey)}", pessimistic: false }`));
     // Asked again, or for a newer read.
     if (forUpdateTs > lock.forUpdateTs)
       changes.putLock(state, {
@@ -52,7 +54,7 @@ export function lockKey(state: KeyState, shouldNotExist: boolean, options: Pessi
     const { commitTs, write } = version;
     if (commitTs < startTs) break;
     if (commitTs === startTs && (write.kind === "rollback" || write.overlappedRollback))
-      return failed(retryable(`PessimisticLockRolledBack { start_ts: TimeStamp(${startTs}), key: "${hex(state.userKey)}" }`));
+      return failed(retryable(`PessimisticLockRolledBack { start_ts: TimeStamp(${startTs}), key: "${hexOfKey(state.userKey)}" }`));
     if (commitTs <= forUpdateTs) continue;
     if (!options.allowConflict) return failed(conflictError(state, { startTs, version, primary, reason: "PessimisticRetry" }));
     if (conflictTs === 0n) conflictTs = commitTs;

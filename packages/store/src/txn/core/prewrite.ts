@@ -4,13 +4,14 @@
  * The commit timestamp of async commit and 1PC is chosen here: it is beyond everything that was read before (`maxTs`), and what
  * reads later meets the lock that the caller keeps in memory from this decision on until the writes are visible.
  */
+
+import { hexOfKey } from "@skein/base";
 import type { kvrpcpb } from "../../wire/index.ts";
 import {
   abort,
-  Changes,
+  type Changes,
   conflictError,
   exists,
-  hex,
   isShort,
   type KeyError,
   type KeyState,
@@ -216,5 +217,5 @@ function assertion(mutation: kvrpcpb.Mutation, state: KeyState, startTs: bigint)
 }
 
 function lockNotFound(startTs: bigint, state: KeyState): KeyError {
-  return retryable(`PessimisticLockNotFound { start_ts: TimeStamp(${startTs}), key: "${hex(state.userKey)}" }`);
+  return retryable(`PessimisticLockNotFound { start_ts: TimeStamp(${startTs}), key: "${hexOfKey(state.userKey)}" }`);
 }

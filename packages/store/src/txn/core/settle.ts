@@ -1,17 +1,9 @@
 /** The second phase: commit, roll back, and what others do to find out, or to decide, what became of a transaction. */
+
+import { hexOfKey } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { kvrpcpb } from "../../wire/index.ts";
-import {
-  type Changes,
-  hex,
-  type KeyError,
-  type KeyState,
-  type LockInfo,
-  lockedError,
-  lockInfoOf,
-  outcomeOf,
-  retryable,
-} from "./key-state.ts";
+import { type Changes, type KeyError, type KeyState, type LockInfo, lockedError, lockInfoOf, outcomeOf, retryable } from "./key-state.ts";
 import { maxTs, physicalMs, sameBytes } from "./keys.ts";
 import type { Lock } from "./records.ts";
 
@@ -23,7 +15,7 @@ export function commitKey(state: KeyState, startTs: bigint, commitTs: bigint, ch
   if (lock === null) {
     if (outcomeOf(state, startTs).kind === "committed") return null; // said before
     return retryable(
-      `Txn(Mvcc(TxnLockNotFound { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: "${hex(state.userKey)}" }))`,
+      `Txn(Mvcc(TxnLockNotFound { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: "${hexOfKey(state.userKey)}" }))`,
     );
   }
   if (commitTs < lock.minCommitTs)

@@ -3,11 +3,12 @@
  * `isolation-level` asks; learners are promoted while voters are missing.
  */
 import type { RegionView, StoreId, StoreView } from "../../../core/model.ts";
+import { compareLocation, scoreAmong } from "../../../rules/core/store-labels.ts";
 import { currentTarget } from "../builder.ts";
 import type { PlacementChange, PlacementPolicy, ScheduleContext } from "../context.ts";
 import { regionTarget } from "../filters.ts";
 import { isDown, leaderStore, learners, peerOn, voters } from "../regions.ts";
-import { compareLocation, isolationScore, isStoreDown, isTiFlash, regionScore } from "../store-facts.ts";
+import { isStoreDown, isTiFlash, regionScore } from "../store-facts.ts";
 
 /** The context is asked for anew at each call: configuration and cluster change. */
 export function createReplicaPolicy(contextOf: () => ScheduleContext): PlacementPolicy {
@@ -28,7 +29,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
       if (isTiFlash(store) || peerOn(region.meta, store.meta.id) !== null) continue;
       if (regionTarget(context, store) !== null) continue;
       if (levels.length > 0 && others.some((other) => compareLocation(store, other, levels) === -1)) continue;
-      const score = [isolationScore(store, others, locationLabels), regionScore(store, scoring(context))] as const;
+      const score = [scoreAmong(store, others, locationLabels), regionScore(store, scoring(context))] as const;
       if (score[0] > bestScore[0] || (score[0] === bestScore[0] && score[1] < bestScore[1])) {
         best = store;
         bestScore = score;
@@ -105,7 +106,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
         if (worst !== null && better !== null) {
           const others = storesOf(context, region, worst.meta.id);
           const labels = replication.locationLabels;
-          if (isolationScore(better, others, labels) > isolationScore(worst, others, labels))
+          if (scoreAmong(better, others, labels) > scoreAmong(worst, others, labels))
             return change("move-to-better-location", region, (target) => {
               target.delete(worst.meta.id);
               target.set(better.meta.id, "voter");
@@ -123,7 +124,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
       if (source === null || target === null || isTiFlash(target)) return false;
       const others = storesOf(context, region, from);
       const labels = context.replication.locationLabels;
-      return isolationScore(target, others, labels) >= isolationScore(source, others, labels);
+      return scoreAmong(target, others, labels) >= scoreAmong(source, others, labels);
     },
     borders: () => null,
     isDenied: () => false,
@@ -134,7 +135,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
     const labels = context.replication.locationLabels;
     const stores = storesOf(context, region).filter((store) => peerOn(region.meta, store.meta.id)?.role === "voter");
     const lead = leaderStore(region);
-    const score = (store: StoreView) => isolationScore(store, stores, labels);
+    const score = (store: StoreView) => scoreAmong(store, stores, labels);
     return (
       stores.sort(
         (a, b) =>

@@ -1,5 +1,6 @@
 /** Moves all leaders off the given stores. */
-import { isInRange } from "../../../core/keys.ts";
+
+import { isInRange } from "@skein/base";
 import type { StoreId } from "../../../core/model.ts";
 import type { ScheduleContext } from "../context.ts";
 import type { Operator } from "../operator.ts";

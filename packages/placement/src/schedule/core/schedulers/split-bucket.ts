@@ -1,6 +1,6 @@
 /** Cuts the hottest bucket out of its region, so that it can be moved on its own. */
-import { compareBytes } from "@skein/base";
-import { isInRange, isSameKey } from "../../../core/keys.ts";
+import { compareBytes, isInRange } from "@skein/base";
+import { isSameKey } from "../../../core/keys.ts";
 import { splitPlan } from "../builder.ts";
 import type { ScheduleContext } from "../context.ts";
 import type { HotBuckets } from "../hot-buckets.ts";
