@@ -22,7 +22,7 @@ const refused = 'pd_scheduler_region_heartbeat{status="err"}';
 export const benchmark: Benchmark = {
   name: "pd-regions",
   describe:
-    "Region heartbeats, memory and restart of a placement driver with 100 000 and a million regions, beside the original's recorded figures.",
+    "Region heartbeats, memory and restart of a placement driver with 100 000 and a million regions, beside upstream PD's recorded figures.",
   async prepare(context) {
     return {
       facts: {

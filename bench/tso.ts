@@ -28,7 +28,7 @@ type Measured = Record<string, number>;
 
 export const benchmark: Benchmark = {
   name: "tso",
-  describe: "Timestamps a second over one stream, over 100 streams and for one caller, beside the original's recorded figures.",
+  describe: "Timestamps a second over one stream, over 100 streams and for one caller, beside upstream PD's recorded figures.",
   async prepare(context) {
     const driver = await startPlacementDriver(context);
     const one = (

@@ -448,7 +448,7 @@ export const dmErrors = {
   loadRun: loadUnit(
     34019,
     () => "the full copy failed",
-    "Please check the cause; the copy goes on from its last chunk after `resume-task`.",
+    "Please check the cause; the copy resumes from its last chunk after `resume-task`.",
   ),
 
   // ── sync ──
@@ -544,13 +544,13 @@ export const dmErrors = {
     36101,
     (source: string, epoch: number, current: string, owner: string) =>
       `this worker lost source ${source}: its epoch is ${epoch}, the target's is ${current}, held by ${owner}`,
-    "Nothing was written. No action is needed: the worker that took the source over goes on.",
+    "Nothing was written. No action is needed: another worker has taken over the source.",
   ),
   otherSource: syncUnit(
     36102,
     (position: string, before: string, now: string) =>
-      `the checkpoint is at ${position} of server ${before}, and the source is server ${now} now, whose files are others`,
-    "Please let the source lead to the former server again, or start the task anew. A task with `enable-gtid: true` goes on at any server that has its transactions.",
+      `the checkpoint is at ${position} of server ${before}, and the source is server ${now} now, which has different binlog files`,
+    "Please point the source back to the previous server, or start the task from scratch. A task with `enable-gtid: true` resumes on any server that has its transactions.",
     { scope: "upstream" },
   ),
   valueChanged: syncUnit(
@@ -562,7 +562,7 @@ export const dmErrors = {
   stricterKey: syncUnit(
     36105,
     (tables: string, problem: string) =>
-      `a unique key of ${tables} in the target takes rows for the same that the source tells apart: ${problem}`,
+      `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
     "Please give the key in the target the columns, the lengths and the collations that it has in the source, then `resume-task`.",
     { scope: "downstream" },
   ),

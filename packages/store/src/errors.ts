@@ -37,7 +37,7 @@ export const storeErrors = {
   foreignDataDir: server(
     72303,
     (path: string, found: string) => `the folder ${path} is not of this store: it holds ${found}`,
-    "Name an empty folder. Data of the original store is moved by its clients, for example with a backup or a migration.",
+    "Use an empty folder. Data folders of upstream TiKV cannot be opened; copy their data through a client.",
   ),
   newerDataDir: server(
     72304,

@@ -30,7 +30,7 @@ export const sourceKeys = block({
   checker: nested("checker", checkerKeys, "how paused tasks are resumed by themselves"),
   serverId: whole("server-id", 0, "id as a replica; one is drawn unless given", { maximum: 4_294_967_295 }),
   tracer: idle("tracer", {}),
-  caseSensitive: flag("case-sensitive", false, "patterns tell `A` from `a`, in all of its tasks"),
+  caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive in all tasks of this source"),
   filters: listOf("filters", filterKeys, "filters that all of its tasks get"),
 });
 export type SourceShape = (typeof sourceKeys.schema)["static"];

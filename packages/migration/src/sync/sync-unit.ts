@@ -1,5 +1,5 @@
 /**
- * Incremental replication of one source (design decision D6): reads the binlog, keeps net changes, applies them in batches, and
+ * Incremental replication of one source: reads the binlog, keeps net changes, applies them in batches, and
  * stops only at transaction ends. This file puts the parts together; each does one job:
  *
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
