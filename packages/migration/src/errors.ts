@@ -561,8 +561,7 @@ export const dmErrors = {
   ),
   stricterKey: syncUnit(
     36105,
-    (tables: string, problem: string) =>
-      `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
+    (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
     "Please give the key in the target the columns, the lengths and the collations that it has in the source, then `resume-task`.",
     { scope: "downstream" },
   ),

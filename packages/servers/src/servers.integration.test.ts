@@ -2,7 +2,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { describe, expect, test } from "vitest";
-import { type DatabaseServer, type DatabaseServerOptions, makePrivateFolder, startEtcd, startMariadb, startMysql } from "./index.ts";
+import {
+  type DatabaseServer,
+  type DatabaseServerOptions,
+  makePrivateFolder,
+  openSql,
+  startEtcd,
+  startMariadb,
+  startMysql,
+} from "./index.ts";
 
 const world = nodeWorld();
 
@@ -92,4 +100,12 @@ test("etcd starts, is killed and comes back", async () => {
   await server.kill("SIGKILL");
   await server.restart();
   expect(server.isRunning).toBe(true);
+});
+
+test("destroying a session rejects its running statement", async () => {
+  await using server = await startMariadb(world);
+  await using session = await openSql(server);
+  const running = session.query("SELECT SLEEP(3600)");
+  session.destroy();
+  await expect(running).rejects.toThrow("the connection was destroyed");
 });

@@ -35,12 +35,19 @@ export async function openSql(endpoint: SqlEndpoint, options: { readonly databas
     },
   });
   connection.on("error", () => {}); // reported by the running statement
+  // mysql2 never settles a statement whose connection was destroyed before the answer came.
+  const running = new Set<(error: Error) => void>();
   return {
     query: async (sql) => {
-      const [result] = await connection.query<RowDataPacket[]>(sql);
+      const { promise: destroyed, reject } = Promise.withResolvers<never>();
+      running.add(reject);
+      const [result] = await Promise.race([destroyed, connection.query<RowDataPacket[]>(sql)]).finally(() => running.delete(reject));
       return Array.isArray(result) ? result.filter((row) => row !== null && typeof row === "object" && !Array.isArray(row)) : [];
     },
-    destroy: () => connection.destroy(),
+    destroy: () => {
+      connection.destroy();
+      for (const reject of running) reject(new Error("the connection was destroyed"));
+    },
     [Symbol.asyncDispose]: async () => {
       connection.destroy();
     },
