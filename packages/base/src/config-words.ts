@@ -7,7 +7,7 @@ export const enumerations = {
     words: ["debug", "info", "warn", "error", "fatal"],
     also: { trace: "debug", warning: "warn", critical: "fatal", dpanic: "fatal", panic: "fatal" },
   },
-  /** `console` is the original's word for lines for people. */
+  /** `console` is the upstream name for human-readable lines. */
   logFormat: { words: ["text", "json"], also: { console: "text" } },
   clusterState: { words: ["new", "existing"] },
   compactionMode: { words: ["periodic", "revision"] },

@@ -1,4 +1,4 @@
-/** YAML and JSON with the places of their values. The parser tells where things stand; keys are kept as typed, like texts. */
+/** YAML and JSON with the places of their values. The parser reports positions; keys are kept as typed, like texts. */
 import { type Alias, type Document, isAlias, isCollection, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
 import { type ConfigDocument, joinPath, lowerFirst, type Place } from "./config-document.ts";
 import { ConfigError, type ConfigProblem } from "./core/config-problem.ts";

@@ -15,7 +15,7 @@ function lines(format: "text" | "json", level: "debug" | "info" = "info") {
 }
 
 describe("logger", () => {
-  test("prints the field's text form", () => {
+  test("prints the standard text format", () => {
     const { log, out } = lines("text");
     log.with({ component: "syncer", task: "t1" }).info("replication started", { position: "(bin.000001, 4)", password: new Secret("x") });
     expect(out).toEqual([

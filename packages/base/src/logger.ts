@@ -1,5 +1,5 @@
 /**
- * Logs in the form that the field's scripts and alert rules read:
+ * Logs in the format that existing TiDB scripts and alert rules read:
  *
  *   [2024/01/02 15:04:05.000 +08:00] [INFO] [component] ["message text"] [key=value] [key2="quoted value"]
  *

@@ -68,11 +68,11 @@ export interface KvStoreClient extends AsyncDisposable {
   timestamp(): Promise<bigint>;
   /** Splits regions at the keys; resolves when the stores have done it. */
   split(keys: readonly Uint8Array[], options?: { readonly isRaw?: boolean }): Promise<void>;
-  /** Settles all locks before `safePoint`, then tells the placement driver that what was before it may go. */
+  /** Settles all locks before `safePoint`, then tells the placement driver that older versions may be removed. */
   gc(safePoint: bigint): Promise<GcResult>;
   /** The stores that it has talked to. */
   stores(): readonly StoreHealth[];
-  /** Waits for what goes on behind the answers. */
+  /** Waits for the background work of calls that have returned. */
   settled(): Promise<void>;
   /** Waits as `settled` does; what is still asked for rejects with `closed`. */
   close(): Promise<void>;
@@ -86,7 +86,7 @@ export interface KvClient extends KvStoreClient {
 /** The placement driver gives no ids for a region that it has not heard of yet: a second or two, or it is another reason. */
 const splitRefusalsMax = 6;
 
-/** Opens no connection before the first call; so a cluster that cannot be reached is told by that one. */
+/** Opens no connection before the first call, so that call reports an unreachable cluster. */
 export function createKvClient(world: World, options: KvClientOptions): KvClient {
   const controller = new AbortController();
   const { tls } = options;

@@ -16,5 +16,5 @@ export interface KvStoreOptions {
   readonly tls?: TlsFiles;
 }
 
-/** Opens no connection before the first call; so a cluster that cannot be reached is told by that one. */
+/** Opens no connection before the first call, so that call reports an unreachable cluster. */
 export const openKvClient = (options: KvStoreOptions): KvStoreClient => createKvClient(nodeWorld(), options);

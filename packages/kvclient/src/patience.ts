@@ -74,7 +74,7 @@ export class Patience {
     return Math.round(this.world.clock.monotonicMs() - this.startMs);
   }
 
-  /** For what is tried again at once: waits when that goes on and on, as when stores and the placement driver never agree. */
+  /** For immediate retries: backs off when they keep repeating, as when stores and the placement driver never agree. */
   async again(cause: unknown): Promise<void> {
     if (++this.immediate % immediateMax === 0) await this.wait("region", cause);
     else this.signal.throwIfAborted();

@@ -32,11 +32,11 @@ export type KeySelection = { readonly key: string } | { readonly prefix: string 
 
 /** How a range is read. */
 export interface RangeOptions {
-  /** At most so many; `more` tells that there were others. */
+  /** At most so many; `more` means that there were others. */
   readonly limit?: number;
   /** As the store was then; throws `compacted` when that is gone. */
   readonly revision?: Revision;
-  /** Key order unless said; the order of creation tells who came first. */
+  /** Key order unless said; the order of creation shows who came first. */
   readonly sortBy?: "key" | "createRevision";
   readonly descending?: boolean;
   /** Leaves `value` empty. */
@@ -101,19 +101,19 @@ export type WatchEvent =
 
 /** All events of one or more whole revisions, in order; a revision is never split over two batches. */
 export interface WatchBatch {
-  /** The last revision that the batch tells of; go on from the next one. */
+  /** The last revision that the batch covers; resume from the next one. */
   readonly revision: Revision;
   readonly events: readonly WatchEvent[];
 }
 
-/** From when on a watch tells, and what. */
+/** Where a watch starts, and what it delivers. */
 export interface WatchOptions {
-  /** The first revision to tell; from now on when it is missing. */
+  /** The first revision to deliver; from now on when it is missing. */
   readonly fromRevision?: Revision;
   /** Puts into each event what the key held before. */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
-  /** Called once the store has taken the watch: what is written from then on is told. */
+  /** Called once the store has taken the watch: what is written from then on is delivered. */
   readonly onReady?: (revision: Revision) => void;
 }
 

@@ -23,7 +23,7 @@ test("a session closes while the store owes an answer to a keep-alive", async ()
   expect(session.lost.aborted).toBe(true);
 });
 
-test("who is told to end does not wait for a lease, nor for what it follows", async () => {
+test("an aborted caller waits neither for a lease nor for what it follows", async () => {
   const end = new AbortController();
   const opening = openSession(world, silentStore(), { ttlSeconds: 60, signal: end.signal });
   const following = follow(world, silentStore(), { key: "a" }, { signal: end.signal }).next();

@@ -1,6 +1,6 @@
 /**
- * Coded errors of the placement driver. The detail carries the name that the field's scripts match on (`[PD:core:ErrStoreNotFound]…`)
- * where the original has one; HTTP answers print the detail alone.
+ * Coded errors of the placement driver. The detail carries the name that existing scripts match on (`[PD:core:ErrStoreNotFound]…`)
+ * where upstream PD has one; HTTP answers print the detail alone.
  */
 import { define, type ErrorLevel, isCodedError } from "@skein/base";
 
@@ -28,7 +28,7 @@ export const pdErrors = {
     () => "[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first",
     "Please start the first tikv-server; it bootstraps the cluster.",
   ),
-  /** The words of a refusal to bootstrap; `what` is the original's text. */
+  /** The words of a refusal to bootstrap; `what` is upstream PD's text. */
   invalidBootstrap: pd(63003, (what: string, clusterId: bigint) => `${what} for bootstrap ${clusterId}`),
   storeNotFound: pd(
     63004,
@@ -134,7 +134,7 @@ export const pdErrors = {
     (why: string) => `nothing was saved: ${why}`,
     "Please correct the key; `config placement-rules show` shows how rules are written.",
   ),
-  /** A feature of the original that this program does not have. `instead` is a whole sentence: what to do. */
+  /** An upstream feature that this program does not have. `instead` is a whole sentence: what to do. */
   unsupported: pd(63036, (what: string, instead: string) => `[PD:skein:ErrUnsupported]${what} is not supported. ${instead}`),
 };
 

@@ -42,7 +42,7 @@ export interface ClientStream<Q> {
   send(message: Input<Q>): boolean;
   /** Sends no more; answers still come. */
   end(): void;
-  /** Ends both ways; `over` is told with `cancelled`. */
+  /** Ends both ways; `over` is called with `cancelled`. */
   cancel(): void;
 }
 

@@ -29,7 +29,7 @@ export class RpcError extends Error {
   readonly status: RpcStatus;
   readonly text: string;
   constructor(status: RpcStatus, text: string, cause?: unknown) {
-    // The form that the field's clients print.
+    // The form that standard TiKV clients print.
     super(`rpc error: code = ${goName(status)} desc = ${text}`, cause === undefined ? undefined : { cause });
     this.status = status;
     this.text = text;

@@ -175,7 +175,7 @@ describe("plain HTTP over HTTP/2", () => {
   });
 });
 
-describe("a third kind of connection, told by its prefix", () => {
+describe("a third kind of connection, recognised by its prefix", () => {
   const prefix = Uint8Array.of(0x93, 0x41, 0x42, 0x43);
   /** Answers all that comes, in capitals. */
   const prefixed = {
@@ -211,7 +211,7 @@ describe("a third kind of connection, told by its prefix", () => {
   });
   const said = `${Buffer.from(prefix).toString("latin1")}TEXT`;
 
-  test("is handed over whole, also when it comes byte by byte; gRPC and HTTP/1 go on beside it", async () => {
+  test("is handed over whole, also when it comes byte by byte; gRPC and HTTP/1 keep working beside it", async () => {
     const { port } = await serve({ prefixed });
     const [fast, slow] = [dial(port), dial(port)];
     fast.write(Buffer.concat([prefix, Buffer.from("text")]));
@@ -415,7 +415,7 @@ describe("calls", () => {
     expect(heard).toEqual(["ONE", "TWO"]);
   });
 
-  test("whoever waits for room in a stream is told when there is some", async () => {
+  test("whoever waits for room in a stream is notified when there is some", async () => {
     const [writers, each] = [3, 20];
     const { port } = await serve({
       services: [

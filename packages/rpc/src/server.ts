@@ -1,5 +1,5 @@
 /**
- * One port for gRPC, HTTP and, where wanted, a protocol of our own: the first bytes of a connection tell which it speaks. gRPC clients
+ * One port for gRPC, HTTP and, where wanted, a protocol of our own: the first bytes of a connection show which it speaks. gRPC clients
  * begin with HTTP/2's preface; so do others where TLS let them agree on it.
  *
  *   world.network.listen ─ connection ─ first bytes ─┬─ "PRI * HTTP/2.0" → node:http2 ─┬─ gRPC → services

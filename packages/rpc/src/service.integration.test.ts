@@ -107,7 +107,7 @@ describe("a unary call", () => {
     const server = await serve({ Say: () => new Promise(() => {}) });
     const session = connectHttp2(`http://127.0.0.1:${server.port}`);
     open.push(() => session.destroy());
-    session.on("error", () => {}); // its calls tell
+    session.on("error", () => {}); // its calls report the error
     const ask = (method: string) =>
       session
         .request({ ":method": "POST", ":path": `/test.Echo/${method}`, "content-type": "application/grpc", te: "trailers" })
@@ -230,7 +230,7 @@ describe("a stream", () => {
     expect(isRpcError(await second.over)).toBe(true);
   });
 
-  test("tells a sender when its answers pile up, and when there is room again", async () => {
+  test("notifies a sender when its answers pile up, and when there is room again", async () => {
     let sent = 0;
     let waits = 0;
     const total = 3000;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 /**
  * Scenario files: text in, text out.
  *
- *   # a comment tells which rule the file proves
+ *   # a comment says which rule the file proves
  *   command arg key=value
  *   more input lines
  *   ----

@@ -163,7 +163,7 @@ export class SeededFaults {
   forLife(isDead: () => boolean): Faults {
     return {
       at: async (point) => {
-        if (isDead()) return new Promise<void>(() => {}); // the dead do not go on
+        if (isDead()) return new Promise<void>(() => {}); // the dead do not continue
         this.reached.set(point, (this.reached.get(point) ?? 0) + 1);
         const nth = this.#nth.get(point);
         if (nth !== undefined) {

@@ -15,7 +15,7 @@ export interface RegionContext {
   readonly storeId: number;
   /** Reads from a replica that does not lead. */
   readonly replicaRead: boolean;
-  /** Of a transactional read from a replica: the leader hears of it before it says up to where the replica must be. */
+  /** Of a transactional read from a replica: the leader learns of it before it says up to where the replica must be. */
   readonly readTs?: bigint;
   /** What the request is counted as in the region's load; requests that write, and the store's own, are not counted as reads. */
   readonly reads?: "get" | "scan";
@@ -67,7 +67,7 @@ export interface RegionKv {
    */
   write(context: RegionContext, term: number, writes: readonly RegionWrite[]): Promise<void>;
   /**
-   * Before versions up to `safePoint` are removed from a region: whoever will serve what is left of it hears of it first, now or after
+   * Before versions up to `safePoint` are removed from a region: whoever will serve what is left of it learns of it first, now or after
    * a restart (`onSafePoint`). Rejects with a `RegionError`.
    */
   noteSafePoint(context: RegionContext, safePoint: bigint): Promise<void>;

@@ -1,6 +1,6 @@
 /**
  * Commands as data, and the command line that they make: flags may stand anywhere, `-s a,b -s c`, `--flag=value`, `-xvalue`; what follows
- * a flag that takes a value is that value and no command. Messages and help have the layout of the originals, which scripts and eyes know.
+ * a flag that takes a value is that value and no command. Messages and help have the layout of the upstream tools, which scripts and users expect.
  */
 export interface Flag {
   /** Without dashes. */
@@ -97,7 +97,7 @@ export function parseLine<Command extends CommandShape>(root: Command, argv: rea
   return { path, args, flags, isHelp };
 }
 
-/** The names of the originals' parsers are in their messages. */
+/** The upstream tools name their Go parsers in these messages. */
 const syntaxOf: Partial<Record<Flag["kind"], { readonly pattern: RegExp; readonly parser: string }>> = {
   bool: { pattern: /^(true|false|1|0|t|f)$/i, parser: "ParseBool" },
   int: { pattern: /^[+-]?\d{1,15}$/, parser: "ParseInt" },

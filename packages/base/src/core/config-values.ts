@@ -61,7 +61,7 @@ export function takeSize({ value, typed }: Given, range: Range = {}): number {
   return inRange(value, Math.min(size, Number.MAX_SAFE_INTEGER), range, (limit) => `${limit}B`);
 }
 
-/** Milliseconds; numbers without a unit only where the original reads them so. */
+/** Milliseconds; numbers without a unit only where the upstream tools accept them. */
 export function takeDuration({ value }: Given, { isBareMs = false, ...range }: Range & { readonly isBareMs?: boolean } = {}): number {
   const bare = typeof value === "number" ? value : typeof value === "string" && /^\s*\d+\s*$/.test(value) ? Number(value) : null;
   if (bare !== null && bare !== 0 && !isBareMs) return refuse(value, `has no unit; write "${bare}ms" or "${bare}s"`);

@@ -23,7 +23,7 @@ describe("coded errors", () => {
     expect(busy(["w1"], new Error("disk full")).message).toContain(", RawCause: disk full, Workaround:");
   });
 
-  test("keep their cause, and are told by code", () => {
+  test("keep their cause, and are recognised by code", () => {
     const cause = new Error("x");
     const error = busy(["w1"], cause);
     expect(error.cause).toBe(cause);

@@ -42,7 +42,7 @@ test.each([
   [
     "half a UTF-16 character",
     bytes("\uFEFFab", "utf16le").subarray(0, 5),
-    "t.yaml:1: the file begins as UTF-16LE and does not go on so; save the file as UTF-8",
+    "t.yaml:1: the file begins as UTF-16LE but the rest is not valid in that encoding; save the file as UTF-8",
   ],
   [
     "UTF-16 without its mark",

@@ -19,7 +19,7 @@ export function decodeText(bytes: Uint8Array, file: string): string {
   try {
     text = (marked === null ? utf8 : new TextDecoder(marked, { fatal: true })).decode(bytes);
   } catch {
-    if (marked !== null) return refuse(1, `the file begins as ${marked.toUpperCase()} and does not go on so`);
+    if (marked !== null) return refuse(1, `the file begins as ${marked.toUpperCase()} but the rest is not valid in that encoding`);
     const { line, before, byte } = firstWrongByte(bytes);
     const after = before === "" ? "at its start" : `after ${JSON.stringify(before)}`;
     return refuse(line, `the encoding is not UTF-8: byte 0x${byte.toString(16).padStart(2, "0")} ${after}`);

@@ -49,6 +49,6 @@ function complain(text: string): void {
   try {
     writeSync(2, text);
   } catch {
-    // nobody can be told: standard error may be on the same disk
+    // there is nowhere to report it: standard error may be on the same disk
   }
 }

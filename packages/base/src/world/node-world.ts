@@ -301,7 +301,7 @@ function startChild(command: string, args: readonly string[], options: SpawnOpti
 const nodeProcesses: Processes = {
   spawn: (command, args, options): Child => {
     const { child, exited } = startChild(command, args, options);
-    exited.catch(() => {}); // whoever awaits `exited` hears of it; a child that nobody awaits must not end this process
+    exited.catch(() => {}); // whoever awaits `exited` gets the error; a child that nobody awaits must not end this process
     return {
       pid: child.pid ?? -1,
       stdin: child.stdin,
@@ -327,7 +327,7 @@ const nodeProcesses: Processes = {
     const stderr = collect(child.stderr);
     const onAbort = () => void child.kill("SIGKILL");
     options.signal?.addEventListener("abort", onAbort, { once: true });
-    child.stdin?.on("error", () => {}); // a child that ends before it has read its input: its exit code tells
+    child.stdin?.on("error", () => {}); // a child that ends before it has read its input: its exit code shows why
     child.stdin?.end(options.input);
     try {
       const { code, signal } = await exited;

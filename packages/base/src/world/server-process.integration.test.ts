@@ -18,7 +18,7 @@ async function run(way: string, until?: string) {
   return { ...exit, out, err };
 }
 
-test("goes on when nobody reads its log any more", async () => {
+test("keeps running when nobody reads its log any more", async () => {
   const child = nodeWorld().processes.spawn(process.execPath, [program, "talks on"]);
   const said = async (part: string) => {
     for await (const [data] of on(child.stdout ?? process, "data")) if (String(data).includes(part)) return;
@@ -39,7 +39,7 @@ test.each([
   ["waits for others", "starting", 0, "starting\n", "ended before it had started"],
   ["waits at its end", "serving", 0, "starting\nserving\n", "the end takes too long"],
   ["cannot start", undefined, 2, "starting\n", "fail to start: the port is taken\n"],
-  ["cannot go on", undefined, 3, "starting\nserving\n", "the disk is gone\n"],
+  ["cannot continue", undefined, 3, "starting\nserving\n", "the disk is gone\n"],
 ])("%s: exit code and texts", async (way, until, code, out, err) => {
   const ended = await run(way, until);
   expect(ended).toMatchObject({ code, signal: null, out });

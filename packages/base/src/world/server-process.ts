@@ -15,7 +15,7 @@ export interface ServerLog {
 }
 
 export interface RunningServer {
-  /** Rejects when the process cannot go on. */
+  /** Rejects when the process cannot continue. */
   readonly ended: Promise<void>;
   close(): Promise<void>;
 }
@@ -27,7 +27,7 @@ export interface ServerProcess<C> {
   readonly start: (world: World, config: C) => Promise<RunningServer>;
   /** When it cannot start. */
   readonly startFailedCode: number;
-  /** When it cannot go on; 1 unless said. */
+  /** When it cannot continue; 1 by default. */
   readonly failedCode?: (error: unknown) => number;
   /**
    * How long it may take to end after a signal. What is not done by then is left as a crash would leave it: others that end at the same
@@ -65,7 +65,7 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
     process.stderr.write(`${what}${error instanceof Error ? error.message : String(error)}\n`);
     // A failed start is reported once, even if the log also goes to standard error.
     if (what !== "" && options.log(launch.config).file === "") return;
-    world.log.fatal(what === "" ? "the process cannot go on" : "fail to start", { error });
+    world.log.fatal(what === "" ? "the process cannot continue" : "fail to start", { error });
   };
   let server: RunningServer;
   try {

@@ -17,7 +17,7 @@ export interface RawOptions {
   /** What is put can be compared and swapped: needed where both are used on one key. */
   readonly forCas?: boolean;
   /**
-   * Whether a write whose answer was lost is sent again. Default true, as the field's clients do: it may then take effect twice, the
+   * Whether a write whose answer was lost is sent again. Default true, as standard TiKV clients do: it may then take effect twice, the
    * second time after writes of others. False: it rejects with `writeUndetermined`. A compare and swap is never sent again.
    */
   readonly repeatLostWrites?: boolean;

@@ -1,4 +1,4 @@
-/** Where keys are: regions as the placement driver and the stores told, kept until an answer shows that they changed. */
+/** Where keys are: regions as the placement driver and the stores reported them, kept until an answer shows that they changed. */
 import { compareBytes, copyBytes, isInRange, type TlsFiles, type World } from "@skein/base";
 import type { PdClient, RegionInfo } from "@skein/placement/client";
 import type { metapb } from "@skein/placement/wire";

@@ -16,7 +16,7 @@ import { KvTransaction, type TransactionOptions } from "../txn/transaction.ts";
 
 const stuck = <T>(): Promise<T> => new Promise(() => {});
 
-/** When the client's process ends: from then on nothing of it goes on. */
+/** When the client's process ends: from then on none of its code runs. */
 export type ClientDeath =
   /** With the request of that number (from 1), which does not leave, or is done and never answered. */
   | { readonly at: number; readonly isDone: boolean }
@@ -97,7 +97,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
         await pause?.();
         if (breaks?.() === true) throw reset();
         const answer = store.command({ kind, value } as tikvpb.BatchRequest);
-        // The store goes on with what it has begun.
+        // The store finishes what it has begun.
         const breaksNow = breaks?.() === true;
         if (!breaksNow) await answer;
         await pause?.();

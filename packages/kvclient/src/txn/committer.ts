@@ -37,7 +37,7 @@ export interface CommitPlan {
   readonly tryAsyncCommit: boolean;
   readonly tryOnePhase: boolean;
   readonly patienceMs: number;
-  /** Of the caller, or the client's: what goes on behind the answer does not end with it. */
+  /** Of the caller, or the client's: background work after the answer does not end with it. */
   readonly signal: AbortSignal;
 }
 
@@ -47,7 +47,7 @@ export interface CommitTools {
   readonly requests: RegionRequests;
   readonly resolver: LockResolver;
   readonly closing: AbortSignal;
-  /** For what may go on behind the answer. */
+  /** For work that may continue after the answer. */
   readonly background: (work: Promise<void>) => void;
 }
 

@@ -263,7 +263,7 @@ describe("pessimistic locks", () => {
     expect([text(await snapshot.get(key(1))), text(await snapshot.get(key(2)))]).toEqual(["b", "b"]);
   });
 
-  test("a ring of waiters is told", async () => {
+  test("a deadlock is reported", async () => {
     await using it = await startTestCluster(world);
     await it.split(["k00002"]);
     const [a, b] = [await it.client.begin(locks), await it.client.begin(locks)];
@@ -441,7 +441,7 @@ test("garbage: a transaction whose pessimistic lock was settled cannot lock agai
   const context = it.regions.contextFor(encodeKey(key(1)));
   using direct = createRpcClient(world, `127.0.0.1:${(it.stores[context.storeId - 1] as MemoryTikv).port}`);
   const startTs = await it.client.timestamp();
-  // as the field's clients do that lock anew, without a look at the value, when they write
+  // as standard TiKV clients do that lock anew, without a look at the value, when they write
   const lock = async () =>
     await direct.request(tikvpb.tikv.methods.KvPessimisticLock, {
       context: { region_id: context.regionId, region_epoch: { conf_ver: context.confVer, version: context.version } },

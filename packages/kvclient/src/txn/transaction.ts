@@ -196,7 +196,7 @@ export class KvTransaction implements Transaction {
     this.mustBeOpen();
     if (this.options.isPessimistic !== true) throw new TypeError("only a pessimistic transaction locks keys before its commit");
     const run = this.locking.then(() => this.lockNow(keys, options));
-    const settled = run.catch(() => {}); // the caller is told
+    const settled = run.catch(() => {}); // the caller gets the error
     this.locking = settled;
     if (this.options.signal === undefined) return run;
     try {

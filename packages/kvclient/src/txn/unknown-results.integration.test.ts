@@ -58,7 +58,7 @@ describe("a commit whose answer is lost", () => {
     }
   });
 
-  test("of one phase whose region was split meanwhile tells the time at which it took place", async () => {
+  test("of one phase whose region was split meanwhile reports the time at which it took place", async () => {
     await using it = await startTestCluster(world);
     let isSplit = false;
     for (const { transactions } of it.stores) {
@@ -131,7 +131,7 @@ test.each([{}, twoPhases, { onePhase: false }])("what was inserted and deleted a
 });
 
 describe("a transaction that lives long", () => {
-  test("goes on to say so after a heartbeat that failed", async () => {
+  test("keeps saying so after a heartbeat that failed", async () => {
     await using it = await startTestCluster(world);
     const clock = { ...world.clock, timer: (ms: number, run: () => void) => world.clock.timer(ms / 100, run) };
     await using hasty = createKvClient({ ...world, clock }, { endpoints: it.pd.endpoints });
@@ -322,7 +322,7 @@ describe("a caller that gives up", () => {
   });
 });
 
-describe("what a caller is told is what became of it", () => {
+describe("the reported result is the real outcome", () => {
   test.each(seeds({ fixed: 2, fresh: 1 }))("with stores that lose answers, fail and move, seed %i", async (seed) => {
     const random = new Simulation({ seed }).random.fork("harm");
     await using it = await startTestCluster(world);

@@ -3,7 +3,7 @@
  *
  * Requests that are made in the same turn of the loop share one commit, and so one sync; each stands for itself: what one of them may
  * not do fails that one alone. A watch reads the history table from where it stands, so a slow watcher costs no memory and misses
- * nothing; it is told `compacted` when history has been dropped under it.
+ * nothing; it receives `compacted` when history has been dropped under it.
  */
 import { dirname } from "node:path";
 import { CodedError, type Timer, type World } from "@skein/base";
@@ -328,7 +328,7 @@ class EmbeddedMetastore implements Metastore {
         const lease = this.#deadlines.get(id);
         if (lease !== undefined && lease.atMs <= this.#world.clock.monotonicMs()) this.#revoke(id);
       }).catch((error: unknown) => {
-        // Every later request fails with the same error; this one has nobody else to tell.
+        // Every later request fails with the same error; this one has no caller to report to.
         this.#world.log.error("cannot end an expired lease", { component: "metastore", error });
       });
     }
@@ -388,7 +388,7 @@ class EmbeddedMetastore implements Metastore {
     try {
       this.#tables.rollback();
     } catch {
-      // The file is given up already; the first error tells why.
+      // The file is given up already; the first error explains why.
     }
     this.#wakeWatchers();
   }

@@ -68,7 +68,7 @@ kill "$guard" 2>/dev/null
 exit "$code"
 `;
 
-/** Starts etcd and returns; `waitHealthy` tells when it serves. An etcd that ends is started again, after 0.2 s up to 10 s. */
+/** Starts etcd and returns; `waitHealthy` waits until it serves. An etcd that ends is started again, after 0.2 s up to 10 s. */
 export async function startEtcdMember(world: World, options: EtcdMemberOptions): Promise<EtcdMember> {
   await world.disk.makeFolder(options.dataDir);
   const log = world.log.with({ component: "etcd-member", member: options.name });
@@ -132,7 +132,7 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
       try {
         for (;;) {
           signal?.throwIfAborted();
-          const status = await connection.call({ service: maintenanceService, method: "Status", isRepeatable: true }, {}).catch(() => null); // what it waits for is told by `lastExit`
+          const status = await connection.call({ service: maintenanceService, method: "Status", isRepeatable: true }, {}).catch(() => null); // what it waits for is reported by `lastExit`
           if (status !== null && String(status["leader"]) !== "0") return;
           if (status !== null) lastExit = "no leader is elected";
           if (world.clock.monotonicMs() > endMs) throw metastoreErrors.memberFailed([lastExit]);

@@ -164,9 +164,9 @@ export function openEtcdMetastore(world: World, options: EtcdOptions): Metastore
   };
 }
 
-/** Streams again from the revision after the last one told whenever the stream breaks. */
+/** Streams again from the revision after the last one delivered whenever the stream breaks. */
 function watch(world: World, connection: EtcdConnection, select: KeySelection, options: WatchOptions): AsyncIterable<WatchBatch> {
-  // The first stream starts here and not at the first pull: what is written after this call is told.
+  // The first stream starts here and not at the first pull: what is written after this call is delivered.
   const start = options.fromRevision === undefined ? openWatch(connection, select, 0, options) : null;
   return watchBatches(world, connection, select, options, start);
 }

@@ -1,5 +1,5 @@
 /**
- * etcd v3's services over any metadata store: what lets workers, etcdctl and the field's SQL servers use a store that this process
+ * etcd v3's services over any metadata store: what lets workers, etcdctl and TiDB servers use a store that this process
  * embeds, on the process's own client port.
  */
 import { isCodedError, TaskGroup, type World } from "@skein/base";

@@ -91,7 +91,7 @@ describe("a supervised etcd", () => {
   });
 });
 
-test("a member joins, the cluster goes on when one of three is killed, and a member leaves", async () => {
+test("a member joins, the cluster keeps working when one of three is killed, and a member leaves", async () => {
   const options = [await memberOptions("a"), await memberOptions("b"), await memberOptions("c")] as const;
   await using first = await startEtcdMember(world, options[0]);
   await first.waitHealthy({ timeoutMs: 20_000 });

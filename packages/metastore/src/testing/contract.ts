@@ -15,7 +15,7 @@ export interface ContractStore {
   readonly store: Metastore;
   /** A second client of the same data; the same store where there is one process only. */
   readonly other: Metastore;
-  /** Cuts what connects the store to its data, while watches go on where the kind can; absent where nothing can be cut. */
+  /** Cuts what connects the store to its data, while watches stay open where the kind supports it; absent where nothing can be cut. */
   readonly interrupt?: () => Promise<void>;
   readonly close: () => Promise<void>;
 }
@@ -98,7 +98,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await expect(at(fourth + 10)).rejects.toSatisfy(metastoreErrors.futureRevision.is);
       });
 
-      test("a delete tells how many keys it took; one that takes none makes no revision", async () => {
+      test("a delete reports how many keys it took; one that takes none makes no revision", async () => {
         for (const key of ["/d/1", "/d/2", "/e"]) await store.put(key, "x");
         const before = (await store.status()).revision;
         expect(await store.delete({ prefix: "/d/" })).toEqual({ deleted: 2, revision: before + 1 });
@@ -211,7 +211,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
     });
 
     describe("watches", () => {
-      test("tell every change from a revision on, in order, and only of the selection", async () => {
+      test("deliver every change from a revision on, in order, and only of the selection", async () => {
         const first = await store.put("/w/a", "1");
         await store.put("/other", "x");
         await store.put("/w/b", "2");
@@ -227,7 +227,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         ]);
       });
 
-      test("tell what comes later, with what was there before when asked", async () => {
+      test("deliver what comes later, with what was there before when asked", async () => {
         await store.put("/w", "old");
         const ready = Promise.withResolvers<number>();
         const events = take(store.watch({ key: "/w" }, { previous: true, signal: signal(), onReady: ready.resolve }), 2);
@@ -343,7 +343,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await expect(store.revokeLease(session.lease)).rejects.toSatisfy(metastoreErrors.leaseNotFound.is);
       });
 
-      test("a session hears that its lease was taken", async () => {
+      test("a session notices that its lease was taken", async () => {
         await using session = await openSession(contract.world, store, { ttlSeconds: 1 });
         await store.revokeLease(session.lease);
         await aborted(session.lost);

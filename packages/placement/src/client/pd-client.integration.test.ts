@@ -61,7 +61,7 @@ describe("timestamps", () => {
     expect(pd.counts.timestamps).toBe(1012);
   });
 
-  test("go on when the leader changes, and grow all along", async () => {
+  test("keep increasing when the leader changes", async () => {
     const { pd, client } = await start({ members: 3 });
     let before = await client.tso();
     for (const member of [1, 2, 0]) {

@@ -56,7 +56,7 @@ export function openRegionHeartbeats(world: World, connections: Connections, lis
       const client = await connections.find();
       if (!isClosed) start(client);
     } catch {
-      // Nobody leads just now. Whoever leads next is told everything anew.
+      // Nobody leads just now. Whoever leads next receives every region again.
       again();
     }
   };

@@ -1,6 +1,6 @@
 /**
  * The cluster as the leader knows it: stores with their last stats, regions with their last heartbeats, and what they add up to.
- * Everything here is synchronous; what must be durable is told by return values and made so by the caller.
+ * Everything here is synchronous; what must be durable is reported by return values and made so by the caller.
  */
 
 import { keyText } from "@skein/base";
@@ -83,7 +83,7 @@ export class LiveCluster implements ClusterView {
 
   /**
    * The region that holds a key; in a hole, the one that last held it. After a split one half is heard of before the other, which may
-   * have an election before it. A store that is asked by the old region answers what it has become; some of the field's clients
+   * have an election before it. A store that is asked by the old region answers what it has become; some standard TiKV clients
    * (`tikv-client` of Rust) lose the writes whose region cannot be found, and commit the others.
    */
   lastRegionByKey(key: Uint8Array): RegionView | null {
@@ -173,7 +173,7 @@ export class LiveCluster implements ClusterView {
 
   // ── regions ──
 
-  /** A region of the storage, without what heartbeats tell. */
+  /** A region of the storage, without what heartbeats report. */
   loadRegion(record: RegionRecord): void {
     if (this.#regions.insertIfFree(record)) return;
     const stale = this.#regions.overlaps(record.start, record.end);
@@ -308,7 +308,7 @@ function isSameList(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((value, at) => value === b[at]);
 }
 
-/** Peers only change with the epoch, so it tells for them. */
+/** Peers only change with the epoch, so comparing the epoch is enough. */
 function isSameShape(record: RegionRecord, meta: RegionMeta): boolean {
   return (
     record.version === meta.epoch.version &&

@@ -1,5 +1,5 @@
 /**
- * Regions as the storage keeps them (`metapb.Region`, without what heartbeats tell), read straight into records: a start reads all of
+ * Regions as the storage keeps them (`metapb.Region`, without what heartbeats report), read straight into records: a start reads all of
  * them, and what lies between a message and a record, a dozen small objects for each region, took most of its time.
  */
 

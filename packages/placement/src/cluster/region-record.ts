@@ -66,7 +66,7 @@ export function recordOf(view: RegionView): RegionRecord {
   return record;
 }
 
-/** Of a region of which no size was ever told. */
+/** Of a region of which no size was ever reported. */
 export const emptyRegionMib = 1;
 
 /** What is not the region's shape: leader, sizes, flow. A leader that has not measured yet reports size 0: what was known stays. */

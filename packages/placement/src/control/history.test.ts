@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { linesMax } from "./history.ts";
 import { runPdCtl } from "./pd-ctl.ts";
 
-/** What a person types at the prompt, line by line; resolves to the lines they could go back to, and to what was told on stderr. */
+/** What a person types at the prompt, line by line; resolves to the lines they could go back to, and to what was printed to stderr. */
 async function type(sim: Simulation, lines: readonly string[], home = "/op", isTerminal = true) {
   let earlier: readonly string[] = [];
   let told = "";
@@ -52,7 +52,7 @@ test("the oldest are forgotten", async () => {
   expect([earlier.length, earlier[0]]).toEqual([linesMax, "tso 10"]);
 });
 
-test("lines of a script are not kept; a home that is not there is told, and costs nothing else", async () => {
+test("lines of a script are not kept; a home that is not there is reported, and costs nothing else", async () => {
   const sim = await start();
   await sim.complete(type(sim, ["tso 1"], "/op", false));
   expect((await sim.complete(type(sim, []))).earlier).toEqual([]);

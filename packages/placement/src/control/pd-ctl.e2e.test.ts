@@ -24,14 +24,14 @@ test("the version, and lines of standard input until exit", async () => {
   });
 });
 
-test("an address that the environment overrides is told, the same one is not", async () => {
+test("an address that the environment overrides is reported, the same one is not", async () => {
   const env = { PD_ADDR: "127.0.0.1:1" };
   const told = async (args: readonly string[]) => (await world.processes.run(program, [...args, "member"], { env })).stderr;
   expect(await told(["-u", "127.0.0.1:2"])).toContain("127.0.0.1:1 is asked, not 127.0.0.1:2");
   expect([await told(["-u", "127.0.0.1:1"]), await told([])]).toEqual(["", ""]);
 });
 
-test("a certificate that is not there is told, not thrown", async () => {
+test("a certificate that is not there is reported, not thrown", async () => {
   const answer = await run(["-u", "127.0.0.1:1", "--cacert", "/nonexistent/ca.pem", "member"]);
   expect(answer).toMatchObject({ code: 0, stderr: "" });
   expect(answer.stdout).toContain("/nonexistent/ca.pem");

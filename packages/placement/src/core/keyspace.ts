@@ -1,6 +1,6 @@
 /**
  * Where a keyspace's keys lie: raw ones behind `r` and three bytes of its id, transactional ones behind `x`; regions have them in the
- * ordered encoding, groups of eight bytes with a byte that tells how many of them are filled.
+ * ordered encoding, groups of eight bytes with a byte that says how many of them are filled.
  */
 export const keyspaceIdMax = 0xffffff;
 

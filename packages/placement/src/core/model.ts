@@ -34,7 +34,7 @@ export interface StoreMeta {
   readonly gitHash: string;
   readonly deployPath: string;
   readonly startTimestampS: number;
-  /** A number that the store raises in its data folder, and then tells: a folder that has a smaller one is an older copy. None, or 0: not told. */
+  /** A number that the store raises in its data folder, and then reports: a folder that has a smaller one is an older copy. None, or 0: not reported. */
   readonly folderAge?: number;
   /** Wall time; 0 when there was none. Persisted now and then only. */
   readonly lastHeartbeatMs: number;
@@ -66,7 +66,7 @@ export interface StoreStats {
   readonly keysRead: number;
   readonly intervalS: number;
   readonly slowScore: number;
-  /** Null: it told nothing. */
+  /** Null: not reported. */
   readonly slowTrend: SlowTrend | null;
   /** It ends soon, and its leaders should go. */
   readonly isStopping: boolean;

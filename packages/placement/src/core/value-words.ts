@@ -1,4 +1,4 @@
-/** What the original says of values that it cannot take: scripts look for these words. */
+/** Upstream PD's messages for invalid values: scripts look for these words. */
 
 /** What a JSON value is: `array`, `bool`, `null`, `number`, `object`, `string`. */
 export function jsonKind(value: unknown): string {

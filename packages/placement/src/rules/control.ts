@@ -21,7 +21,7 @@ const input = (fallback: string): Flag => ({ name: "in", kind: "string", about: 
 const dryRun: Flag = {
   name: "dry-run",
   kind: "bool",
-  about: "change nothing: tell which peers would move, how many bytes, and which failures the result survives",
+  about: "change nothing: show which peers would move, how many bytes, and which failures the result survives",
 };
 const byPattern: Flag = { name: "regexp", kind: "bool", about: "the id is a regular expression" };
 const selection: readonly Flag[] = [
@@ -30,7 +30,7 @@ const selection: readonly Flag[] = [
   { name: "region", kind: "string", about: "rules that apply to a region" },
 ];
 
-/** A sentence to print instead of going on. */
+/** A sentence to print instead of continuing. */
 class Stop extends Error {
   override readonly name = "Stop";
 }
@@ -64,7 +64,7 @@ async function writeText(context: CommandContext, path: string, text: string): P
   }
 }
 
-/** In the words of the original, where scripts know them. */
+/** In upstream wording, where scripts depend on it. */
 function fileProblem(path: string, error: unknown): string {
   const words: Readonly<Record<string, string>> = {
     ENOENT: "no such file or directory",
@@ -103,7 +103,7 @@ function syntaxProblem(path: string, text: string): string | null {
 
 /**
  * What the file says. A key that is nearly one of a rule's, or a word that is none, is refused before anything is stored: without it the
- * data could go anywhere. Other keys are passed over, with a warning.
+ * data could go anywhere. Other keys are ignored, with a warning.
  */
 function decode<T>(context: CommandContext, { path, text, value }: RuleFile, kind: "rule" | "bundle", read: (value: unknown) => T): T {
   let decoded: T;
@@ -226,7 +226,7 @@ async function saveBundles(context: CommandContext): Promise<void> {
 async function setBundle(context: CommandContext): Promise<void> {
   const file = await readRuleFile(context);
   const { text, value } = file;
-  // The original looks for the id alone, and says what it looked into.
+  // Upstream PD looks for the id alone, and says what it looked into.
   const type = 'struct { GroupID string "json:\\"group_id\\"" }';
   if (typeof value !== "object" || value === null || Array.isArray(value))
     throw new Stop(`json: cannot unmarshal ${jsonKind(value)} into Go value of type ${type}`);

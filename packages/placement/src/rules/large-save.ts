@@ -24,7 +24,7 @@ const folder = "saving/";
 const markKey = `${folder}mark`;
 const partKey = (at: number) => `${folder}part/${at}`;
 
-/** One that is rejected may have happened when it was large: `finishSave` tells, and must come before anything else is written. */
+/** One that is rejected may have happened when it was large: `finishSave` finds out, and must come before anything else is written. */
 export async function saveAll(metadata: Metadata, writes: readonly Write[]): Promise<void> {
   const parts = partsOf(writes);
   if (parts.length <= 1) return metadata.write(writes);

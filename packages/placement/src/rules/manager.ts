@@ -37,7 +37,7 @@ export interface RuleManager {
   /** Makes the change durable, then counts by it. Answers what its author should know. Throws `HttpRefusal`. */
   change(make: (before: RuleSet, facts: ChangeFacts) => Changed): Promise<readonly string[]>;
   changeLabels(changes: ReadonlyMap<string, LabelRule | null>): Promise<void>;
-  /** A label rule from a request, or a refusal with the original's words. */
+  /** A label rule from a request, or a refusal with upstream PD's wording. */
   readLabelRule(body: unknown): LabelRule | string;
   start(services: PdServices, signal: AbortSignal): Promise<void>;
 }
@@ -252,7 +252,7 @@ class StoredRules implements RuleManager {
         if (typeof rule === "string") throw new Error(rule);
         rules.set(rule.id, rule);
       } catch (error) {
-        this.#log?.error("a region label rule that cannot be read is passed over", { key, error });
+        this.#log?.error("a region label rule that cannot be read is ignored", { key, error });
       }
     }
     return buildLabelSet(rules);

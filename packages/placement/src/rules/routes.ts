@@ -58,7 +58,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
     if (set === null) throw refusal(412, "placement rules feature is disabled");
     return set;
   };
-  /** Off is told before the body is looked at. */
+  /** Disabled rules are reported before the body is read. */
   const changing =
     (done: string, read: (request: PdHttpRequest) => (before: RuleSet, facts: ChangeFacts) => Changed) =>
     async (request: PdHttpRequest): Promise<PdHttpAnswer> => {
@@ -224,7 +224,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
 
 // Reading
 
-/** Throws a 400 with the words and the place of the original's decoder. */
+/** Throws a 400 with the words and the place of upstream PD's decoder. */
 function decode<T>(request: PdHttpRequest, read: (body: unknown) => T): T {
   const body = request.json();
   try {

@@ -1,5 +1,5 @@
 /**
- * pd-ctl and HTTP against a placement driver, by a transcript: what scripts of the field expect, word for word. Where this one does
+ * pd-ctl and HTTP against a placement driver, by a transcript: what existing scripts expect, word for word. Where this one does
  * something else on purpose, the transcript says what it does: rules of one key in one body are all kept.
  */
 import { readFile, writeFile } from "node:fs/promises";
@@ -177,7 +177,7 @@ test("the transcript", async () => {
 });
 
 describe("the two-centre document", () => {
-  test("its rule file is kept whole; the second rule of one name is told on stderr and in the answer", async () => {
+  test("its rule file is kept whole; the second rule of one name is reported on stderr and in the answer", async () => {
     const saved = await control(["config", "placement-rules", "rule-bundle", "save", "--in=rule.json"]);
     expect(saved).toEqual({
       out: '"Update rules and groups successfully."\n\n',
@@ -190,7 +190,7 @@ describe("the two-centre document", () => {
     expect((await answer.text()).trim()).toBe('"Update rules and groups successfully."');
   });
 
-  test("why a region is as it is, and what a dry run tells, changing nothing", async () => {
+  test("why a region is as it is, and what a dry run reports, changing nothing", async () => {
     const why = await control(["region", "100", "--why"]);
     expect(why.out).toContain("pd/zone-west-2: 1 learner with zone in [west]: 0 of 1");
     const before = await control(["config", "placement-rules", "show"]);

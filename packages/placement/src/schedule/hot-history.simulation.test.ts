@@ -29,7 +29,7 @@ const record = (update_time: number, change: Partial<HotRecord> = {}): HotRecord
   ...change,
 });
 
-test("records are found by time and by what they are; old days are removed; a line that was cut short is passed over", async () => {
+test("records are found by time and by what they are; old days are removed; a line that was cut short is skipped", async () => {
   const sim = new Simulation({ seed: 1 });
   const world = sim.world("pd");
   const start = Date.parse("2026-03-01T23:59:00Z");

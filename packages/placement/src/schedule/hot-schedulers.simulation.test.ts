@@ -76,7 +76,7 @@ test("shuffle-hot-region moves leads of hot regions on and on, within its limit,
   expect([leaderOf(cold), storesOf(cold)]).toEqual(before);
 });
 
-test("leaders leave a store that says it stops, stay away, and come back when it says so no more; a new leader goes on", async () => {
+test("leaders leave a store that says it stops, stay away, and come back when it says so no more; a new leader keeps the eviction", async () => {
   const { sim, state } = await start(3, 40);
   await sim.complete(addScheduler(state, evictStoppingStoreScheduler));
   model.setStats(2, { isStopping: true });

@@ -45,7 +45,7 @@ export function pauseEvicted(state: SchedulingState, scheduler: Scheduler): void
     if (!scheduler.evicted.has(meta.id) && pausedLeaderIn.includes(scheduler.name)) stores.resumeLeader(meta.id, "in", scheduler.name);
 }
 
-/** What schedulers found is durable: the next leader goes on from it. */
+/** What schedulers found is durable: the next leader resumes from it. */
 export async function keepEvicted(state: SchedulingState): Promise<void> {
   for (const scheduler of state.schedulers.values()) {
     const config = evictedConfig(scheduler);
@@ -160,7 +160,7 @@ async function addStore(state: SchedulingState, name: string, storeId: StoreId):
   return "The scheduler has been applied to the store.";
 }
 
-/** For so many seconds; 0 lets it go on. Not kept: a new leader starts with all of them running. */
+/** For so many seconds; 0 resumes it. Not kept: a new leader starts with all of them running. */
 export function pauseScheduler(state: SchedulingState, name: string, delayS: number): void {
   const nowMs = state.services.world.clock.nowMs();
   const chosen = name === "all" ? [...state.schedulers.values()] : [state.schedulers.get(name)];

@@ -30,7 +30,7 @@ export interface PdComponent {
   isStoreBanned?(id: StoreId): boolean;
   /** Throws `HeaderRefusal` when no split may be; null lets it be. */
   refuseSplit?(region: metapb.Region): string | null;
-  /** What a store tells of the parts of its regions. */
+  /** What a store reports about the parts of its regions. */
   onBuckets?(buckets: metapb.Buckets): void;
   /** New regions of a split that was granted. */
   onSplitAsked?(ask: SplitAsk): void;
@@ -46,7 +46,7 @@ export interface PdComponent {
     keys: readonly Uint8Array[],
     retriesMax: number,
   ): Promise<{ readonly finishedPercentage: number; readonly regionIds: readonly number[] }>;
-  /** What stores are told of the replication mode. */
+  /** The replication mode as it is sent to stores. */
   replicationStatus?(): replication_modepb.ReplicationStatus | null;
   /** Takes a store's DR Auto-Sync report and returns the order that it must follow. */
   exchangeReplication?(report: dr.Report): dr.Order;

@@ -13,7 +13,7 @@ export interface ServiceSafePoint {
   readonly safePoint: bigint;
 }
 
-/** Larger than all times; what the field calls the largest int64. */
+/** Larger than all times; the protocol uses the largest int64. */
 export const forever = Number.MAX_SAFE_INTEGER;
 const largestInt64 = 9_223_372_036_854_775_807n;
 const gcWorker = "gc_worker";

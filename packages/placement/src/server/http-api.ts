@@ -321,7 +321,7 @@ function resolvedOf(pd: Pd, scope: string): Readonly<Record<string, bigint>> {
   const ids = scope === "cluster" ? pd.cluster.stores().map(({ meta }) => meta.id) : scope.split(",").map(idOf);
   return Object.fromEntries(ids.map((id) => [String(id), pd.minResolvedOf(id) ?? forever64]));
 }
-/** Of a store that has told nothing: what the field writes for it. */
+/** Of a store that has reported nothing: what upstream PD writes for it. */
 const forever64 = 18_446_744_073_709_551_615n;
 
 function configRoutes({ pd, config, hostname, log }: ApiOptions): readonly HttpRoute[] {
@@ -349,7 +349,7 @@ function configRoutes({ pd, config, hostname, log }: ApiOptions): readonly HttpR
     try {
       await pd.config.update(Object.fromEntries(Object.entries(body).map(([key, value]) => [`${section}.${key}`, value])));
     } catch (error) {
-      // What cannot be read is told as input, what may not hold as a failure; `/config` alone answers 400 for both.
+      // Unparsable values are input errors, invalid ones are failures; `/config` alone answers 400 for both.
       if (!(error instanceof HttpRefusal) || error.answer.status !== 400) throw error;
       throw /^(json|time): |^invalid syntax$/.test(error.message) ? inputRefusal(error.message) : refusal(500, error.message);
     }
@@ -432,7 +432,7 @@ function replicationModeFrom(current: DynamicConfig, body: Readonly<Record<strin
   }
 }
 
-/** What the original answers to what it did not foresee; its stack is left out. */
+/** What upstream PD answers to what it did not foresee; its stack is left out. */
 function internal(msg: string): HttpRefusal {
   return new HttpRefusal({ status: 500, json: { code: "internal", msg, data: {} } });
 }

@@ -25,7 +25,7 @@ export interface PdHttpRequest {
   readonly body: Uint8Array;
   /**
    * The body as JSON; whole numbers beyond 2^53 are bigint. Throws a `HttpRefusal` 400 `{code: "input", msg, data: {Offset}}` with the
-   * text that the original's clients know.
+   * text that standard PD clients expect.
    */
   json(): unknown;
   /** By lower-case name; "" when it was not sent. */
@@ -36,7 +36,7 @@ export interface PdHttpRequest {
 
 /**
  * `json`: two spaces, a newline at the end; bigints are written as numbers, absent (`undefined`) members are left out.
- * `isCompact`: one line without a newline, as octets (what the original does for regions).
+ * `isCompact`: one line without a newline, as octets (what upstream PD does for regions).
  */
 export type PdHttpAnswer =
   | { readonly status: number; readonly json: unknown; readonly isCompact?: boolean; readonly headers?: Readonly<Record<string, string>> }
@@ -79,7 +79,7 @@ export function json(value: unknown, status = 200): PdHttpAnswer {
   return { status, json: value };
 }
 
-/** 400 `{code: "input", msg, data}`, as the original answers a body that it cannot take. */
+/** 400 `{code: "input", msg, data}`, as upstream PD answers a body that it cannot take. */
 export function inputRefusal(msg: string, data: Readonly<Record<string, unknown>> = {}): HttpRefusal {
   return new HttpRefusal({ status: 400, json: { code: "input", msg, data } });
 }

@@ -1,9 +1,9 @@
-/** What routes take from paths, queries and bodies, refused in the original's words. */
+/** What routes take from paths, queries and bodies, refused in upstream PD's wording. */
 import { jsonKind, notUint } from "../core/value-words.ts";
 import { isObject } from "./config/core/json-form.ts";
 import { HttpRefusal, inputRefusal, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
 
-/** A path's parameter as an id; 400 with the words of the original's number parser. */
+/** A path's parameter as an id; 400 with the words of upstream PD's number parser. */
 export function idOf(text: string): number {
   if (!/^\d+$/.test(text)) throw refusal(400, notUint(text));
   const id = Number(text);
@@ -39,7 +39,7 @@ export function objectOf(request: PdHttpRequest): Readonly<Record<string, unknow
   return value;
 }
 
-/** Of a value that is not of the Go type that the original reads it into, and ends at that place of the body. */
+/** Of a value that is not of the Go type that upstream PD reads it into, and ends at that place of the body. */
 export function wrongType(value: unknown, type: string, offset: number): HttpRefusal {
   const kind = jsonKind(value);
   return inputRefusal(`json: cannot unmarshal ${kind} into Go value of type ${type}`, {
@@ -55,7 +55,7 @@ export function compact(value: unknown, status = 200): PdHttpAnswer {
   return { status, json: value, isCompact: true };
 }
 
-/** `limit=` of a query; at most ten thousand and a bit, as the original. */
+/** `limit=` of a query; at most ten thousand and a bit, as in upstream PD. */
 export function limitOf(request: PdHttpRequest, fallback = 16): number {
   const text = request.query.get("limit");
   if (text === null || text === "") return fallback;

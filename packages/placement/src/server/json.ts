@@ -14,7 +14,7 @@ export function goJson(value: unknown, isCompact = false): string {
   return isCompact ? escaped : `${escaped}\n`;
 }
 
-/** Indented by four and without a newline, as newer parts of the original answer. */
+/** Indented by four and without a newline, as newer parts of upstream PD answer. */
 export function goJsonWide(value: unknown): string {
   return goJson(value).trimEnd().replace(/^( +)/gm, "$1$1");
 }

@@ -55,7 +55,7 @@ export function keyspaceRoutes(bootstrapTimeNs: () => bigint): readonly HttpRout
           path,
           isEarly: true,
           handle: () => {
-            // The words of the original where timestamps are not a service of their own, as they never are here.
+            // Upstream PD's message where timestamps are not a service of their own, as they never are here.
             throw new HttpRefusal({ status: 500, json: "keyspace group manager is not initialized" });
           },
         }),

@@ -16,7 +16,7 @@ import { type KeyValue, type Metastore, metastoreErrors, openSession, type Sessi
 import type { Lead } from "./metadata.ts";
 
 export interface Leadership extends Lead {
-  /** Aborts when the lead is lost; its reason tells why. */
+  /** Aborts when the lead is lost; its reason explains why. */
   readonly lost: AbortSignal;
   readonly leaseId: bigint;
 }
@@ -51,7 +51,7 @@ export async function campaignForLead(
   const { store, root, world, leaseS, name } = options;
   const { clock } = world;
   const key = leaderKey(root);
-  /** The leader's last word, and when it was seen. Kept while the store is away: the leader's time goes on. */
+  /** The leader's last word, and when it was seen. Kept while the store is away: the leader's time keeps running. */
   const seen = { modRevision: 0, atMs: 0 };
   for (;;) {
     signal.throwIfAborted();

@@ -170,7 +170,7 @@ describe("resource groups", () => {
       ["default", 2_147_483_647],
       ["batch", 200],
     ]);
-    // Where clients of the field look for it.
+    // Where standard clients look for it.
     const kept = await rpc.request(meta.metaStorage.methods.Get, { header, key: bytes("resource_group/settings/batch") });
     expect(ResourceGroup.decode(kept.kvs[0]?.value as Uint8Array).name).toBe("batch");
     await rpc.request(methods.DeleteResourceGroup, { resource_group_name: "batch" });
@@ -188,7 +188,7 @@ test("the keyspace that all keys belong to is known, others are not", async () =
   expect((await rpc.request(methods.GetAllKeyspaces, { header })).keyspaces.map(({ name }) => name)).toEqual(["DEFAULT"]);
 });
 
-test("a mark for a cluster that is restored from snapshots is kept, and stores are told", async () => {
+test("a mark for a cluster that is restored from snapshots is kept, and stores are informed", async () => {
   const marked = async () => (await rpc.request(pdpb.pd.methods.IsSnapshotRecovering, { header })).marked;
   expect(await marked()).toBe(false);
   await pd.http("POST", "/admin/cluster/markers/snapshot-recovering");

@@ -84,7 +84,7 @@ export function metaServices({ pd, store, control }: MetaServiceOptions): readon
             });
         } catch (error) {
           if (!metastoreErrors.compacted.is(error)) throw error;
-          // Told in the answer, with where to begin anew; then the stream ends.
+          // The answer reports it, with the revision to restart from; then the stream ends.
           const { revision } = await store.status();
           await send({
             header: { ...header(revision), error: { type: "DATA_COMPACTED", message: detailOf(error) } },
@@ -114,7 +114,7 @@ export function metaServices({ pd, store, control }: MetaServiceOptions): readon
     AddResourceGroup: ({ group }) => done(() => control.putGroup(group, true)),
     ModifyResourceGroup: ({ group }) => done(() => control.putGroup(group, false)),
     DeleteResourceGroup: ({ resource_group_name: name }) => done(() => control.deleteGroup(name)),
-    // Clients that get no answer go on without limits.
+    // Clients that get no answer continue without limits.
     AcquireTokenBuckets: () => ({ message: () => {} }),
   });
 

@@ -25,7 +25,7 @@ afterAll(async () => {
   await pd[Symbol.asyncDispose]();
 });
 
-test("without a storage the answer says how to name one; a wrong one is told", async () => {
+test("without a storage the answer says how to name one; a wrong one is reported", async () => {
   const none = await pd.http("GET", "/metric/query?query=up");
   expect([none.status, none.text]).toEqual([500, expect.stringContaining("pd-ctl config set metric-storage")]);
   expect((await pd.http("POST", "/config", '{"metric-storage":"nowhere"}')).status).toBe(200);

@@ -1,4 +1,4 @@
-/** The page for Prometheus, with the original's names where it has them. */
+/** The page for Prometheus, with upstream PD's names where it has them. */
 import type { Pd } from "./pd.ts";
 
 export interface Sample {

@@ -200,7 +200,7 @@ describe("three members on etcd", () => {
     await growth.more(50);
     first.restart();
 
-    // The frozen one must not go on as the leader when it wakes up: what it gives would be older than what others gave.
+    // The frozen one must not continue as the leader when it wakes up: what it gives would be older than what others gave.
     second.child.kill("SIGSTOP");
     await leaderOf(
       all.filter((member) => member !== second),

@@ -72,7 +72,7 @@ describe("before the cluster is bootstrapped", () => {
     expect(await pd.http("PUT", "/cluster")).toMatchObject({ status: 405, text: "" });
   });
 
-  test("stores hear NOT_BOOTSTRAPPED, and what is wrong with a first region", async () => {
+  test("stores receive NOT_BOOTSTRAPPED, and what is wrong with a first region", async () => {
     const header = { cluster_id: await client.clusterId() };
     const answer = await rpc.request(methods.GetStore, { header, store_id: 1 });
     expect(answer.header?.error).toEqual({ type: "NOT_BOOTSTRAPPED", message: "cluster is not bootstrapped" });
@@ -88,7 +88,7 @@ describe("before the cluster is bootstrapped", () => {
   });
 });
 
-test("bootstrap: the first store wins, the second hears of it", async () => {
+test("bootstrap: the first store wins, the second is refused", async () => {
   const store = testStore(1);
   expect(await client.bootstrap(store, testRegion(2, "", "", [1]))).toMatchObject({
     isFirst: true,
@@ -140,7 +140,7 @@ test("what would be kept for nobody, or belongs to another cluster, is refused",
   expect(unknown.header?.error).toEqual({ type: "UNKNOWN", message: "invalid store ID 99, not found" });
 });
 
-test("a store of the first version, which does not say its name, is told by a status that it is not known", async () => {
+test("a store of the first version, which does not say its name, learns from a status that it is not known", async () => {
   using older = createRpcClient(pd.world, pd.url, { userAgent: "" });
   const unknown = older.request(methods.GetStore, { header: { cluster_id: await client.clusterId() }, store_id: 99 });
   await expect(unknown).rejects.toMatchObject({ status: "unknown", text: "invalid store ID 99, not found" });
@@ -246,7 +246,7 @@ describe("regions", () => {
     const ids = await client.askBatchSplit(region, 3);
     const all = ids.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds]);
     expect([ids.length, new Set(all).size]).toEqual([3, 9]);
-    // Leaders told of these, which nobody has given here.
+    // Leaders reported these, which nobody has given here.
     const heardIds = heard.flatMap(({ meta }) => [meta.id, ...meta.peers.map(({ id }) => id)]);
     expect(Math.min(...all)).toBeGreaterThan(Math.max(...heardIds));
     expect(await client.allocId()).toBeGreaterThan(Math.max(...all));
@@ -256,7 +256,7 @@ describe("regions", () => {
     await expect(client.askBatchSplit({ ...region, epoch: { confVer: 3, version: 1 } }, 1)).rejects.toThrow("invalid region epoch");
   });
 
-  test("T18: no operator is told as not found", async () => {
+  test("T18: a missing operator is reported as not found", async () => {
     const header = { cluster_id: await client.clusterId() };
     expect((await rpc.request(methods.GetOperator, { header, region_id: 20 })).header?.error).toEqual({
       type: "REGION_NOT_FOUND",
@@ -360,7 +360,7 @@ describe("configuration", () => {
     expect((await pd.http("GET", "/config/cluster-version")).text).toBe('"9.0.0"\n');
   });
 
-  test("the sections' order and forms are the original's", async () => {
+  test("the sections' order and forms are upstream PD's", async () => {
     expect((await pd.http("GET", "/config/replicate")).text).toBe(
       '{\n  "max-replicas": 3,\n  "location-labels": "",\n  "strictly-match-label": "false",\n  "enable-placement-rules": "true",\n  "enable-placement-rules-cache": "false",\n  "isolation-level": ""\n}\n',
     );
@@ -426,7 +426,7 @@ describe("HTTP", () => {
   });
 });
 
-test("after resigning, and after a restart, all is as it was, and timestamps and ids go on", async () => {
+test("after resigning, and after a restart, all is as it was, and timestamps and ids keep increasing", async () => {
   const ts = await client.tso();
   const id = await client.allocId();
   expect((await pd.http("POST", "/leader/resign")).text).toBe('"The resign command is submitted."\n');

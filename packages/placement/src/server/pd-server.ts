@@ -39,7 +39,7 @@ export interface PdServerOptions {
 export interface PdServer {
   readonly port: number;
   readonly isLeader: boolean;
-  /** Rejects when the process cannot go on. */
+  /** Rejects when the process cannot continue. */
   readonly ended: Promise<void>;
   close(): Promise<void>;
 }
@@ -117,7 +117,7 @@ class PdProcess implements PdServer {
       tsoUpdateIntervalMs: config.tsoUpdateIntervalMs,
       tsoWindowMs: config.tsoSaveIntervalMs,
       onBroken: (error) => {
-        this.#log.error("the leader cannot go on, it starts anew", { error });
+        this.#log.error("the leader cannot continue and restarts", { error });
         this.#round?.abort(new DOMException("the leader is broken", "AbortError"));
       },
     });

@@ -347,7 +347,7 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
       const before = this.cluster.storeMeta(meta.id);
       this.ids.heardOf(meta.id);
       await this.#keepStore(meta);
-      // One that runs comes again each minute, to tell how old its folder is.
+      // A running store registers again every minute to report its folder's age.
       if (before?.startTimestampS !== meta.startTimestampS || before.address !== meta.address)
         this.log.info("a store has registered", { store: meta.id, address: meta.address, version: meta.version });
       await this.#raiseClusterVersion();
@@ -618,7 +618,7 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
     return this.#minResolved.get(storeId) ?? null;
   }
 
-  /** Of the stores that hold regions; stays where it is while one of them has not told its own. */
+  /** Of the stores that hold regions; stays where it is while one of them has not reported its own. */
   minResolvedTs(): bigint {
     let least: bigint | null = null;
     for (const store of this.cluster.stores()) {

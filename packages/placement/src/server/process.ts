@@ -6,7 +6,7 @@ import type { Launch, PdConfig } from "./config/process-config.ts";
 /** A member that leads ends its lease, its last calls and its etcd: half a second each at the most. */
 const stopMsMax = 2_000;
 
-/** Runs pd-server to its end: exit code 0 after a signal, 1 when it cannot start or go on. */
+/** Runs pd-server to its end: exit code 0 after a signal, 1 when it cannot start or continue. */
 export function runPd(options: {
   readonly launch: Launch;
   readonly help: string;

@@ -1,7 +1,7 @@
 /**
  * Settings of resource control that clients ask for before they count what they use: the controller's (JSON) and the groups (messages),
- * under the same keys of the metadata as in the original, where clients read and watch them. Nothing is held back by them: requests for
- * tokens are not answered, and clients then go on as without limits.
+ * under the same keys of the metadata as in upstream PD, where clients read and watch them. Nothing is held back by them: requests for
+ * tokens are not answered, and clients then continue without limits.
  *
  *   resource_group/controller        {"ltb-max-wait-duration": "30s", …}
  *   resource_group/settings/<name>   resource_manager.ResourceGroup
@@ -17,7 +17,7 @@ const controllerKey = "resource_group/controller";
 const settingsPrefix = "resource_group/settings/";
 const triesMax = 10;
 
-/** In the order in which the original prints them. */
+/** In the order in which upstream PD prints them. */
 const controllerDefaults = {
   "degraded-mode-wait-duration": "0s",
   "ltb-max-wait-duration": "30s",

@@ -50,7 +50,7 @@ export interface ConfigStore {
   readonly current: DynamicConfig;
   /**
    * Takes values in the JSON form of `/config` (keys as there, sections before a dot when need be), checks them, makes them durable.
-   * Throws `HttpRefusal` with the answer that the original gives.
+   * Throws `HttpRefusal` with the answer that upstream PD gives.
    */
   update(changes: Readonly<Record<string, unknown>>): Promise<void>;
   /** Replaces items of the typed form without the quirks of the HTTP interface: for parts that change what they own. */

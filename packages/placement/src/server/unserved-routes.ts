@@ -1,5 +1,5 @@
 /**
- * What the original serves and this program does not: each route says so with a coded error and what to do instead, as a script that
+ * What upstream PD serves and this program does not: each route says so with a coded error and what to do instead, as a script that
  * asks for it must not take silence for success.
  */
 import { pdErrors } from "../errors.ts";

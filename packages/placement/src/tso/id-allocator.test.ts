@@ -13,7 +13,7 @@ function metadata() {
   return { store, backUp: () => kept, restore: (backup: Uint8Array | null) => void (kept = backup) };
 }
 
-test("a new leader goes on behind the window of the one before it", async () => {
+test("a new leader starts after its predecessor's window", async () => {
   const { store } = metadata();
   const ids = createIdAllocator(store);
   expect([await ids.alloc(), await ids.allocMany(3)]).toEqual([1, 4]);

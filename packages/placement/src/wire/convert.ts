@@ -1,4 +1,4 @@
-/** Between the model of stores and regions and the field's messages. */
+/** Between the model of stores and regions and the protocol's messages. */
 import type { Input } from "@skein/rpc";
 import type { NodeState, Peer, PeerRole, RegionMeta, StoreMeta, StoreState } from "../core/model.ts";
 import type * as metapb from "./metapb.ts";

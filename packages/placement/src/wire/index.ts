@@ -1,4 +1,4 @@
-/** The schemas of the placement driver's services; a namespace for each package of the field's protocol, with its own names. */
+/** The schemas of the placement driver's services; a namespace for each package of the TiKV protocol, with its own names. */
 import { peerMessage, peerOf, regionMessage, regionOf, storeMessage, storeOf } from "./convert.ts";
 import * as dr from "./dr.ts";
 import * as eraftpb from "./eraftpb.ts";

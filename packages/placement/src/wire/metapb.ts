@@ -1,4 +1,4 @@
-/** Stores, regions and peers, as all services of the field say them. */
+/** Stores, regions and peers, as all PD and TiKV services encode them. */
 import { big, bool, bytes, embed, i64, many, message, names, text, u32, u64 } from "@skein/rpc";
 
 export type Cluster = { readonly id: bigint; readonly max_peer_count: number };
@@ -43,7 +43,7 @@ export const Store = message<Store>("metapb.Store", {
   last_heartbeat: big(11),
   physically_destroyed: bool(12),
   node_state: names(13, nodeStateNames),
-  // Not of the field's message: others pass over it.
+  // Skein's extension of the message: other programs ignore it.
   folder_age: u64(7201),
 });
 

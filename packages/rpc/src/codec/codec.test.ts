@@ -139,7 +139,7 @@ test("numbers of lists are taken one by one, too", () => {
   expect(All.decode(Uint8Array.of(12 << 3, 5, 12 << 3, 6)).l).toEqual([5, 6]);
 });
 
-test("unknown fields of all kinds are passed over, unknown names are told", () => {
+test("unknown fields of all kinds are skipped, unknown names are reported", () => {
   const Wide = message<{ readonly x: bigint; readonly y: number; readonly z: string; readonly j: "a" | "b" | "c" | "d" | "unrecognized" }>(
     "t.Wide",
     { x: big(90), y: double(91), z: text(92), j: names(10, ["a", "b", "c", "d"]) },

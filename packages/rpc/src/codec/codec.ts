@@ -11,7 +11,7 @@
  *   message         `null` when it was not sent
  *   repeated        an array; shared and empty when nothing was sent, so never to be changed
  *   oneof           of a message that is nothing else: `{ kind, value }` (`choice`), `null` inside of `embed` fields when none is set
- * Unknown fields are passed over. What is not protobuf, or has lists of more than a million elements, throws `malformedMessage`.
+ * Unknown fields are skipped. What is not protobuf, or has lists of more than a million elements, throws `malformedMessage`.
  *
  * To encode, absent fields are defaults, and defaults are not sent.
  */

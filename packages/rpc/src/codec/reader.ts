@@ -136,7 +136,7 @@ export class Reader {
     return this.pos + length;
   }
 
-  /** Passes over the value of a field that the schema does not have. */
+  /** Skips the value of a field that the schema does not have. */
   skip(wireType: number): void {
     switch (wireType) {
       case 0:
@@ -162,7 +162,7 @@ export class Reader {
   private varint(): void {
     const { bytes } = this;
     let pos = this.pos;
-    // Past the end `undefined` comes, which counts as 0 and so ends the number; the position tells.
+    // Past the end `undefined` comes, which counts as 0 and so ends the number; the position reveals the overrun.
     let byte = bytes[pos++] as number;
     let low = byte & 127;
     let high = 0;

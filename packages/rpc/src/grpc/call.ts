@@ -21,7 +21,7 @@ export interface CallSurroundings {
 }
 
 const headBytes = 5;
-/** Answers that a caller has not taken; a stream's listener is told beyond. */
+/** Answers that a caller has not taken; beyond this, a stream's listener is notified. */
 const unsentBytesMax = 64 * 1024;
 /** Longer answers are not copied into one buffer with others. */
 const copiedBytesMax = 32 * 1024;
@@ -52,7 +52,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   // ── what comes ──
   #chunk: Buffer = noBytes;
   #at = 0;
-  /** The beginning of a message that goes on in the next chunks. */
+  /** The beginning of a message that continues in the next chunks. */
   #parts: Buffer[] = [];
   #partBytes = 0;
   /** Of the byte budget. */
@@ -561,7 +561,7 @@ function joined(bodies: readonly Buffer[], first: number, next: number, size: nu
   return frames;
 }
 
-/** Coded errors go out as gRPC's `Unknown` with their whole text, as the original's do. */
+/** Coded errors go out as gRPC's `Unknown` with their whole text, as those of the upstream servers do. */
 export function statusOf(error: unknown): { readonly code: number; readonly details: string } {
   if (error instanceof RpcError) return { code: error.code, details: error.text };
   return { code: 2, details: error instanceof CodedError || error instanceof Error ? error.message : String(error) };

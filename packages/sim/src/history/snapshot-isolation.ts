@@ -1,5 +1,5 @@
 /**
- * Do recorded transactions keep snapshot isolation? The store tells the timestamps that it worked with, so no search is needed:
+ * Do recorded transactions keep snapshot isolation? The store reports the timestamps that it worked with, so no search is needed:
  * what each of them saw and overwrote is compared with what the timestamps say. Values must be unique in the whole history.
  *
  *   reads    at ts   see the newest version with commit ts ≤ ts                       (dirty, stale, fractured and future reads)

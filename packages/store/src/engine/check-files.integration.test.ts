@@ -50,7 +50,7 @@ test("files that nobody harmed are whole, at rest and in use; no folder is no da
   expect(await checkEngineFiles(world.disk, join(folder, "none"), { isAtRest: true })).toEqual([]);
 });
 
-test("a changed byte anywhere is found; a table is mended so that it loses what it tells, and nothing else", async () => {
+test("a changed byte anywhere is found; a table is mended so that it loses what it reports, and nothing else", async () => {
   const seen = { mended: 0, hopeless: 0 };
   for (let n = 0; n < 80; n++) {
     const path = join(folder, "harmed");

@@ -132,7 +132,7 @@ class ClassicReader implements EngineReader {
       let at = 0;
       let size = 0;
       let jumps = 0;
-      // Of the block: pairs that were passed over, and ranges that ended in it.
+      // Of the block: pairs that were skipped, and ranges that ended in it.
       let passed = 0;
       let ended = 0;
       for (const [index, { gte, lt }] of bounds.entries()) {

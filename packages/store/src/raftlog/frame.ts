@@ -5,7 +5,7 @@
  *   └ regions: ids as varints │ records ………………………………………………………………………………………………………………………………………………………… ┘
  *
  * The head checksum covers the numbers before it and the regions: when only the records are damaged, it is known whose they
- * were and where the next frame begins. The segment's number in each frame tells it from what an earlier use of the file left.
+ * were and where the next frame begins. The segment's number in each frame distinguishes it from what an earlier use of the file left.
  */
 import { crc32 } from "node:zlib";
 import type { Encoder } from "./core/encoder.ts";

@@ -12,7 +12,7 @@
  *   image     all that is live of a region: written when the segment that holds it is to go
  *
  * Compaction is in memory only (`compact`): where a log begins is in the engine's apply state, and a segment goes only after the
- * engine was synced. What is damaged in the middle is refused, or salvaged: then it is told which regions may have lost something.
+ * engine was synced. What is damaged in the middle is refused, or salvaged: then the log reports which regions may have lost something.
  */
 import type { Clock, DiskFile, World } from "@skein/base";
 import { assert, copyBytes } from "@skein/base";
@@ -31,7 +31,7 @@ export interface RaftLogOptions {
   readonly cacheBytes?: number;
   /** Over this many segments the oldest goes, what is live in it is written again. Default 8. */
   readonly segmentsMax?: number;
-  /** Instead of refusing a log that is damaged in the middle, go on with what is whole; see `RaftLogStore.suspects`. */
+  /** Instead of refusing a log that is damaged in the middle, continue with what is whole; see `RaftLogStore.suspects`. */
   readonly salvage?: boolean;
 }
 
@@ -481,7 +481,7 @@ export class RaftLogStore implements AsyncDisposable {
     return { number, path, file, sizeBytes };
   }
 
-  /** Ends the last segment and goes on in the next. */
+  /** Ends the last segment and continues in the next. */
   async #roll(frameBytes: number): Promise<Segment> {
     const last = this.#segments.at(-1);
     const needed = frameBytes + frameHeadBytes + 1;
@@ -498,7 +498,7 @@ export class RaftLogStore implements AsyncDisposable {
     this.#segments.push(next);
     this.#end = 0;
     this.#spare = this.#make(number + 1, this.#segmentBytes);
-    this.#spare.catch(() => {}); // told by the roll that needs it
+    this.#spare.catch(() => {}); // reported by the roll that needs it
     return next;
   }
 
@@ -566,7 +566,7 @@ export class RaftLogStore implements AsyncDisposable {
       }
       const next = findFrame(content, read.kind === "damagedRecords" ? read.end : at + 1, number);
       if (next === -1 && isLast) {
-        // The torn end of the last write: nobody was told of it. What is in its place is never read again.
+        // The torn end of the last write: it was never acknowledged. What is in its place is never read again.
         this.#end = at;
         this.#isTorn = !isZero(content, at);
         return;

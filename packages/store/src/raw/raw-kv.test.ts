@@ -16,7 +16,7 @@ const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toStrin
 interface StartOptions extends Pick<MemoryRegionsOptions, "pause" | "random"> {
   readonly enableTtl?: boolean;
   readonly simulation?: Simulation;
-  /** False: nobody tells that the store leads. */
+  /** False: the store is not notified that it leads. */
   readonly isTold?: boolean;
 }
 
@@ -154,7 +154,7 @@ describe("a write that waited for another one of its key", () => {
     return { ...it, first, old, open: gate.resolve };
   };
 
-  test("is not taken in a later term, whether or not the store was told that it leads", async () => {
+  test("is not taken in a later term, whether or not the store was notified that it leads", async () => {
     for (const isTold of [true, false]) {
       const { regions, at, old, first, open, get } = await waiting({ isTold });
       await regions.newTerm(at("k").regionId);
@@ -180,7 +180,7 @@ describe("a write that waited for another one of its key", () => {
 });
 
 describe("compare and swap", () => {
-  test("swaps what is expected, and tells what was there", async () => {
+  test("swaps what is expected, and reports what was there", async () => {
     const { swap, get } = start();
     expect(await swap("k", null, "1")).toMatchObject({ succeed: true, previous_not_exist: true });
     const refused = await swap("k", null, "2");

@@ -64,7 +64,7 @@ wait-for-lock-timeout = "2s"
     });
   });
 
-  test("nothing is passed over in silence: what is not known, and what has no effect here, is named in coded warnings", () => {
+  test("nothing is silently ignored: what is not known, and what has no effect here, is named in coded warnings", () => {
     const it = config([], '[server]\nadress = "x"\n[rocksdb]\nmax-open-files = 10\n[nope]\na = 1\n');
     expect(it.warnings).toEqual([
       expect.stringMatching(/code=72307.*unknown configuration option server\.adress/),
@@ -137,7 +137,7 @@ describe("flags", () => {
   });
 });
 
-describe("values are taken as people write them, and as the original's sample has them", () => {
+describe("values are taken as people write them, and as upstream TiKV's sample has them", () => {
   test.each([
     ["raftstore", 'max-peer-down-duration = "1d"', 86_400_000],
     ["raftstore", "consistency-check-interval = 0", 0],

@@ -1,6 +1,6 @@
 /**
- * The configuration of a store: defaults, then the file, then flags. Keys are the field's. Nothing is passed over in silence: a key that is
- * not known warns, and so does one of the original's that has another value than its default and no effect here; a bad value, or one
+ * The configuration of a store: defaults, then the file, then flags. Keys are TiKV's. Nothing is silently ignored: a key that is
+ * not known warns, and so does an upstream key that has another value than its default and no effect here; a bad value, or one
  * that asks for what this store cannot promise, ends the start.
  */
 
@@ -102,7 +102,7 @@ export function launch(argv: readonly string[], context: LaunchContext): Launch 
     return { kind: "print", text: lines.join("") };
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
-    // what Node says of flags goes on with advice that does not help here
+    // Node's message about flags ends with advice that does not help here
     return { kind: "refuse", text: `${isCodedError(error) ? text : `${text.split(". ", 1)[0]}; see tikv-server --help`}\n` };
   }
 }

@@ -85,7 +85,7 @@ async function lookForDamage(world: World, path: string, engineFolder: string, m
   if (!mayRepair) throw storeErrors.dataDamaged([one.file, one.offset, true]);
   for (const { span } of found) if (span !== null) spans.push(span);
   const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
-  // first: a file that is whole again tells nothing
+  // first: a repaired file no longer shows what was lost
   await world.disk.writeFileAtomic(file, JSON.stringify(spans.map(({ first, last }) => [hex(first), hex(last)])));
   await patchFiles(world.disk, found);
   world.log.error("the store's data was damaged, replicas are given up", {

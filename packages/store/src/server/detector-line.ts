@@ -1,4 +1,4 @@
-/** The line on which a store tells the leader of the first region who waits for whom. */
+/** The connection on which a store reports lock waits to the leader of the first region. */
 import type { TlsFiles, World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import { createRpcClient } from "@skein/rpc";

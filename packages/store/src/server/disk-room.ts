@@ -36,7 +36,7 @@ export async function watchRoom({ clock, disk, log }: Pick<World, "clock" | "dis
       }
       await options.onLook?.(hasRoom, reserved * againFactor);
     } catch (error) {
-      log.warn("how much room the disk has cannot be told", { error });
+      log.warn("cannot determine the free disk space", { error });
     }
     await clock.sleep(lookMs, signal);
   }

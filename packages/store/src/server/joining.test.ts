@@ -85,7 +85,7 @@ test("a folder that is older than the store is refused, unless that is meant", a
   expect(await claim(at("a:1", 6))).toBe("72110");
   expect(await claim(at("b:1", 5))).toBe("ours after 0 s");
   expect(await claim(at("b:1", 6), 0, { mayBeOlder: true })).toBe("ours after 0 s");
-  // One that ran until now is at another address, or has told its age only since.
+  // One that ran until now is at another address, or has reported its age only since.
   expect(await claim((ms) => ({ folderAge: 6, lastHeartbeatMs: reports(ms) }))).toBe("72104");
   expect(await claim((ms) => ({ address: "b:1", folderAge: ms < 20_000 ? 5 : 6 }), 60_000)).toBe("72110");
 });
@@ -103,7 +103,7 @@ test("a store that runs and has not reported yet, or not for long, is not taken 
 });
 
 test("a report that the placement driver missed is waited for again", async () => {
-  // It was away from 8 s to 18 s, and the store's report of 10 s with it; of the one at 20 s it hears.
+  // It was away from 8 s to 18 s, and the store's report of 10 s with it; it receives the one at 20 s.
   const away = (ms: number) => ms >= 8_000 && ms < 18_000;
   expect(await claim((ms) => (away(ms) ? null : { lastHeartbeatMs: ms < 20_000 ? 1_000 : 21_000 }))).toBe("72104");
   expect(await claim((ms) => (away(ms) ? null : {}))).toBe("ours after 33 s");
@@ -118,7 +118,7 @@ test("who opened for long looks again before it registers", async () => {
   expect(await claim(() => ({}), 60_000)).toBe("ours after 15 s");
 });
 
-/** A store of age 5 that runs at `b` since 100; `growth` counts how often its age was told. */
+/** A store of age 5 that runs at `b` since 100; `growth` counts how often its age was reported. */
 function running() {
   const simulation = new Simulation({ seed: 3 });
   const known = { answer: async (): Promise<unknown> => ({ state: "up", address: "b:1" }) };
@@ -163,7 +163,7 @@ test("a store ends when another one has registered at its address; not when the 
   }
 });
 
-test("a store that moved after its placement driver's backup was made tells its address again", async () => {
+test("a store that moved after its placement driver's backup was made reports its address again", async () => {
   const { simulation, known, ends, age } = running();
   let told = 3;
   known.answer = async () => ({ state: "up", address: age() === 5 ? "a:1" : "b:1", startTimestampS: 50, folderAge: told });

@@ -95,7 +95,7 @@ const look = async (pd: Pick<PdClient, "getStore">, storeId: number): Promise<St
   }
 };
 
-/** What is to be checked again just before the store is registered: opening it may have taken long. Gives the folder's age that was told last. */
+/** What is to be checked again just before the store is registered: opening it may have taken long. Gives the folder's age that was reported last. */
 export type Claimed = () => Promise<number>;
 
 /**
@@ -159,15 +159,15 @@ export async function claimStore(
   };
 }
 
-/** What the store told of itself when it registered, and tells again while it runs. */
+/** What the store reported about itself when it registered, and repeats while it runs. */
 export interface Registered {
   readonly storeId: number;
   readonly address: string;
   readonly startTimestampS: number;
   readonly heartbeatMs: number;
-  /** As the folder says it: not less than what was told last. */
+  /** As the folder says it: not less than what was reported last. */
   readonly folderAge: () => number;
-  /** Raises it, and tells it. */
+  /** Raises the age and reports it. */
   readonly growOlder: () => Promise<void>;
 }
 

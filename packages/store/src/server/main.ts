@@ -7,7 +7,7 @@ import { versionText } from "./version.ts";
 /** Leaders are handed over for five seconds at the most, calls that run are given half a second. */
 const stopMsMax = 10_000;
 
-/** The exit code: 0 after a signal, 1 when it cannot start or cannot go on. */
+/** The exit code: 0 after a signal, 1 when it cannot start or cannot continue. */
 export function runTikvServer(argv: readonly string[]): Promise<never> {
   const what = launch(argv, {
     get versionText() {

@@ -1,4 +1,4 @@
-/** Metrics of a store, by the field's names where it has them. */
+/** Metrics of a store, with upstream TiKV's names where it has them. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { RaftStoreStats } from "../raftstore/state/runtime.ts";
 
@@ -41,7 +41,7 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
       },
     });
   gauge("tikv_server_info", "what runs here", ["version"], (each) => each.set({ version: sources.version }, 1));
-  gauge("tikv_store_size_bytes", "of the disk as it is told to the placement driver", ["type"], async (each) => {
+  gauge("tikv_store_size_bytes", "disk space as reported to the placement driver", ["type"], async (each) => {
     const { capacity, available, usedSize } = await sources.space();
     each.set({ type: "capacity" }, capacity);
     each.set({ type: "available" }, available);

@@ -1,4 +1,4 @@
-/** The options of a store by their dotted keys: what they are, their defaults, and which of the original's have no effect here. */
+/** The options of a store by their dotted keys: what they are, their defaults, and which of upstream TiKV's have no effect here. */
 import { enumerations, parseDuration, type Words } from "@skein/base";
 
 export type Kind =
@@ -212,7 +212,7 @@ export const keys: Readonly<Record<string, Key>> = {
   ),
 };
 
-/** Names that the original has given up, and the ones that stand for them now. */
+/** Deprecated upstream names and their replacements. */
 export const oldNames: Readonly<Record<string, string>> = {
   "log-level": "log.level",
   "log-file": "log.file.filename",

@@ -38,7 +38,7 @@ export interface TikvServer {
   /** 0: there are no status pages. */
   readonly statusPort: number;
   readonly storeId: number;
-  /** Rejects when the store cannot go on; else never settles. */
+  /** Rejects when the store cannot continue; else never settles. */
   readonly ended: Promise<void>;
   /** Hands leaders over, finishes what is under way, and ends. */
   close(): Promise<void>;
@@ -60,7 +60,7 @@ export async function startTikvServer(
   const startTimeS = Math.floor(world.clock.nowMs() / 1000);
   const listen = splitAddress(config.addr) as { host: string; port: number };
   const { promise: ended, reject: end } = Promise.withResolvers<void>();
-  ended.catch(() => {}); // whoever waits for it hears of it
+  ended.catch(() => {}); // whoever waits for it gets the error
   await using stack = new AsyncDisposableStack();
 
   const folder = stack.use(

@@ -7,7 +7,7 @@ const pollMs = 10_000;
 
 /**
  * Asks for the time again and again: the placement driver may be set forward, and a machine that slept has a clock that stood still.
- * While it does not answer, this machine's own clock goes on: only what is far off is refused. Ends with the signal.
+ * While it does not answer, this machine's own clock keeps running: only what is far off is refused. Ends with the signal.
  */
 export async function keepTimestampLimit(
   { clock }: Pick<World, "clock">,

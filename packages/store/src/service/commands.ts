@@ -1,6 +1,6 @@
 /**
  * All commands of `tikvpb.Tikv` by the name of their unary method, with the member of BatchCommands that carries the same. What a
- * command throws becomes an answer of its own type: an answer of another type would end the field's clients.
+ * command throws becomes an answer of its own type: an answer of another type would crash standard TiKV clients.
  */
 import { type Clock, isAbort, isCodedError, type Logger } from "@skein/base";
 

@@ -1,4 +1,4 @@
-/** The field's health check: `grpc.health.v1.Health`. */
+/** The standard health check: `grpc.health.v1.Health`. */
 import { type Implementation, implement, message, names, RpcError, serverStream, service, text, unary } from "@skein/rpc";
 
 type HealthCheckRequest = { readonly service: string };

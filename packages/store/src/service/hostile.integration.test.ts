@@ -101,7 +101,7 @@ describe("bytes that are no requests", () => {
     await lives(it);
   });
 
-  test("fields that nobody knows are passed over", async () => {
+  test("fields that nobody knows are ignored", async () => {
     await using it = await start();
     const request = Buffer.concat([
       kvrpcpb.RawGetRequest.encode({ context: it.context, key: Buffer.from("k") }),

@@ -4,7 +4,7 @@
  */
 import { clientStream, type Implementation, implement, message, RpcError, service, unary } from "@skein/rpc";
 
-/** Fields are passed over: nothing is taken. */
+/** Fields are ignored: nothing is taken. */
 const Anything = message<Readonly<Record<string, never>>>("import_sstpb.Anything", {});
 
 export const importSst = service("import_sstpb.ImportSST", {

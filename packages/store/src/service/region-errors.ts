@@ -1,4 +1,4 @@
-/** Between requests' contexts and region errors as the field says them, and ours. */
+/** Between requests' contexts and region errors as the protocol has them, and ours. */
 
 import { assertNever } from "@skein/base";
 import { metapb, regionMessage } from "@skein/placement/wire";
@@ -75,7 +75,7 @@ export function regionErrorOf({ reason, message }: RegionError): Input<errorpb.E
     case "mismatchPeerId":
       return { message, mismatch_peer_id: { request_peer_id: reason.requestPeerId, store_peer_id: reason.storePeerId } };
     case "undetermined":
-      // The field's clients repeat on this one; all transactional requests may be repeated.
+      // Standard TiKV clients retry on this one; all transactional requests may be repeated.
       return { message: reason.message, stale_command: {}, is_undetermined: true };
     default:
       return assertNever(reason);

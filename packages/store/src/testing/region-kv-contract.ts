@@ -144,7 +144,7 @@ export function regionKvContract(open: () => Promise<RegionKvBench>): void {
     expect(told.at(-1)).toBe(now);
   });
 
-  test("a replica has what was acknowledged, and its leader hears of the read first", async () => {
+  test("a replica has what was acknowledged, and its leader learns of the read first", async () => {
     const { bench, first, second, to, write, read } = await started();
     const heard: bigint[] = [];
     const gate = Promise.withResolvers<void>();

@@ -53,7 +53,7 @@ export function transportContract(open: () => Promise<TransportBench>): void {
     }
   });
 
-  test("a snapshot is taken whole before its sender hears of it", async () => {
+  test("a snapshot is taken whole before its sender gets the acknowledgement", async () => {
     await using bench = await open();
     const taken: string[] = [];
     await bench.start(2, {
@@ -69,7 +69,7 @@ export function transportContract(open: () => Promise<TransportBench>): void {
     expect(taken).toEqual(["head a b"]);
   });
 
-  test("a snapshot that is refused, that breaks off, or that nobody takes is told to its sender", async () => {
+  test("a snapshot that is refused, that breaks off, or that nobody takes is reported to its sender", async () => {
     await using bench = await open();
     const read = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _ of chunks);

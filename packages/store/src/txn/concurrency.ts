@@ -22,7 +22,7 @@ interface HeldLock {
 }
 
 interface Held extends HeldLock {
-  /** Told when the locks of the command are let go. */
+  /** Notified when the command's locks are released. */
   readonly waiters: (() => void)[];
 }
 
@@ -157,7 +157,7 @@ export class Leads {
     );
   };
 
-  /** For a term that nobody told of: a region that was led before anyone listened. */
+  /** For a term that was never announced: a region that was led before anyone listened. */
   ensure(region: RegionDescription, term: number): void {
     const lead = this.#leads.get(region.id);
     if (lead === undefined || lead.term < term) this.began(region, term);

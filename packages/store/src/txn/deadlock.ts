@@ -1,6 +1,6 @@
 /**
  * Looks for deadlocks across stores: the store that leads the region of the smallest key keeps the graph of all who wait, the
- * others tell it. When the leader moves the graph begins anew, and those who still wait are told again; a deadlock that is missed
+ * others report to it. When the leader moves the graph begins anew, and those who still wait are reported again; a deadlock that is missed
  * meanwhile ends with the time of its locks.
  */
 import type { Clock } from "@skein/base";

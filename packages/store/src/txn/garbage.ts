@@ -12,7 +12,7 @@ export interface GarbagePlace {
   readonly ts: bigint;
 }
 
-/** `place`: where to go on, or null when the key is done. */
+/** `place`: where to resume, or null when the key is done. */
 export async function collectKey(
   reader: EngineReader,
   state: KeyState,

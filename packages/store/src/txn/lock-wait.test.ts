@@ -106,7 +106,7 @@ describe("a pessimistic lock that meets another", () => {
     expect((await next).errors ?? []).toEqual([]);
   });
 
-  test("is told the lock when its patience ends, at once when it has none, and after the store's limit", async () => {
+  test("is answered with the lock when its patience ends, at once when it has none, and after the store's limit", async () => {
     const { simulation, clock, lock } = start();
     await lock("k", 1n);
     const began = clock.nowMs();
@@ -141,7 +141,7 @@ describe("a pessimistic lock that meets another", () => {
     expect(Buffer.from(again.values?.[0] ?? []).toString()).toBe("1");
   });
 
-  test("is given up when it would wait for itself; the others go on", async () => {
+  test("is given up when it would wait for itself; the others continue", async () => {
     const { simulation, lock, unlock } = start();
     for (const [key, ts] of [
       ["a", 1n],
@@ -182,7 +182,7 @@ describe("a pessimistic lock that meets another", () => {
 });
 
 describe("deadlocks across stores", () => {
-  test("who waits at another store is told by the one that keeps the graph, and told to it again when it moves", async () => {
+  test("a waiter at another store is answered by the store that keeps the graph, and reported again when that moves", async () => {
     const { clock, simulation } = start();
     const keeper = new WaitGraph();
     const lines: string[] = [];

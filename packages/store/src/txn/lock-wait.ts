@@ -74,7 +74,7 @@ export class LockWaits {
   }
 
   /**
-   * Locks on these keys are gone. The oldest transaction goes on at once, the others a little later: by then it has the lock, and
+   * Locks on these keys are gone. The oldest transaction proceeds at once, the others a little later: by then it has the lock, and
    * they stand behind it, or it has given up.
    */
   released(keys: readonly Uint8Array[]): void {

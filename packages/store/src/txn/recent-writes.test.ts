@@ -40,7 +40,7 @@ describe("versions that are known without the engine", () => {
     expect(recent.versionsOf("c", led, 211n, false)).toEqual([]);
   });
 
-  test("a write whose end is not known, or that came under another term, tells its time and nothing else", () => {
+  test("a write whose end is not known, or that came under another term, reports its time and nothing else", () => {
     const recent = new RecentWrites();
     write(recent, noted("a", 200n));
     recent.begin(changes(noted("a", 220n)), led);

@@ -43,7 +43,7 @@ export class Removal {
   }
 
   /**
-   * All versions of a range of the region, without regard to transactions. As in the field, an empty end is the smallest key and
+   * All versions of a range of the region, without regard to transactions. As in upstream TiKV, an empty end is the smallest key and
    * not the region's: a request whose bounds were forgotten must not take everything. (An empty end of `RawDeleteRange` is the
    * end of all keys, and only the last region takes it.)
    */
@@ -77,7 +77,7 @@ export class Removal {
   /**
    * Of the regions that this store leads, what is in the range: called at every store, all of it. Regions that move meanwhile
    * are the next call's. No region's epoch vouches for the request, and one that is garbage or empty would ask for everything:
-   * in the field a range without an end has nothing in it; here the caller is told.
+   * in upstream TiKV a range without an end has nothing in it; here the caller gets an error.
    */
   async unsafeDestroyRange(request: kvrpcpb.UnsafeDestroyRangeRequest): Promise<{ error?: string }> {
     if (request.end_key.length === 0) return { error: "a range without an end is not destroyed" };

@@ -13,7 +13,7 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const key = bytes("k");
 const present = 1000n;
 
-/** Three stores, the first of which leads; `hears` false: the leader does not hear of reads at replicas. */
+/** Three stores, the first of which leads; `hears` false: the leader does not learn of reads at replicas. */
 async function started(seed: number, hears = true) {
   const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: false } });
   await cluster.start(3);

@@ -17,7 +17,7 @@ export interface Acting {
   readonly reader: EngineReader;
   readonly region: RegionDescription;
   readonly term: number;
-  /** Null: nobody told that the term began. */
+  /** Null: the start of the term was not announced. */
   readonly led: LedTerm | null;
   readonly changes: Changes;
   /** In the step that read `maxTs`: from now on readers meet these. */
@@ -113,7 +113,7 @@ export class Scheduler {
         recent.done(changes, led);
       }
       (last as (() => void) | null)?.();
-      // Locks that are gone for readers must be gone from memory, too, before others are told.
+      // Locks that are gone for readers must be gone from memory, too, before others are notified.
       (held as Disposable | null)?.[Symbol.dispose]();
       held = null;
       if (changes.unlocked.length > 0) this.#options.released(changes.unlocked);

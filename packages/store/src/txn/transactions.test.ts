@@ -279,7 +279,7 @@ describe("one write takes so much and no more", () => {
     writes.push({ kind: "put", family: "write", key: versionKey(key, 100_011n), value: encodeWrite(record("delete", 100_010n)) });
     writes.push({ kind: "put", family: "write", key: versionKey(key, 100_021n), value: encodeWrite(record("rollback", 100_021n)) });
     await regions.engine.write(writes);
-    // Ended in the middle, it goes on with the next call.
+    // Ended in the middle, it resumes with the next call.
     let calls = 0;
     const signal = { throwIfAborted: () => (++calls > 4 ? expect.fail("enough") : undefined) } as unknown as AbortSignal;
     await expect(first.gc(200_000n, { ...at(), signal })).rejects.toThrow("enough");

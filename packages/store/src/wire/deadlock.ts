@@ -1,4 +1,4 @@
-/** Who waits for whom: what stores tell the one that looks for deadlocks. */
+/** Who waits for whom: what stores report to the deadlock detector. */
 import { big, bytes, duplex, embed, many, message, names, service, u64, unary } from "@skein/rpc";
 
 export type WaitForEntriesRequest = {};

@@ -112,7 +112,7 @@ export type Error = {
   readonly mismatch_peer_id: MismatchPeerId | null;
   readonly bucket_version_not_match: BucketVersionNotMatch | null;
   /**
-   * Beside `stale_command`: it is not known whether it was done. Of our own, and skipped by the field's clients: they have a word
+   * Beside `stale_command`: it is not known whether it was done. Of our own, and skipped by standard TiKV clients: they have a word
    * for it, too, but give up on it where repeating is right.
    */
   readonly is_undetermined: boolean;

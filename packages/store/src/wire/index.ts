@@ -1,4 +1,4 @@
-/** The schemas of a store's services; a namespace for each package of the field's protocol, with its own names. */
+/** The schemas of a store's services; a namespace for each package of the TiKV protocol, with its own names. */
 import { decodeKey, encodeKey } from "../txn/core/keys.ts";
 import * as coprocessor from "./coprocessor.ts";
 import * as deadlock from "./deadlock.ts";

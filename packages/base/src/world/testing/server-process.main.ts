@@ -16,7 +16,7 @@ await runServerProcess<{ readonly way: string }>({
     process.stdout.write("serving\n");
     if (way === "talks on") process.stdin.on("data", () => world.log.info("heard")).on("end", () => process.stdout.write("heard it all\n"));
     const { promise: ended, reject } = Promise.withResolvers<void>();
-    if (way === "cannot go on") reject(new Error("the disk is gone"));
+    if (way === "cannot continue") reject(new Error("the disk is gone"));
     return { ended, close: () => (way === "waits at its end" ? never : Promise.resolve()) };
   },
   startFailedCode: 2,

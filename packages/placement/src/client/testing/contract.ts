@@ -78,7 +78,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  test("regions are found as their leaders told, by key, number and neighbour", async () => {
+  test("regions are found as their leaders reported them, by key, number and neighbour", async () => {
     const { bench, client } = await bootstrapped();
     await using _ = bench;
     const heartbeats = client.regionHeartbeats({ answer: () => {}, connected: () => {}, room: () => {} });

@@ -1,4 +1,4 @@
-/** Stores and regions in protobuf's text form, as error messages of the field show them: `id:5 address:"127.0.0.1:20160" `. */
+/** Stores and regions in protobuf's text form, as upstream PD's error messages show them: `id:5 address:"127.0.0.1:20160" `. */
 import type { Label, RegionMeta, StoreMeta } from "../../core/model.ts";
 
 const quoted = (text: string): string => JSON.stringify(text);

@@ -1,4 +1,4 @@
-/** Versions as the field writes them: `7.5.6`, `v8.5.0-alpha`. */
+/** Versions as PD and TiKV write them: `7.5.6`, `v8.5.0-alpha`. */
 
 interface Version {
   readonly major: number;

@@ -29,7 +29,7 @@ describe("put", () => {
     );
     expect(putStore([meta(3, { address: "a", state: "tombstone" })], meta(5, { address: "a" }), rules).id).toBe(5);
   });
-  test("one that runs tells how old its folder is; what an operator has set since stays", () => {
+  test("one that runs reports how old its folder is; what an operator has set since stays", () => {
     const before = meta(1, { folderAge: 4, labels: [{ key: "zone", value: "west" }] });
     const same = putStore([before], meta(1, { folderAge: 5 }), rules);
     expect(same).toEqual({ ...before, folderAge: 5 });

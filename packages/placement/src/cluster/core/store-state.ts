@@ -5,7 +5,7 @@
  *   (none) ──────▶ up ◀──────────────────────── offline ───────────────────────────▶ tombstone ──▶ forgotten
  *          preparing → serving        up        removing                             removed       by hand, or after 30 days
  *
- * Functions from what is to what shall be; what may not be throws an error of `pdErrors` with the original's words.
+ * Functions from what is to what shall be; what may not be throws an error of `pdErrors` with upstream PD's wording.
  */
 
 import type { Label, StoreMeta, StoreView } from "../../core/model.ts";
@@ -21,7 +21,7 @@ export const persistHeartbeatMs = 300_000;
 
 const labelKeyForm = /^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/;
 const labelValueForm = /^[-A-Za-z0-9_./]*$/;
-/** Tells what kind of engine a store has; no matter of places. */
+/** Names a store's engine, not its location. */
 const engineKey = "engine";
 
 export function downTimeMs(store: StoreMeta, nowMs: number): number {
@@ -91,7 +91,7 @@ export function putStore(others: readonly StoreMeta[], store: StoreMeta, rules: 
       throw pdErrors.duplicatedStoreAddress([storeText(store), storeText(other)]);
   const before = others.find(({ id }) => id === store.id);
   if (before?.state === "tombstone") throw pdErrors.storeTombstone([]);
-  // It runs on, and tells only how old its folder is by now: labels that an operator has set since stay.
+  // A running store only reports its folder's age: labels that an operator has set since stay.
   if (before !== undefined && before.startTimestampS === store.startTimestampS && before.address === store.address && before.folderAge)
     return { ...before, folderAge: store.folderAge ?? 0 };
   const labels = before === undefined ? store.labels : mergeLabels(before.labels, store.labels);

@@ -208,10 +208,10 @@ export const logCommand: Command = {
   },
 };
 
-/** `/checker/{name}`, which the original has only over HTTP. */
+/** `/checker/{name}`, which upstream PD has only over HTTP. */
 export const checkerCommand: Command = {
   usage: "checker",
-  about: "show whether a checker pauses, pause it, let it go on",
+  about: "show whether a checker is paused, pause it or resume it",
   examples: ["pd-ctl checker show merge", "pd-ctl checker pause merge 600", "pd-ctl checker resume merge"],
   subcommands: [
     {
@@ -231,7 +231,7 @@ export const checkerCommand: Command = {
     },
     {
       usage: "resume <checker>",
-      about: "let it go on",
+      about: "resume it",
       run: arg((context, name) => context.post(`checker/${encodeURIComponent(name)}`, { delay: 0 })),
     },
   ],

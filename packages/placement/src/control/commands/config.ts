@@ -5,7 +5,7 @@ import { modeOf } from "../../server/config/core/json-form.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { parseJson, prettyJson, wholeNumber } from "./helpers.ts";
 
-/** Members in the order of their names, as the original prints what it has looked into. */
+/** Members in the order of their names, as upstream pd-ctl prints JSON that it has parsed. */
 function sorted(value: Readonly<Record<string, unknown>>, keep: (key: string) => boolean = () => true): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(value)

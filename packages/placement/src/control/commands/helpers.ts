@@ -38,7 +38,7 @@ export function prettyJson(value: unknown): string {
   return goJson(value).trimEnd();
 }
 
-/** DELETE and other changes of which only the fact is told: `Success!`, or `Failed to <what>: …`. */
+/** DELETE and other changes that print only their outcome: `Success!`, or `Failed to <what>: …`. */
 export async function change(
   context: CommandContext,
   method: "DELETE" | "POST",

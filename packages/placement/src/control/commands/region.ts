@@ -87,7 +87,7 @@ export const regionCommand: Command = {
     "pd-ctl region check miss-peer",
     "pd-ctl region --jq='.regions[] | {id, leader: .leader.store_id}'",
   ],
-  flags: [jqFlag, { name: "why", kind: "bool", about: "tell which rules apply, how well they are met, and what comes next" }],
+  flags: [jqFlag, { name: "why", kind: "bool", about: "show which rules apply, how well they are met, and what comes next" }],
   run: async (context) => {
     const { args } = context;
     if (args.length > 1) return context.usage();

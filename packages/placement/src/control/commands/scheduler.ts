@@ -233,7 +233,7 @@ export const schedulerCommand: Command = {
     { usage: "pause <scheduler> <delay_seconds>", about: "pause a scheduler for a while", run: pause },
     {
       usage: "resume <scheduler>",
-      about: "let a scheduler go on",
+      about: "resume a scheduler",
       run: (context) =>
         context.args.length === 1
           ? context.post(`schedulers/${encodeURIComponent(context.args[0] as string)}`, { delay: 0 })

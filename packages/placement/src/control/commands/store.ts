@@ -175,7 +175,7 @@ export const storeCommand: Command = {
   flags: [
     jqFlag,
     { name: "state", kind: "strings", about: "only stores in these states: Up, Offline, Tombstone" },
-    { name: "why", kind: "bool", about: "tell why the store is as it is, and what to do next" },
+    { name: "why", kind: "bool", about: "explain the store's state and what to do next" },
   ],
   run: async (context) => {
     const { args } = context;

@@ -269,7 +269,7 @@ class RegionCheck {
 
   /**
    * A swap is worth it when the very next step gives the rule its peer, and all rules together are better off then: with rules that pull
-   * at the same stores it could go on for ever.
+   * at the same stores it could continue for ever.
    */
   #helps(swap: RuleSuggestion, rule: Rule): boolean {
     let nextId = Number.MAX_SAFE_INTEGER - 1000;

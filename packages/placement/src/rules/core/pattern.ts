@@ -9,7 +9,7 @@ export class PatternError extends Error {
 }
 
 type Test = (code: number) => boolean;
-/** `split` goes on at both; `end` has matched. */
+/** `split` continues at both; `end` has matched. */
 type Instruction =
   | { readonly kind: "one"; readonly test: Test; readonly next: number }
   | { readonly kind: "split"; readonly nexts: readonly number[] }
@@ -204,7 +204,7 @@ class Parser {
   }
 }
 
-/** Builds from the end to the front: each part knows where it goes on. */
+/** Builds from the end to the front: each part knows where it continues. */
 class Compiler {
   readonly #instructions: Instruction[] = [];
 

@@ -109,7 +109,7 @@ export function labelBorders(set: LabelSet, startKey: Uint8Array, endKey: Uint8A
   return keys;
 }
 
-/** A refusal in the words of the original, or the rule. `parseDurationMs` answers null for what is no duration. */
+/** A refusal in upstream PD's wording, or the rule. `parseDurationMs` answers null for what is no duration. */
 export function readLabelRule(
   body: unknown,
   nowMs: number,

@@ -41,7 +41,7 @@ test("keys that are none are found everywhere; those that are nearly one are sli
   expect(found([rule], "rule")).toEqual([
     "slip r.json:5: rule pd/a: label_constraint: unknown key; do you mean label_constraints?",
     "slip r.json:6: rule pd/a: labels: unknown key; do you mean label_constraints?",
-    "other r.json:7: rule pd/a: comment: unknown key is passed over",
+    "other r.json:7: rule pd/a: comment: unknown key is ignored",
     "slip r.json:12: rule pd/a: value: unknown key; do you mean values?",
   ]);
   expect(found([{ group_id: "pd", group_indx: 3, rules: [{ id: "b", lable_constraints: [] }] }], "bundle")).toEqual([
@@ -50,7 +50,7 @@ test("keys that are none are found everywhere; those that are nearly one are sli
   ]);
 });
 
-test("words are taken in any case; one that is none is told with the list", () => {
+test("words are taken in any case; an unknown one is reported with the valid choices", () => {
   const text = `[{"group_id": "pd", "id": "a", "role": "Voter", "label_constraints": [{"key": "Zone", "op": "NOTIN", "values": ["In"]}]},
     {"id": "b", "role": "master"}, {"id": "c", "role": "", "label_constraints": [{"op": "is"}]}]`;
   const { value, problems } = knownWords(JSON.parse(text), text, "r.json");

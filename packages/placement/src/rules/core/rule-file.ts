@@ -1,4 +1,4 @@
-/** Files of rules, as a person writes them: what is wrong is told with its line and its rule, and a key that is none does not pass for one. */
+/** Files of rules, as a person writes them: errors name their line and rule, and misspelt keys are caught. */
 import { nearestWord, previewValue } from "@skein/base";
 import { constraintOps, ruleRoles } from "./rule.ts";
 import { type JsonTypeProblem, offsetOf } from "./rule-json.ts";
@@ -45,7 +45,7 @@ export interface UnknownKey {
   readonly isSlip: boolean;
 }
 
-/** Keys that are passed over, as the original does in silence. */
+/** Keys that are ignored. Upstream PD gives no warning for them. */
 export function unknownKeys(body: unknown, kind: "rule" | "bundle", text: string, file: string): readonly UnknownKey[] {
   const found: UnknownKey[] = [];
   const visit = (value: unknown, shapeName: string, path: Path, rule: string) => {
@@ -62,7 +62,7 @@ export function unknownKeys(body: unknown, kind: "rule" | "bundle", text: string
         const meant = otherWords[key.toLowerCase()] ?? nearestWord(key, Object.keys(shape));
         const isSlip = meant !== null && meant in shape;
         found.push({
-          text: `${placeOf(text, file, [...path, key])}: ${name}${key}: unknown key${isSlip ? `; do you mean ${meant}?` : " is passed over"}`,
+          text: `${placeOf(text, file, [...path, key])}: ${name}${key}: unknown key${isSlip ? `; do you mean ${meant}?` : " is ignored"}`,
           isSlip,
         });
       } else if (below !== null) visit(member, below, [...path, key], name);
@@ -94,7 +94,7 @@ export function knownWords(body: unknown, text: string, file: string): { readonl
   return { value: visit(body, [], ""), problems };
 }
 
-/** `rules.json:8: rule pd/default: count: "3" is text; write 3 (json: cannot unmarshal …)`: scripts may look for the original's words. */
+/** `rules.json:8: rule pd/default: count: "3" is text; write 3 (json: cannot unmarshal …)`: scripts may look for upstream PD's wording. */
 export function typeProblemText(problem: JsonTypeProblem, body: unknown, text: string, file: string): string {
   if (problem.path.length === 0) return problem.message;
   const along = problem.path.map((_step, index) => at(body, problem.path.slice(0, index)));

@@ -1,6 +1,6 @@
 /**
- * Rules, groups and bundles as JSON: members in the original's order, what is empty left out where the original leaves it out. What is
- * read may lack anything; members of the wrong type are refused with the words and the place that the original names.
+ * Rules, groups and bundles as JSON: members in upstream PD's order, what is empty left out where upstream PD leaves it out. What is
+ * read may lack anything; members of the wrong type are refused with the words and the place that upstream PD names.
  */
 import { jsonKind } from "../../core/value-words.ts";
 import { type BundleInput, type ConstraintInput, emptyRule, type RuleGroup, type RuleInput, type RuleOperation } from "./rule.ts";
@@ -10,7 +10,7 @@ export class JsonTypeProblem extends Error {
   override readonly name = "JsonTypeProblem";
   /** `number`, `string`, `array` … */
   readonly value: string;
-  /** As the original calls it: `int`, `string`, `placement.PeerRoleType`. */
+  /** As upstream PD calls it: `int`, `string`, `placement.PeerRoleType`. */
   readonly type: string;
   /** The innermost record, "" when the whole body is wrong. */
   readonly struct: string;

@@ -30,7 +30,7 @@ export interface StoreMoves {
   readonly addedMib: number;
 }
 
-/** Regions that go on with a majority of their voters when that one thing is gone. */
+/** Regions that keep a majority of their voters when that one thing is gone. */
 export interface Survival {
   /** `store 3`, `zone east` */
   readonly what: string;
@@ -57,7 +57,7 @@ export interface DryRun {
   readonly findings: readonly LintFinding[];
 }
 
-/** Of one region. A region that has not settled then goes on for ever: two rules pull at one peer. */
+/** Of one region. A region that has not settled by then never will: two rules pull at one peer. */
 const stepsMax = 60;
 
 /** Yields after each region, so that a caller may do other things between two. */

@@ -75,7 +75,7 @@ export function regionWhy(context: CheckerContext, region: RegionView, facts: Wh
       );
   }
   if (facts.operator !== null) lines.push(`Under way: ${facts.operator}`);
-  if (facts.isSchedulingHalted) lines.push("Hindered: scheduling is halted. Go on with `pd-ctl config set halt-scheduling false`.");
+  if (facts.isSchedulingHalted) lines.push("Hindered: scheduling is halted. Resume it with `pd-ctl config set halt-scheduling false`.");
   if (facts.isDenied) lines.push("A region label says schedule=deny: schedulers leave the region alone (rules still hold).");
   return lines.join("\n");
 }

@@ -38,7 +38,7 @@ export interface RegionBuckets {
 
 export interface HotBuckets {
   report(report: BucketReport): void;
-  /** Null when no store has told. */
+  /** Null when no store has reported. */
   of(regionId: RegionId): RegionBuckets | null;
   /** Regions with a bucket of this degree at least, with those buckets alone, by ascending id. */
   hot(degreeMin: number): readonly RegionBuckets[];

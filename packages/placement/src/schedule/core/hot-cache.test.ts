@@ -55,7 +55,7 @@ test("reads come from stores; what a store no longer names cools down", () => {
   expect(cache.storeLoad(1, "read")[0]).toBe(20);
 });
 
-test("queries alone make a region hot, as heartbeats tell them", () => {
+test("queries alone make a region hot, as heartbeats report them", () => {
   const cache = createHotCache(() => limits);
   for (let round = 1; round <= 3; round++) cache.onRegion({ ...regionOf(1, ["1*", "2", "3"]), queriesWritten: 32 * 60 }, nowMs + round);
   expect(cache.isHot(1, 3)).toBe(true);

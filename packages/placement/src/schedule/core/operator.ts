@@ -100,7 +100,7 @@ export interface Operator {
   readonly steps: readonly Step[];
   /** MiB, when the plan was made: the steps' times depend on it. */
   readonly approximateSize: number;
-  /** How long it may take where its own steps do not tell: the waiting half of a merge has the time of the other. */
+  /** How long it may take where its own steps set no limit: the waiting half of a merge has the time of the other. */
   readonly timeMs?: number;
   /** The other region of a merge; its operator ends with this one. */
   readonly relatedRegion: RegionId | null;

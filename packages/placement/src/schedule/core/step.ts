@@ -1,5 +1,5 @@
 /**
- * Steps against regions: is it done, what is to be asked for, may it go on, how far did it move the epoch. A step that is done keeps
+ * Steps against regions: is it done, what is to be asked for, may it continue, how far did it move the epoch. A step that is done keeps
  * counting in the epoch: what the configuration moved beyond that was somebody else's doing, and the operator is stale.
  */
 
@@ -85,7 +85,7 @@ function hasChanged(
   );
 }
 
-/** Why the step can never be done on the region as it is now; null: go on. */
+/** Why the step can never be done on the region as it is now; null: continue. */
 export function stepObstacle(step: Step, region: RegionView, view: ClusterView): string | null {
   switch (step.kind) {
     case "transferLeader":

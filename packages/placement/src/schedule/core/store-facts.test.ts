@@ -13,7 +13,7 @@ const labelled = (id: number, ...values: string[]) =>
   storeOf(id, { meta: { labels: values.map((value, index) => ({ key: ["zone", "rack", "host"][index] as string, value })) } });
 
 describe("scores", () => {
-  test("of regions: the figure that the original showed for 80 MiB on a disk of 100 GiB with 90 free", () => {
+  test("of regions: the figure that upstream PD showed for 80 MiB on a disk of 100 GiB with 90 free", () => {
     expect(regionScore(storeOf(1, { regionSize: 80, stats: disk(100, 90) }), score)).toBe(389.49033021918467);
   });
   test("grow as the disk fills, and beyond all others below its floor", () => {

@@ -23,7 +23,7 @@ export function operatorRoutes(state: StateOf): readonly HttpRoute[] {
         const found = all.filter(({ operator }) =>
           wanted.some((kind) => kinds.includes(kind as OperatorKind) && operator.kinds.includes(kind as OperatorKind)),
         );
-        // An empty list of a kind is null in the original.
+        // An empty list of a kind is null in upstream PD.
         return json(found.length === 0 ? null : found.map((each) => textOf(state(), each)));
       },
     },

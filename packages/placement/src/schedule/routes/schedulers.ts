@@ -35,7 +35,7 @@ export function schedulerRoutes(state: StateOf): readonly HttpRoute[] {
           const names = off.flatMap(({ type }) => definitionOfType(type)?.name ?? []);
           return json(names.length === 0 ? null : names);
         }
-        // Any other word, "active" too, stands for all: so it is in the original, and scripts read it so.
+        // Any other word, "active" too, stands for all, as in upstream PD; scripts rely on it.
         if (status !== "paused") return json(all.map((each) => each.name));
         const paused = all.filter((each) => isPaused(each, nowMs()));
         if (withTimes) return json(paused.map(timesOf));

@@ -17,7 +17,7 @@ import type { StateOf } from "./state-of.ts";
 const limitTypes = ["add-peer", "remove-peer"] as const;
 type LimitType = (typeof limitTypes)[number];
 
-/** The original says so for weights and limits, too. */
+/** Upstream PD uses this message for weights and limits, too. */
 const labelText = "The store's label is updated.";
 
 export function storeRoutes(state: StateOf): readonly HttpRoute[] {

@@ -8,7 +8,7 @@ import { timeJson } from "../json.ts";
 import type { SchedulingState } from "../state.ts";
 import type { StateOf } from "./state-of.ts";
 
-/** Unix seconds of the year 1, which stands for "from the beginning" in the original. */
+/** Unix seconds of the year 1, which stands for "from the beginning" in upstream PD. */
 const beginningS = -62_135_596_800;
 
 export function trendRoutes(state: StateOf): readonly HttpRoute[] {

@@ -1,4 +1,4 @@
-/** `GET /store/{id}/why`: what holds a store back, as sentences with the next command. Not in the original. */
+/** `GET /store/{id}/why`: what holds a store back, as sentences with the next command. Not in upstream PD. */
 import { pdErrors } from "../../errors.ts";
 import { api, type HttpRoute, json, refusal } from "../../server/http-routes.ts";
 import { idOf } from "../../server/http-values.ts";

@@ -33,7 +33,7 @@ import {
   schedulersOf,
 } from "./core/json-form.ts";
 
-/** Keys of the process itself. Those of `passed` are the original's, and change nothing here. */
+/** Keys of the process itself. Those of `passed` are upstream PD's and have no effect here. */
 const processKeys = `client-urls peer-urls advertise-client-urls advertise-peer-urls name data-dir force-new-cluster initial-cluster
   initial-cluster-state initial-cluster-token join lease tso-save-interval tso-update-physical-interval cluster-version quota-backend-bytes
   auto-compaction-mode auto-compaction-retention-v2 auto-compaction-retention tick-interval election-interval max-request-bytes log.level
@@ -63,7 +63,7 @@ const known: ReadonlySet<string> = new Set([
   ...sections.flatMap(([section, form]) => Object.keys(form.items).map((key) => `${section}.${key}`)),
 ]);
 
-/** Today's name → the one that the original has given up. */
+/** Current name → its deprecated upstream name. */
 const oldNames: Readonly<Record<string, string>> = {
   "log.level": "log-level",
   "log.file.filename": "log-file",

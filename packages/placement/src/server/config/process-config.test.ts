@@ -122,7 +122,7 @@ test("flags win over the file", () => {
   expect(run(["--name=m", "-L", "debug"], 'name = "other"\nlease = 3\n')).toMatchObject({ name: "m", leaseS: 3, log: { level: "debug" } });
 });
 
-describe("values are taken as people write them, and as the original's documents have them", () => {
+describe("values are taken as people write them, and as upstream PD's documents have them", () => {
   test("sizes, addresses, lists, words, days; 0 and nothing leave the default", () => {
     const config = run(
       [],

@@ -133,7 +133,7 @@ export function launchPd(
   }
 }
 
-/** The original's line, and what helps. */
+/** Upstream PD's message, followed by advice. */
 export function warningOf(config: Pick<PdConfig, "undefinedItems" | "hints">): string {
   return [undefinedText(config.undefinedItems), ...config.hints].join("\n");
 }

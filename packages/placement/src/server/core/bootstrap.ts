@@ -1,7 +1,7 @@
 /** What a request to bootstrap must be: the first store, and a first region that is its alone and holds all keys. */
 import type { Region, Store } from "../../wire/metapb.ts";
 
-/** Null when it may be; else what is wrong, in the original's words. */
+/** Null when it may be; else what is wrong, in upstream PD's wording. */
 export function bootstrapProblem(store: Store | null, region: Region | null): string | null {
   if (store === null) return "missing store meta";
   if (store.id === 0) return "invalid zero store id";

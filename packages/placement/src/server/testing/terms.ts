@@ -114,7 +114,7 @@ export async function runTerms(options: TermOptions): Promise<TermCounts> {
 
   const thaw = (member: Member) => {
     member.isFrozen = false;
-    // Requests that came in meanwhile are handled before the timers that tell of the lost lease.
+    // Requests that came in meanwhile are handled before the timers that detect the lost lease.
     take(member);
     allocate(member);
     const { held } = member;
@@ -240,7 +240,7 @@ async function lead(world: World, member: Member, store: Metastore, options: Ter
   await group[Symbol.asyncDispose]();
 }
 
-/** The World of a member whose timers fire late when it is frozen. Its monotonic clock goes on, as a real one does. */
+/** The World of a member whose timers fire late when it is frozen. Its monotonic clock keeps running, as a real one does. */
 function freezable(world: World, member: Member): World {
   const { clock } = world;
   const timer = (ms: number, run: () => void): Timer => clock.timer(ms, () => member.later(run));
@@ -289,7 +289,7 @@ function faulty(
     if (random.chance(0.02)) throw metastoreErrors.outcomeUnknown(["a request"]);
     return result;
   };
-  /** A frozen member hears of nothing. */
+  /** A frozen member receives nothing. */
   async function* toldTo<T>(batches: AsyncIterable<T>): AsyncGenerator<T, void, void> {
     for await (const batch of batches) {
       await pause(random.between(0, 30));

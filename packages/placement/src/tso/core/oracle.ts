@@ -60,7 +60,7 @@ export class Oracle {
   plan(nowMs: number): OraclePlan | null {
     let nextMs: number;
     if (nowMs - this.#physical > guardMs) nextMs = nowMs;
-    // The clock stands still, or was put back: time goes on by the counter alone.
+    // The clock stands still, or was put back: time continues by the counter alone.
     else if (this.#logical > logicalMax / 2) nextMs = this.#physical + guardMs;
     else return null;
     return { nextMs, saveUntilMs: this.#savedUntilMs - nextMs <= guardMs ? nextMs + this.#windowMs : null };

@@ -1,6 +1,6 @@
 /**
  * LevelDB's files as bytes: what their checksums say, and which keys damage may touch. LevelDB itself compares no checksum of a table
- * when it reads or compacts, and passes over a write-ahead record whose checksum is wrong.
+ * when it reads or compacts, and skips a write-ahead record whose checksum is wrong.
  *
  *   table     data block* · filter block · meta index · index · footer (48 bytes); block = contents · kind (1) · checksum (4)
  *   log       of writes ahead, and MANIFEST: blocks of 32 KiB of records: checksum (4) · length (2) · kind (1) · data
@@ -28,7 +28,7 @@ export interface KeySpan {
 export interface TableDamage {
   readonly offset: number;
   readonly span: KeySpan;
-  /** What takes the damaged block's place in the file: a whole one without its keys. Null when the table cannot go on without it. */
+  /** What takes the damaged block's place in the file: a whole one without its keys. Null when the table is unusable without it. */
   readonly patch: Uint8Array | null;
 }
 

@@ -11,7 +11,7 @@ export interface PessimisticOptions {
   readonly ttlMs: number;
   readonly minCommitTs: bigint;
   readonly lockOnlyIfExists: boolean;
-  /** Asks to be told of a newer version than `forUpdateTs`, and not to be refused for it. */
+  /** A version newer than `forUpdateTs` is reported instead of failing the request. */
   readonly isForced: boolean;
   /** Locks although there is a newer version, and says which: for those who waited in line. */
   readonly allowConflict: boolean;

@@ -1,5 +1,5 @@
 /**
- * The records of the families `lock` and `write`, byte for byte as the field's tools read them.
+ * The records of the families `lock` and `write`, byte for byte as TiKV's tools read them.
  *
  *   lock   type  compact(primary)  varint start_ts  varint ttl  then, each with its letter and only when it says something:
  *          v short value (u8 length)   f for_update_ts   t txn_size   c min_commit_ts   a secondaries (varint count, compact each)

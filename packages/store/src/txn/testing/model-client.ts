@@ -46,7 +46,7 @@ export class ModelClient {
     this.options = options;
   }
 
-  /** Between any two steps others may go on. */
+  /** Between any two steps others may continue. */
   pause(maxMs = 3): Promise<void> {
     return this.options.clock.sleep(this.options.random.float() * maxMs);
   }
@@ -274,7 +274,7 @@ export class ModelTransaction {
     const { client, startTs } = this;
     const { regions, timestamp, ttlMs } = client.options;
     const keys = [...this.writes.keys()];
-    // The one that its locks have told everyone.
+    // The one that its locks have announced.
     const [primary = ""] = [...this.lockedAt.keys(), ...keys];
     const isPessimistic = this.lockedAt.size > 0;
     const regionOf = (key: string) => regions.regionOf(encodeKey(bytes(key))).id;

@@ -1,5 +1,5 @@
 /**
- * Where peers belong when placement rules are off: `max-replicas` voters, as far apart as the location labels can tell, at least as
+ * Where peers belong when placement rules are off: `max-replicas` voters, as far apart as the location labels allow, at least as
  * `isolation-level` asks; learners are promoted while voters are missing.
  */
 import type { RegionView, StoreId, StoreView } from "../../../core/model.ts";

@@ -35,7 +35,7 @@ export interface HotRegionConfig {
   readonly "split-thresholds": number;
 }
 
-/** In the order in which the original prints them. */
+/** In the order in which upstream PD prints them. */
 export const hotRegionDefaults: HotRegionConfig = {
   "min-hot-byte-rate": 100,
   "min-hot-key-rate": 10,

@@ -63,7 +63,7 @@ test.each([
   ["its latency falls", [{ ...slow, causeRate: -1 }, felt, calm, calm]],
   ["too few stores feel it", [slow, calm, calm, calm, calm, calm, calm]],
   ["others are as slow", [slow, { ...felt, causeValue: 900 }, { ...felt, causeValue: 950 }, calm]],
-  ["nobody tells", [null, null, null]],
+  ["no store reports", [null, null, null]],
 ] as const)("not when %s", (_why, trends) => {
   expect(twoLooks(trends)[0]).toEqual(noTrend);
 });

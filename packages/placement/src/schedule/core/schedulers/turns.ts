@@ -53,7 +53,7 @@ export function isPaused(scheduler: Scheduler, nowMs: number): boolean {
   return nowMs < scheduler.resumeAtMs;
 }
 
-/** One turn. What it decides is for the controller to take or refuse; `noteTurn` is told how it went. */
+/** One turn. What it decides is for the controller to take or refuse; `noteTurn` records the outcome. */
 export function runScheduler(scheduler: Scheduler, context: ScheduleContext, hot: HotCache, buckets: HotBuckets): ScheduleResult {
   if (context.schedule.haltScheduling) return idle("scheduling is halted");
   // Whether a store is to be evicted is found out even when no more leads may move now.

@@ -1,5 +1,5 @@
 /**
- * The items of the dynamic configuration, in the order in which the original prints them: one table for defaults, for the TOML file,
+ * The items of the dynamic configuration, in the order in which upstream PD prints them: one table for defaults, for the TOML file,
  * for what `/config` answers and takes, and for the typed object that the code reads.
  *
  * JSON and TOML differ: in JSON booleans are strings ("true"), durations are Go's ("1m0s"), lists of labels one text with commas.

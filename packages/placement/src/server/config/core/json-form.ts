@@ -178,7 +178,7 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** A section with some items replaced; unknown keys are told by `onUnknown`. */
+/** A section with some items replaced; unknown keys are reported by `onUnknown`. */
 export function takeSection<T extends object>(
   form: SectionForm,
   section: T,
@@ -208,7 +208,7 @@ export function replicationModeJson(mode: ReplicationModeConfig): JsonObject {
   return { "replication-mode": mode.mode, "dr-auto-sync": sectionJson(drAutoSyncForm, mode.drAutoSync) };
 }
 
-/** Throws `ConfigRefusal`. Unknown keys are passed over, as the original does. */
+/** Throws `ConfigRefusal`. Unknown keys are ignored, as upstream PD does. */
 export function takeReplicationMode(mode: ReplicationModeConfig, changes: JsonObject): ReplicationModeConfig {
   let next = mode;
   const name = changes["replication-mode"];
@@ -239,7 +239,7 @@ export function dynamicJson(config: DynamicConfig): JsonObject {
   };
 }
 
-/** What was persisted, over what the file says. Items of later versions are passed over. */
+/** What was persisted, over what the file says. Items of later versions are ignored. */
 export function takeDynamic(base: DynamicConfig, value: JsonObject): DynamicConfig {
   const part = (name: string): JsonObject => (isObject(value[name]) ? value[name] : {});
   const ignore = () => {};

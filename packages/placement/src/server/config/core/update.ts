@@ -65,7 +65,7 @@ export function applyChanges(config: DynamicConfig, changes: JsonObject): Dynami
   return Object.freeze(next);
 }
 
-/** Items are kept as the field's files have them; to switch on what is not there would be silence for a refusal. */
+/** Items are kept for upstream configuration files, but enabling a missing feature is refused rather than ignored. */
 function checkServed(next: DynamicConfig["schedule"], before: DynamicConfig["schedule"]): void {
   const refuse = (what: string, instead: string) => {
     throw new ConfigRefusal(pdErrors.unsupported([what, instead]).detail);
