@@ -1,4 +1,4 @@
-/** Errors of the store's transactions and of its process. What clients are told about a region is a `RegionError`. */
+/** Errors of the store's transactions and of its process. An error about a region that is sent to clients is a `RegionError`. */
 import { define } from "@skein/base";
 
 const make =
@@ -33,7 +33,7 @@ export const storeErrors = {
     (path: string) => `the data folder ${path} is in use by another process`,
     "Give each store a data folder of its own, or stop the other process.",
   ),
-  /** Of another program, or of the original store: opening it would damage it. */
+  /** Of another program, or of upstream TiKV: opening it would damage it. */
   foreignDataDir: server(
     72303,
     (path: string, found: string) => `the folder ${path} is not of this store: it holds ${found}`,
@@ -55,7 +55,7 @@ export const storeErrors = {
     (file: string, key: string) => `${file}: unknown configuration option ${key}`,
     "Check how it is written: `tikv-server --print-sample-config` shows all that are known.",
   ),
-  /** A warning. The original has them, for parts that are made in another way here. */
+  /** A warning. These upstream TiKV options configure parts that work differently here. */
   idleOptions: server(
     72308,
     (file: string, keys: string) => `${file}: without effect in this store: ${keys}`,
