@@ -37,7 +37,7 @@ export interface RunRecord {
 }
 
 const runsMax = 32;
-const pageBytes = 256 * 1024;
+const pageBytesMax = 192 * 1024;
 const removedKey = "unsafe_recovery/removed_stores";
 const runsPrefix = "unsafe_recovery/runs/";
 const runKey = (id: number) => `${runsPrefix}${String(id).padStart(20, "0")}`;
@@ -70,14 +70,8 @@ export class Journal {
   /** Saves the newest run and appends to its lists, all or nothing. */
   async save(run: RunRecord, added: Partial<Lists>): Promise<RunRecord> {
     const pages = { ...run.pages };
-    for (const list of ["stages", "losses", "expected"] as const) {
-      const items = added[list] ?? [];
-      if (items.length === 0) continue;
-      // The pages of a list add up to a JSON array without its brackets.
-      const bytes = Buffer.from(`${pages[list] === 0 ? "" : ","}${JSON.stringify(items).slice(1, -1)}`);
-      for (let at = 0; at < bytes.length; at += pageBytes)
-        await this.#metadata.put(`${pagesPrefix(run.id)}${list}/${pages[list]++}`, bytes.subarray(at, at + pageBytes));
-    }
+    for (const list of ["stages", "losses", "expected"] as const)
+      for (const page of pagesOf(added[list] ?? [])) await this.#metadata.put(`${pagesPrefix(run.id)}${list}/${pages[list]++}`, page);
     const saved = { ...run, pages };
     const runs = [...this.runs.filter(({ id }) => id !== run.id), saved];
     const expired = runs.splice(0, runs.length - runsMax).flatMap(({ id }) => [runKey(id), pagesPrefix(id)]);
@@ -92,19 +86,28 @@ export class Journal {
     return saved;
   }
 
-  async read<List extends keyof Lists>(run: RunRecord, list: List): Promise<Lists[List]> {
-    const prefix = `${pagesPrefix(run.id)}${list}/`;
-    const pages: Uint8Array[] = [];
+  async read<List extends keyof Lists>(
+    run: RunRecord,
+    list: List,
+    isWanted = (_item: Lists[List][number]) => true,
+  ): Promise<Lists[List][number][]> {
+    const items: Lists[List][number][] = [];
+    const decoder = new TextDecoder();
+    let unfinished = "";
     for (let at = 0; at < run.pages[list]; at++) {
-      const page = await this.#metadata.get(`${prefix}${at}`);
-      if (page === null) throw pdErrors.malformedRecord([`${prefix}${at}`]);
-      pages.push(page);
+      const key = `${pagesPrefix(run.id)}${list}/${at}`;
+      const page = await this.#metadata.get(key);
+      if (page === null) throw pdErrors.malformedRecord([key]);
+      const lines = decoder.decode(page, { stream: true }).split("\n");
+      lines[0] = `${unfinished}${lines[0]}`;
+      unfinished = lines.pop() ?? "";
+      items.push(...lines.map((line) => parse(key, line) as Lists[List][number]).filter(isWanted));
     }
-    return parse(prefix, Buffer.concat([Buffer.from("["), ...pages, Buffer.from("]")])) as Lists[List];
+    return items;
   }
 
-  async manifest(run: RunRecord): Promise<Loss[]> {
-    return manifestOf(await this.read(run, "expected"), await this.read(run, "losses"));
+  async manifest(run: RunRecord, isWanted?: (loss: Loss) => boolean): Promise<Loss[]> {
+    return manifestOf(await this.read(run, "expected", isWanted), await this.read(run, "losses", isWanted));
   }
 }
 
@@ -113,9 +116,21 @@ export function timeText(ms: number): string {
   return new Date(ms).toISOString().slice(0, 23).replace("T", " ");
 }
 
-function parse(key: string, bytes: Uint8Array): unknown {
+/** One line of JSON per item; a line may span pages. Made on demand, so that a long list is never in memory as one text. */
+function* pagesOf(items: readonly unknown[]): Generator<Uint8Array> {
+  let text = "";
+  for (const [index, item] of items.entries()) {
+    text += `${JSON.stringify(item)}\n`;
+    if (text.length < pageBytesMax / 2 && index < items.length - 1) continue;
+    const bytes = Buffer.from(text);
+    text = "";
+    for (let at = 0; at < bytes.length; at += pageBytesMax) yield bytes.subarray(at, at + pageBytesMax);
+  }
+}
+
+function parse(key: string, json: Uint8Array | string): unknown {
   try {
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return JSON.parse(typeof json === "string" ? json : new TextDecoder().decode(json));
   } catch (error) {
     throw pdErrors.malformedRecord([key], error);
   }

@@ -9,8 +9,8 @@ import type { RegionId, RegionMeta, StoreId } from "../core/model.ts";
 import { detailOf, pdErrors } from "../errors.ts";
 import type { PdServices } from "../server/services.ts";
 import { failedStoresOf, lastKnownIn, recordsAhead } from "./cluster-facts.ts";
-import { beyondPlan, expectedGaps, idList, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
-import { nextRound, type Round, type Stage } from "./core/planner.ts";
+import { beyondPlan, expectedGaps, idList, isInSummary, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
+import { collectAgain, nextRound, type Round, type Stage } from "./core/planner.ts";
 import { emptyPlan, planLines, type StorePlan, storePlans } from "./core/store-plans.ts";
 import { type StoreReport, type Survey, surveyOf } from "./core/survey.ts";
 import { recoveryErrors } from "./errors.ts";
@@ -92,7 +92,9 @@ export class Run {
     const reports = await this.#exchangeRound(signal);
     const failed = new Set([...this.#journal.removedStores, ...failedStoresOf(cluster, this.#record, reports)]);
     const survey = surveyOf(reports, (id) => failed.has(id));
-    const round = nextRound(survey, this.#stage);
+    // Even with nothing to repair, one more round must make the survivors shut out the failed stores.
+    const areShutOut = failed.size === this.#journal.removedStores.length;
+    const round = nextRound(survey, this.#stage) ?? (areShutOut ? null : collectAgain);
     const broken = survey.regions.filter(({ hasQuorum }) => !hasQuorum);
     this.#withoutQuorum = broken.slice(0, namedRegionsMax).map(({ best }) => best.regionId);
     const losses: Loss[] = broken
@@ -175,7 +177,7 @@ export class Run {
   }
 
   async #end(error: string | null, lead: AbortSignal): Promise<void> {
-    const details = lossSummary(await this.#journal.manifest(this.#record));
+    const details = lossSummary(await this.#journal.manifest(this.#record, isInSummary));
     if (error !== null) {
       details.push(...(this.exchange.progress().details ?? []));
       if (this.#withoutQuorum.length > 0) details.push(`Regions still without a quorum include: ${idList(this.#withoutQuorum)}`);

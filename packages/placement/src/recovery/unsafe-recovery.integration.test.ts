@@ -143,13 +143,16 @@ test("a store that returns before the plan is carried out stops the run and stay
 test("an abort and a manifest of several pages survive a restart", async () => {
   const key = (at: number) => (at % 8_000 === 0 ? "" : `k${String(at).padStart(8, "0")}`);
   await http("POST", "", { stores });
-  await round(Array.from({ length: 8_000 }, (_, at) => testRegion(10 + at, key(at), key(at + 1), [1, 4, 5])));
+  const regions = Array.from({ length: 8_000 }, (_, at) => testRegion(10 + at, key(at), key(at + 1), [1, 4, 5]));
+  await round(regions);
+  await round(regions, { isForced: true });
   await planFor(1);
   await http("POST", "/abort");
   await pd.restart();
   expect(await round([])).toMatchObject({ force_leader: null, demotes: [] });
   await untilStatus({ state: "failed", error: "aborted by the operator" });
   expect(await http("GET", "/history/1")).toHaveProperty("ranges.length", 8_000);
+  expect((await show())[2]?.actions?.["store 1"]).toHaveLength(8_000);
 });
 
 test("auto-detect gives up stores that the placement driver does not know", async () => {
@@ -159,10 +162,11 @@ test("auto-detect gives up stores that the placement driver does not know", asyn
   expect((await planFor(1)).force_leader).toMatchObject({ failed_stores: [7, 8], enter_force_leaders: [10] });
 });
 
-test("the history keeps the last 32 runs", async () => {
+test("survivors learn of removed stores even when all regions are healthy; the history keeps the last 32 runs", async () => {
   for (let id = 1; id <= 33; id++) {
     await http("POST", "", { stores });
     await round([repaired]);
+    if (id === 1) expect(await round([repaired])).toMatchObject({ removed_stores: stores });
     await untilStatus({ id, state: "finished" });
   }
   await pd.restart();

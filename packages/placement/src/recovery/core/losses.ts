@@ -122,6 +122,10 @@ export function tablesText({ first, last }: TableSpan): string {
   return first === last ? `${first}` : `${first} to ${last}`;
 }
 
+export function isInSummary(loss: Loss): boolean {
+  return loss.outcome === "lost" || loss.tables !== null || holdsSqlMeta(rangeOf(loss));
+}
+
 /** The details of the last stage. */
 export function lossSummary(losses: readonly Loss[]): string[] {
   const spans = losses.flatMap(({ tables }) => tables ?? []);

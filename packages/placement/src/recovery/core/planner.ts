@@ -20,6 +20,8 @@ export interface Round {
   readonly actions: readonly Action[];
 }
 
+export const collectAgain: Round = { stage: "collect report", actions: [] };
+
 const repairs = [
   { stage: "tombstone TiFlash learner", plan: tiFlashTombstones },
   { stage: "force leader for commit merge", plan: (survey: Survey) => forcedLeaders(survey, true) },
@@ -39,7 +41,7 @@ export function nextRound(survey: Survey, previous: Stage): Round | null {
   if (replicas.some(({ isForcedLeader }) => isForcedLeader)) return { stage: "exit force leader", actions: [] };
   // A lagging replica that reaches into a gap may still fill it by applying a split.
   if (survey.regions.some(({ hasQuorum }) => !hasQuorum) || replicas.some((replica) => overlapsAny(survey.gaps, replica)))
-    return { stage: "collect report", actions: [] };
+    return collectAgain;
   if (survey.gaps.length === 0) return null;
   return {
     stage: "create empty region",
