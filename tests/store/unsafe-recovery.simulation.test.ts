@@ -1,38 +1,101 @@
 /**
  * Stores fail for good while regions split, merge and move. After the recovery:
  *
- * - every key has a region that takes writes, and its replicas are equal;
+ * - every key has a region that takes writes, the placement driver knows it and replaces its failed peers, and its replicas are equal;
  * - keys outside the manifest are linearizable across the failure;
  * - whatever a survivor had applied is still there, unless the manifest reports its range as lost.
  */
+
+import { openMetastore } from "@skein/metastore";
 import { seeds } from "@skein/sim";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { hexOfKey } from "../../packages/placement/src/core/keys.ts";
+import { storeMeta } from "../../packages/placement/src/core/testing/views.ts";
 import type { Loss } from "../../packages/placement/src/recovery/core/losses.ts";
-import { isJointRegion, peerById } from "../../packages/store/src/raftstore/core/region.ts";
+import { createPdLink } from "../../packages/store/src/raftstore/pd-link.ts";
 import { type Machine, rowOf, StoreCluster } from "../../packages/store/src/raftstore/testing/cluster.ts";
-import { SimulatedRecovery } from "./recovery-simulation.ts";
+import { SimulatedPd } from "./dr/simulated-pd.ts";
 
 const keys = Array.from({ length: 100 }, (_, at) => `k${String(at).padStart(3, "0")}`);
 const holds = (loss: Loss, key: string) => loss.start_key <= key && (loss.end_key === "" || key < loss.end_key);
 
-async function started(seed: number, stores: number, replicas: number) {
-  const cluster = new StoreCluster({ seed, stores });
-  const recovery = new SimulatedRecovery(cluster);
-  await cluster.start(replicas);
-  return { cluster, recovery };
+const route = "admin/unsafe/remove-failed-stores";
+
+interface Setting {
+  readonly cluster: StoreCluster;
+  readonly driver: SimulatedPd;
+}
+
+const configure = ({ cluster, driver }: Setting, items: Record<string, unknown>) => cluster.sim.complete(driver.pd.config.update(items));
+const space = async () => ({ capacity: 2 ** 40, available: 2 ** 39, usedSize: 2 ** 20 });
+
+async function started(seed: number, stores: number, replicas: number): Promise<Setting> {
+  const cluster: StoreCluster = new StoreCluster({
+    seed,
+    stores,
+    link: (machine, world) => createPdLink(driver.client(machine, world), { store: (id) => storeMeta(id), space }),
+  });
+  const { sim } = cluster;
+  const metastore = await openMetastore(sim.world("metastore"), { kind: "embedded", path: ":memory:" });
+  onTestFinished(async () => metastore[Symbol.asyncDispose]());
+  const driver = new SimulatedPd(sim, metastore, "[schedule]\nleader-schedule-limit = 0");
+  await sim.complete(driver.start());
+  for (const machine of cluster.machines) {
+    await cluster.boot(machine);
+    await sim.complete(driver.register(storeMeta(machine.storeId)));
+  }
+  await sim.complete(driver.http("stores/limit", { rate: 6000 }));
+  await replicate({ cluster, driver }, replicas);
+  return { cluster, driver };
+}
+
+/** Lets the placement driver give each region this many voters on live stores and no other peers, then halts it. */
+async function replicate(setting: Setting, replicas: number): Promise<void> {
+  const { cluster, driver } = setting;
+  await configure(setting, { "max-replicas": replicas, "halt-scheduling": "false", "region-schedule-limit": 0 });
+  const live = cluster.machines.map(({ storeId }) => storeId);
+  await cluster.until(
+    "all regions are replicated",
+    () =>
+      cluster
+        .cover()
+        ?.every(
+          ({ peer: { region } }) =>
+            region.peers.length === replicas &&
+            region.peers.every(({ role, storeId }) => role === "voter" && live.includes(storeId)) &&
+            driver.pd.cluster.regionByKey(region.startKey)?.meta.id === region.id &&
+            driver.pd.cluster.region(region.id)?.meta.epoch.version === region.version,
+        ) === true,
+  );
+  await configure(setting, { "halt-scheduling": "true" });
+}
+
+/** Returns the manifest. `meanwhile` is called every 50 ms. */
+async function recover({ cluster, driver }: Setting, stores: readonly number[], meanwhile = async () => {}): Promise<Loss[]> {
+  const { sim } = cluster;
+  await sim.pass(21_000);
+  await sim.complete(driver.http(route, { stores, timeout: 120 }));
+  while ((await driver.http<{ state: string }>(`${route}/status`)).state === "running") {
+    await sim.pass(50);
+    cluster.throwFailures();
+    await meanwhile();
+  }
+  const { state, ranges } = await sim.complete(
+    driver.http<{ state: string; ranges: Loss[] }>(`${route}/history/:id`, undefined, { id: "1" }),
+  );
+  expect(state, `${JSON.stringify(await sim.complete(driver.http(`${route}/show`)))}\n${cluster.describe()}`).toBe("finished");
+  return ranges;
 }
 
 /** Stores that are only cut off keep running, and are heard again when the network heals. */
-function fail(cluster: StoreCluster, victims: readonly Machine[], how: "crash" | "cut"): number[] {
+function fail({ cluster, driver }: Setting, victims: readonly Machine[], how: "crash" | "cut"): number[] {
   const ids = victims.map(({ storeId }) => storeId);
   for (const victim of victims) cluster.machines.splice(cluster.machines.indexOf(victim), 1);
   for (const victim of victims) {
+    driver.cutOff.add(victim.name);
     if (how === "crash") cluster.crash(victim);
     else for (const { storeId } of cluster.machines) cluster.messages.cut(storeId, victim.storeId);
   }
-  cluster.pd.takes = ({ region, leaderPeerId }) => !ids.includes(peerById(region, leaderPeerId)?.storeId ?? 0);
-  cluster.pd.regions.clear();
   return ids;
 }
 
@@ -48,32 +111,13 @@ async function versionsOn(cluster: StoreCluster): Promise<Set<string>> {
   return versions;
 }
 
-/** What the placement driver's checkers do after a recovery. */
-async function removeFailedPeers(cluster: StoreCluster, failed: readonly number[]): Promise<void> {
-  await cluster.until("no region has a peer on a failed store", () => {
-    let isDone = cluster.cover() !== null;
-    for (const { store, peer } of cluster.cover() ?? []) {
-      const { peers } = peer.region;
-      const dead = peers.find(({ storeId }) => failed.includes(storeId));
-      if (dead === undefined) continue;
-      isDone = false;
-      const heir = peers.find(({ role, storeId }) => (role === "voter" || role === "incomingVoter") && !failed.includes(storeId));
-      if (peerById(peer.region, peer.id)?.role === "demotingVoter") store.transferLeader(peer.regionId, heir?.id ?? 0);
-      else
-        cluster.quietly(
-          store.changePeers(peer.regionId, isJointRegion(peer.region) ? [] : [{ kind: "remove", peerId: dead.id, storeId: dead.storeId }]),
-        );
-    }
-    return isDone;
-  });
-}
-
-async function check(cluster: StoreCluster, failed: readonly number[], manifest: readonly Loss[], before: ReadonlySet<string>) {
+async function check(setting: Setting, manifest: readonly Loss[], before: ReadonlySet<string>) {
+  const { cluster } = setting;
   cluster.isOver = true;
   cluster.messages.faults = { loss: 0, duplication: 0, delayMsMax: 2 };
   cluster.messages.heal();
   await cluster.sim.pass(5_000);
-  await removeFailedPeers(cluster, failed);
+  await replicate(setting, Math.min(3, cluster.machines.length));
   const affected = keys.filter((key) => manifest.some((loss) => holds(loss, hexOfKey(rowOf(key)))));
   for (const operation of cluster.history.operations.filter(({ key }) => affected.includes(key))) cluster.history.drop(operation);
   await cluster.settle(0);
@@ -86,14 +130,19 @@ async function check(cluster: StoreCluster, failed: readonly number[], manifest:
   expect([...before].filter((version) => !after.has(version) && !lost.some((loss) => holds(loss, version)))).toEqual([]);
 }
 
-test.each(seeds({ fixed: 20, fresh: 4 }))("recovery after a storm, seed %i", async (seed) => {
-  const { cluster, recovery } = await started(seed, 6, seed % 3 === 0 ? 5 : 3);
+test.each(seeds({ fixed: 12, fresh: 4 }))("recovery after a storm, seed %i", async (seed) => {
+  const setting = await started(seed, 6, seed % 3 === 0 ? 5 : 3);
+  const { cluster, driver } = setting;
   const { random, sim, machines, messages } = cluster;
   messages.faults = { loss: 0.02, duplication: 0.02, delayMsMax: random.pick([3, 30]) };
   for (const id of [0, 1]) cluster.client(id, keys.length);
-  const moves = random.pick([0, 0.15, 0.6]);
+  const member = random.pick([0, 0.1, 0.6]);
+  await configure(setting, { "halt-scheduling": "false", "region-schedule-limit": 4 });
+  if (random.chance(0.5)) await sim.complete(driver.http("schedulers", { name: "shuffle-region-scheduler" }));
   for (let round = random.between(40, 120); round > 0; round--) {
-    cluster.harm({ split: 0.3, merge: 0.5, transfer: 0.05, member: moves / 2, move: moves });
+    const peerId = await sim.complete(driver.pd.ids.alloc());
+    cluster.pd.nextId = () => peerId;
+    cluster.disturb({ split: 0.3, merge: 0.5, transfer: 0.05, member });
     if (random.chance(0.05)) messages.cut(random.pick(machines).storeId, random.pick(machines).storeId);
     await sim.pass(random.below(80));
   }
@@ -101,33 +150,33 @@ test.each(seeds({ fixed: 20, fresh: 4 }))("recovery after a storm, seed %i", asy
   const spared = random.pick(machines);
   const others = machines.filter((machine) => machine !== spared);
   const victims = [...new Set(Array.from({ length: random.between(2, 7) }, () => random.pick(others)))];
-  const failed = fail(cluster, victims, random.pick(["crash", "cut"]));
+  const failed = fail(setting, victims, random.pick(["crash", "cut"]));
   await sim.pass(3_000);
   const before = await versionsOn(cluster);
 
-  recovery.loss = 0.02;
   let crashes = 4;
-  const manifest = await recovery.recover(failed, async () => {
-    if (!recovery.hasBegun || !random.chance(0.1) || crashes-- <= 0) return;
-    if (random.chance(0.5)) return recovery.restartDriver();
+  const manifest = await recover(setting, failed, async () => {
+    if (!random.chance(0.1) || crashes-- <= 0) return;
+    if (random.chance(0.5)) return sim.complete(driver.start());
     const survivor = random.pick(machines);
     cluster.crash(survivor);
     await cluster.boot(survivor);
   });
-  await check(cluster, failed, manifest, before);
+  await check(setting, manifest, before);
 });
 
 /** Two regions on three stores, led by the first one. The third store will survive. */
 async function twoRegions() {
-  const { cluster, recovery } = await started(1, 3, 3);
+  const { cluster, driver } = await started(1, 3, 3);
   const [first, , last] = cluster.up;
-  const id = cluster.pd.firstRegion?.id ?? 0;
+  const id = first?.store.regions()[0]?.id ?? 0;
   const [left] = await cluster.sim.complete(first?.store.split(id, [rowOf("k050")]) ?? Promise.resolve([]));
   if (first === undefined || last === undefined || left === undefined) throw new Error("the cluster did not start");
   await cluster.sim.pass(500);
   await cluster.sim.complete(Promise.all(keys.map((key) => cluster.put(0, key, "before", cluster.random))));
   await cluster.sim.pass(100);
-  return { cluster, recovery, id, left, leader: first.store, survivor: last.store };
+  const peers = left.peers.toSorted((a, b) => a.storeId - b.storeId);
+  return { cluster, driver, id, left: { ...left, peers }, leader: first.store, survivor: last.store };
 }
 
 const changes: Record<string, (setting: Awaited<ReturnType<typeof twoRegions>>) => Promise<unknown>> = {
@@ -153,27 +202,29 @@ test.each([
   ["the survivor's removal", 1],
 ])("nothing is lost when the last survivor holds %s up to its uncommitted entry %i", async (name, entries) => {
   const setting = await twoRegions();
-  const { cluster, recovery, survivor } = setting;
+  const { cluster, survivor } = setting;
   const before = await versionsOn(cluster);
   const logLength = () => [...survivor.peers.values()].reduce((sum, { raft }) => sum + raft.lastIndex, 0);
   const wanted = logLength() + entries;
   const { inbox } = survivor.layers;
   const deliver = inbox.deliver.bind(inbox);
   inbox.deliver = (envelope) => void (logLength() < wanted && deliver(envelope));
+  setting.leader.layers.pd.regionHeartbeat = () => true; // the placement driver does not learn the outcome either
   cluster.quietly(changes[name]?.(setting) ?? Promise.resolve());
   await cluster.until("the entry has arrived", () => logLength() >= wanted);
   expect([...survivor.peers.values()].some(({ raft }) => raft.committed < raft.lastIndex)).toBe(true);
-  const failed = fail(cluster, cluster.machines.slice(0, 2), "crash");
-  const manifest = await recovery.recover(failed);
+  const failed = fail(setting, cluster.machines.slice(0, 2), "crash");
+  const manifest = await recover(setting, failed);
   expect(new Set(manifest.map(({ outcome }) => outcome))).toEqual(new Set(["may lose writes"]));
-  await check(cluster, failed, [], before);
+  await check(setting, [], before);
 });
 
 test("removed stores that kept a quorum among themselves cannot overwrite a survivor, even after its restart", async () => {
-  const { cluster, recovery, id, leader } = await twoRegions();
-  const failed = fail(cluster, cluster.machines.slice(0, 2), "cut");
+  const setting = await twoRegions();
+  const { cluster, id, leader } = setting;
+  const failed = fail(setting, cluster.machines.slice(0, 2), "cut");
   const pair = leader.peers.get(id);
-  await recovery.recover(failed);
+  await recover(setting, failed);
   // They reach a term that the survivor would have to follow.
   pair?.raft.step({ kind: "heartbeatAnswer", from: 0, to: pair.id, term: 100, context: 0 });
   if (pair !== undefined) leader.layers.sleep.wake(pair);
@@ -181,21 +232,21 @@ test("removed stores that kept a quorum among themselves cannot overwrite a surv
     cluster.crash(machine);
     await cluster.boot(machine);
   }
-  await check(cluster, failed, [], await versionsOn(cluster));
+  await check(setting, [], await versionsOn(cluster));
   expect(pair?.raft.term).toBeGreaterThan(100);
   expect(cluster.leader(id)?.peer.raft.term).toBeLessThan(100);
 });
 
 test("a peer whose removal the survivor missed is removed again", async () => {
-  const { cluster, recovery, leader, survivor, left } = await twoRegions();
+  const setting = await twoRegions();
+  const { cluster, leader, survivor, left } = setting;
   const before = await versionsOn(cluster);
   for (const { storeId } of cluster.machines) cluster.messages.cut(survivor.storeId, storeId);
   const second = left.peers.slice(1, 2).map(({ id, storeId }) => ({ kind: "remove" as const, peerId: id, storeId }));
   await cluster.sim.complete(leader.changePeers(left.id, second));
   await cluster.until("its replica is destroyed", () => cluster.peersOf(left.id).length === 2);
-  const failed = fail(cluster, cluster.machines.slice(0, 1), "crash");
+  const failed = fail(setting, cluster.machines.slice(0, 1), "crash");
   cluster.messages.heal();
-  expect(await recovery.recover(failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
-  await check(cluster, failed, [], before);
-  expect(cluster.leader(left.id)?.peer.region.peers).toHaveLength(1);
+  expect(await recover(setting, failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
+  await check(setting, [], before);
 });

@@ -60,7 +60,7 @@ export class SimulatedPd {
   }
 
   /** Calls a route of a component: a POST when there is a body. */
-  async http<T>(path: string, body?: unknown): Promise<T> {
+  async http<T>(path: string, body?: unknown, params: PdHttpRequest["params"] = {}): Promise<T> {
     const { pd } = this;
     const method = body === undefined ? "GET" : "POST";
     const route = pd.components
@@ -69,7 +69,7 @@ export class SimulatedPd {
     const request: PdHttpRequest = {
       method,
       pd,
-      params: {},
+      params,
       paramBytes: () => new Uint8Array(),
       query: new URLSearchParams(),
       queryBytes: () => null,

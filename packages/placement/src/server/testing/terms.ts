@@ -29,7 +29,7 @@ const leaseS = 3;
 const clusterId = 77n;
 /** The longest freeze and what follows it, and a lease. */
 const quietMs = 14_000;
-export const defaultConfig: PdOptions["file"] = {
+const defaultConfig: PdOptions["file"] = {
   schedule: defaultsOf(scheduleForm),
   replication: defaultsOf(replicationForm),
   pdServer: defaultsOf(pdServerForm),
