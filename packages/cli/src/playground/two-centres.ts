@@ -18,8 +18,12 @@ export function twoCentresTopology(pds: number): Topology {
 }
 
 /** Sets the placement rules and switches DR Auto-Sync on. The cluster reaches `sync` once the replicas have moved. */
-export async function enableDrAutoSync(cluster: RegionCluster, waitStoreTimeout: string): Promise<void> {
-  const rules = [rule("east", "voter", 2), rule("west", "voter", 1), rule("west", "learner", 1)];
+export async function enableDrAutoSync(
+  cluster: RegionCluster,
+  waitStoreTimeout: string,
+  westRole: "voter" | "follower" = "voter",
+): Promise<void> {
+  const rules = [rule("east", "voter", 2), rule("west", westRole, 1), rule("west", "learner", 1)];
   await configure(cluster, "config/placement-rule", [{ group_id: "pd", rules }]);
   await configure(cluster, "config/replication-mode", {
     "replication-mode": "dr-auto-sync",
