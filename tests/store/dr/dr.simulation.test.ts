@@ -28,7 +28,7 @@ async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: Sim
   }
 }
 
-test.each(seeds({ fixed: 4, fresh: 2 }))("D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i", async (seed) => {
+test.each(seeds({ fixed: 4, fresh: 8 }))("D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i", async (seed) => {
   await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
   await storm(centres);
   await centres.repair();
@@ -38,7 +38,7 @@ test.each(seeds({ fixed: 4, fresh: 2 }))("D1, D2, D3: the state is true througho
   await centres.until("sync");
 });
 
-test.each(seeds({ fixed: 4, fresh: 2 }))("the west recovers what the state promised when the east is lost, seed %i", async (seed) => {
+test.each(seeds({ fixed: 4, fresh: 8 }))("the west recovers what the state promised when the east is lost, seed %i", async (seed) => {
   await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
   const { cluster, driver, chains, machinesIn } = centres;
   await storm(centres);
@@ -93,7 +93,7 @@ test("D3: async freezes the whole DR centre, and the checks notice when stores i
 
 test("D3: a store that missed the end of async cannot commit without the DR centre", async () => {
   await using centres = await startCentres({ seed: 2 });
-  const { cluster, driver, machinesIn, cutLink, pass, until, repair, status } = centres;
+  const { driver, machinesIn, cutLink, pass, until, repair, status } = centres;
   const [, outdated] = machinesIn("east") as [Machine, Machine];
   cutLink();
   await until("async");
@@ -106,6 +106,27 @@ test("D3: a store that missed the end of async cannot commit without the DR cent
   await repair();
   await pass(2000);
   expect((await status()).stores.filter(({ paused }) => paused)).toEqual([]);
+});
+
+test("D4: a west leader that is paused without knowing it adds no write to the frozen copy", async () => {
+  await using centres = await startCentres({ seed: 1 });
+  const { cluster, driver, chains, machinesIn, pass, until } = centres;
+  const west = machinesIn("west");
+  await cluster.sim.complete(driver.pd.config.update({ "leader-schedule-limit": 0 }));
+  const isWest = ({ storeId }: { readonly storeId: number }) => west.some((machine) => machine.storeId === storeId);
+  const [first] = cluster.cover() ?? [];
+  first?.store.transferLeader(first.peer.regionId, first.peer.region.peers.find((each) => each.role === "voter" && isWest(each))?.id ?? 0);
+  await cluster.until("the west leads a region", () => cluster.cover()?.some(({ store }) => isWest(store)) === true);
+  for (const { name } of west) driver.cutOff.add(name);
+  // Writes do not depend on the placement driver.
+  await pass(1500);
+  const before = chains.acknowledged;
+  await pass(1000);
+  expect(chains.acknowledged).toBeGreaterThan(before + 9);
+  await until("async");
+  void centres.put("k000/late");
+  await pass(1000);
+  expect(contentOf(west)?.("k000/late")).toBe(false);
 });
 
 test("D1: in sync the last DR voter cannot be removed", async () => {

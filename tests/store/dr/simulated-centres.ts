@@ -126,6 +126,7 @@ export async function startCentres({ seed, isLarge = false, mutate = (order) => 
     pass,
     until,
     cutLink,
+    put: (key: string) => put(cluster, key),
     repair,
     [Symbol.asyncDispose]: () => metastore[Symbol.asyncDispose](),
   };

@@ -24,6 +24,8 @@ export const Order = message<Order>("skein.dr.Order", {
   dr_stores: many(u64(4)),
   paused_stores: many(u64(5)),
 });
+/** For this long after asking for an order, a store may rely on not being paused in `async` without its knowledge. */
+export const orderLeaseMs = 1000;
 export const majorityOrder: Order = { phase: "majority", state_id: 0, primary_stores: [], dr_stores: [], paused_stores: [] };
 
 /** Committed log entries that no voter in the DR centre has acknowledged. */

@@ -82,7 +82,7 @@ export function outlook(state: DrState, facts: Facts, progress: Progress): strin
         ? `async, if a centre's voters are unreachable for ${timeoutText(facts)}`
         : `async, after ${timeoutText(facts)} without a report from ${missing}; writes may wait until then`;
     case "async_wait":
-      return `async, once replication to the other stores has stopped${unconfirmed(state, facts, ({ id }) => state.available.includes(id))}`;
+      return `async, once replication to the other stores has stopped${unconfirmed(state, facts, (store) => isUp(store) || state.available.includes(store.id))}`;
     case "async":
       return canSync(facts, isUp)
         ? `sync_recover, after wait-recover-timeout (${formatDuration(facts.config.drAutoSync.waitRecoverTimeoutMs)}) in async`

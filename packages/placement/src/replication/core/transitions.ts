@@ -14,6 +14,7 @@
  * In `async_wait` stores stop replicating to the DR centre before any of them commits without it, which keeps its copy consistent.
  */
 import type { StoreId } from "../../core/model.ts";
+import { orderLeaseMs } from "../../wire/dr.ts";
 import {
   canCommitInBoth,
   canSync,
@@ -117,7 +118,9 @@ function fromAsyncWait(state: DrState, facts: Facts): Change {
   if (isMisconfigured(facts)) return recover(facts, noVoterByRules);
   const available = availableStores(facts);
   if (!isSame(available, state.available)) return { available };
-  const isReady = hasMajority(facts, isUp) && allFollow(state, facts, ({ id }) => available.includes(id));
+  // A paused store must know it, or its lease must be over even if its clock is slow.
+  const mustFollow: StoreFilter = ({ id, silentMs }) => available.includes(id) || silentMs < 1.5 * orderLeaseMs;
+  const isReady = hasMajority(facts, isUp) && allFollow(state, facts, mustFollow);
   return isReady && !canCommitInBoth(facts, isNotDown) ? degrade("async", state, facts) : null;
 }
 

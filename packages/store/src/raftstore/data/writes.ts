@@ -2,6 +2,7 @@
 import { Encoder } from "../../raftlog/core/encoder.ts";
 import { type RegionContext, RegionError, type RegionWrite } from "../../region-kv.ts";
 import { beginWrites, encodeWrites } from "../core/codec.ts";
+import type { Centres } from "../state/centres.ts";
 import { busy, type Peer, type PendingWrite } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -12,6 +13,7 @@ import { bytesOf, checkKeys } from "./write-checks.ts";
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly centres: Centres;
   readonly turn: Turn;
   readonly sleep: Sleep;
 }
@@ -45,20 +47,28 @@ export class Writes {
           `a write of ${bytes} bytes is too large`,
         );
       if (peer.queuedBytes > 0 && peer.queuedBytes + bytes > runtime.options.queuedBytesMax) throw busy("too many writes wait");
-      peer.queued.push({ writes, bytes, term, version: context.version, resolve, reject });
+      peer.queued.push({ writes, bytes, round: this.#requiredRound(peer), term, version: context.version, resolve, reject });
       peer.queuedBytes += bytes;
       if (peer.isAsleep) sleep.wake(peer);
       turn.markDirty(peer);
     });
   }
 
+  /** A leader that was paused without knowing it must not log a write: a recovery would add it to the frozen DR copy (SPEC D4). */
+  #requiredRound({ raft }: Peer): number {
+    const { runtime, centres } = this.#uses;
+    if (!centres.mayBePaused(runtime.world.clock) || raft.progress.size === 1) return 0;
+    raft.ping();
+    return raft.round + 1;
+  }
+
   /** Writes of one turn share entries, as long as they have the same term and epoch. */
   proposeQueued(peer: Peer): void {
     const { runtime } = this.#uses;
     if (peer.queued.length === 0 || peer.holdsWrites(runtime.tick)) return;
-    const { queued } = peer;
-    peer.queued = [];
-    peer.queuedBytes = 0;
+    const held = peer.queued.findIndex(({ round }) => round > 0 && peer.isLeader && round > peer.raft.confirmedRound);
+    const queued = peer.queued.splice(0, held < 0 ? peer.queued.length : held);
+    for (const { bytes } of queued) peer.queuedBytes -= bytes;
     const out = this.#entryScratch;
     const { term } = peer.raft;
     let at = 0;

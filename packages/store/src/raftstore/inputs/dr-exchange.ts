@@ -45,7 +45,8 @@ export class DrExchange {
   /** Must resolve before the store loads its replicas: none may commit or send anything without knowing the order. */
   async start(): Promise<void> {
     const { runtime, pd } = this.#uses;
-    this.#follow(await pd.exchangeReplication(this.#report()));
+    const askedAtMs = runtime.world.clock.monotonicMs();
+    this.#follow(await pd.exchangeReplication(this.#report()), askedAtMs);
     runtime.background(this.#run());
   }
 
@@ -54,12 +55,13 @@ export class DrExchange {
     const { runtime, centres, pd, drChecks } = this.#uses;
     for (let isNew = false; ; ) {
       if (!isNew) await runtime.world.clock.sleep(intervalsMs[centres.order.phase], runtime.signal);
+      const askedAtMs = runtime.world.clock.monotonicMs();
       // Without an answer the last order stays in force. The store heartbeat logs that the placement driver is unreachable.
       const order = await unlessAborted(
         pd.exchangeReplication(this.#report()).catch(() => null),
         runtime.signal,
       );
-      isNew = order !== null && this.#follow(order);
+      isNew = order !== null && this.#follow(order, askedAtMs);
       drChecks.advance();
     }
   }
@@ -78,10 +80,10 @@ export class DrExchange {
   }
 
   /** True when the order has a new id. */
-  #follow(order: dr.Order): boolean {
+  #follow(order: dr.Order, askedAtMs: number): boolean {
     const { runtime, replicas, centres, turn, inbox, drChecks, drLag } = this.#uses;
     const before = centres.order;
-    centres.follow(order, runtime.storeId);
+    centres.follow(order, runtime.storeId, askedAtMs);
     if (order.state_id === before.state_id) return false;
     runtime.world.log.info("the replication state changed", {
       phase: order.phase,

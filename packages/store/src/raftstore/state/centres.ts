@@ -1,4 +1,5 @@
 /** The order of DR Auto-Sync that this store follows, and what it means for each replica (SPEC D1). */
+import type { Clock } from "@skein/base";
 import { dr } from "@skein/placement/wire";
 import { type CommitGroups, groupCommit, type Membership } from "@skein/raft";
 import { decodeCommand } from "../core/codec.ts";
@@ -14,6 +15,7 @@ export class Centres {
   #groups = new Map<number, number>();
   #paused = new Set<number>();
   #isSelfPaused = false;
+  #leaseEndMs = 0;
   /** Leaders that found both centres up to date under this order, with their term and region at the time. */
   #confirmed = new WeakMap<Peer, { readonly term: number; readonly region: Region }>();
 
@@ -27,7 +29,8 @@ export class Centres {
     return phase !== "majority" && phase !== "async" && phase !== "catch_up";
   }
 
-  follow(order: dr.Order, ownStoreId: number): void {
+  follow(order: dr.Order, ownStoreId: number, askedAtMs: number): void {
+    this.#leaseEndMs = askedAtMs + dr.orderLeaseMs;
     if (order.state_id !== this.#order.state_id) this.#confirmed = new WeakMap();
     this.#order = order;
     this.#groups = new Map(order.primary_stores.map((id) => [id, primaryGroup]));
@@ -39,6 +42,11 @@ export class Centres {
   /** No messages go to this store or are accepted from it. */
   isPaused(storeId: number): boolean {
     return this.#isSelfPaused || this.#paused.has(storeId);
+  }
+
+  /** The other stores may have paused this one, and may commit without it by now. */
+  mayBePaused(clock: Clock): boolean {
+    return this.#order.phase !== "majority" && (this.#isSelfPaused || clock.monotonicMs() >= this.#leaseEndMs);
   }
 
   isDr(storeId: number): boolean {

@@ -15,6 +15,8 @@ import { noReads, type ReadLoad } from "../read-load.ts";
 export interface PendingWrite {
   readonly writes: readonly RegionWrite[];
   readonly bytes: number;
+  /** The round of heartbeats that a majority must answer before it is proposed; 0: none. */
+  readonly round: number;
   readonly term: number;
   readonly version: number;
   readonly resolve: () => void;
