@@ -129,13 +129,18 @@ test("D4: a west leader that is paused without knowing it adds no write to the f
   expect(contentOf(west)?.("k000/late")).toBe(false);
 });
 
-test("D1: in sync the last DR voter cannot be removed", async () => {
+test("D1, D3: the DR voter can be removed neither in sync nor in async", async () => {
   await using centres = await startCentres({ seed: 1 });
   const west = centres.machinesIn("west").map(({ storeId }) => storeId);
   const [first] = centres.cluster.cover() ?? [];
   const voters = first?.peer.region.peers.filter(({ storeId, role }) => role === "voter" && west.includes(storeId)) ?? [];
   const removal = voters.map(({ id, storeId }) => ({ kind: "remove" as const, peerId: id, storeId }));
   await expect(first?.store.changePeers(first.peer.regionId, removal)).rejects.toThrow("needs a voter in each data centre");
+  centres.cutLink();
+  await centres.until("async");
+  await centres.pass(1000);
+  const leader = centres.cluster.leader(first?.peer.regionId ?? 0);
+  await expect(leader?.store.changePeers(leader.peer.regionId, removal)).rejects.toThrow("keeps the replicas of the DR centre");
 });
 
 test("the recovery point counts what the west lacks, across log compaction and changes of leader", async () => {

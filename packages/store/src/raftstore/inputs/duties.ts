@@ -7,6 +7,7 @@ import type { LogGc } from "../orders/log-gc.ts";
 import type { Merging } from "../orders/merging.ts";
 import type { RegionChecks } from "../orders/region-checks.ts";
 import type { PdLink } from "../pd-link.ts";
+import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -19,6 +20,7 @@ import { askWhatBecame } from "./what-became.ts";
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly centres: Centres;
   readonly pd: PdLink;
   readonly turn: Turn;
   readonly sleep: Sleep;
@@ -54,7 +56,8 @@ export class Duties {
     const { runtime, turn, sleep, rollCall, writes, reads, merging, logGc, regionChecks } = this.#uses;
     const { tick, options } = runtime;
     peer.raft.tick();
-    if (peer.raft.leader !== 0 || !peer.isInitialized) peer.leaderlessTicks = 0;
+    // A paused store keeps even replicas that were removed: they are part of the frozen DR copy.
+    if (peer.raft.leader !== 0 || !peer.isInitialized || this.#uses.centres.isPaused(runtime.storeId)) peer.leaderlessTicks = 0;
     else if (++peer.leaderlessTicks % options.staleCheckTicks === 0) runtime.background(askWhatBecame(this.#uses, peer));
     reads.tick(peer);
     rollCall.tick(peer);

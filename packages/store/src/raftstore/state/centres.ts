@@ -67,6 +67,9 @@ export class Centres {
 
   /** Why a membership change is not allowed now; null when it is. */
   whyRefused(region: Region, next: Region): string | null {
+    const removed = region.peers.filter(({ id }) => peerById(next, id) === undefined);
+    if (this.#order.phase === "async" && removed.some(({ storeId }) => this.isDr(storeId) && this.isPaused(storeId)))
+      return "dr-auto-sync keeps the replicas of the DR centre while it is paused";
     const spansBoth = (each: Region) => this.reachedInBoth(each, () => 0) !== null;
     return this.isEnforced && spansBoth(region) && !spansBoth(next) ? "dr-auto-sync needs a voter in each data centre" : null;
   }
