@@ -5,6 +5,7 @@
  * a fresh copy of the target as it was before the backlogs, and lasts from the start of replication until the end of the backlog
  * is applied. Both targets: every commit synced (innodb_flush_log_at_trx_commit=1), sync_binlog=0, own binlog on.
  */
+
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createLogger, nodeClock, nodeWorld, type World } from "@skein/base";
@@ -13,6 +14,7 @@ import { createSyncUnit, endpointOf } from "@skein/migration";
 import { comparePositions, currentPosition, openConnection, type Position, parsePosition } from "@skein/mysql";
 import { type DatabaseServer, makePrivateFolder, memoryOf, startMariadb } from "@skein/servers";
 import { plainStart, testSubtask } from "../packages/migration/src/testing/subtask.ts";
+import { type Backlog, catchUp, checkEqual, positionOf } from "./support/catch-up.ts";
 import { applyThreads, copyDataFolder, durableSettings, onTarget, pointReplica, replicaMustRun } from "./support/replica.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";
 
@@ -24,11 +26,6 @@ const workloads = [
   { name: "insert-only backlog", schema: "sb_insert", script: "oltp_insert", must: 1.2, aim: 3 },
   { name: "update-only backlog", schema: "sb_update", script: "oltp_update_index", must: 1.2, aim: 3 },
 ] as const;
-
-interface Backlog {
-  readonly from: Position;
-  readonly to: Position;
-}
 
 export const benchmark: Benchmark = {
   name: "replicate",
@@ -116,44 +113,18 @@ export const benchmark: Benchmark = {
   },
 };
 
-async function positionOf(world: World, server: DatabaseServer): Promise<Position> {
-  await using connection = await openConnection(world, endpointOf(testSubtask(server, server).from), { mode: "text" });
-  return { ...(await currentPosition(connection)), gtidSet: null };
-}
-
 async function ours(
-  { world, signal }: BenchContext,
+  context: BenchContext,
   source: DatabaseServer,
   target: DatabaseServer,
   schema: string,
-  { from, to }: Backlog,
+  backlog: Backlog,
   count: number,
 ): Promise<Record<string, number>> {
-  const task = testSubtask(source, target, { name: "bench", meta: { binlogName: from.file, binlogPos: from.offset, binlogGtid: "" } });
-  const config = { ...task, syncer: { ...task.syncer, workerCount: applyThreads } };
-  const unit = createSyncUnit({ world, config, start: plainStart, worker: "bench", signal, copy: null });
-  let rssPeak = 0;
-  const startedMs = world.clock.monotonicMs();
-  const running = unit.run(signal);
-  let failure: { readonly error: unknown } | null = null;
-  running.catch((error: unknown) => {
-    failure = { error };
-  });
-  for (;;) {
-    if (failure !== null) throw (failure as { readonly error: unknown }).error;
-    const status = unit.status();
-    if (status.kind === "Sync" && status.sync.syncerBinlog !== "" && comparePositions(parsePosition(status.sync.syncerBinlog), to) >= 0)
-      break;
-    rssPeak = Math.max(rssPeak, process.memoryUsage.rss());
-    await world.clock.sleep(20, signal);
-  }
-  const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
-  await unit.stop(10_000);
-  await running;
   const names = Array.from({ length: sysbenchTables }, (_, at) => `${schema}.sbtest${at + 1}`).join(", ");
-  const [expected, actual] = await Promise.all([source.sql(`CHECKSUM TABLE ${names}`), target.sql(`CHECKSUM TABLE ${names}`)]);
-  if (JSON.stringify(expected) !== JSON.stringify(actual)) throw new Error("source and target are not equal after the run");
-  return { transactions: count / seconds, "rss peak": rssPeak / 2 ** 20 };
+  const { seconds, rssPeakMib } = await catchUp(context, source, target, backlog);
+  await checkEqual(source, target, names);
+  return { transactions: count / seconds, "rss peak": rssPeakMib };
 }
 
 async function replica(

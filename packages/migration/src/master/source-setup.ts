@@ -1,8 +1,10 @@
 /** What a master asks of a source before it takes it: that it can be reached, its flavor, its GTID mode, a free server id. */
+
 import { type World } from "@skein/base";
 import { listReplicas, openConnection } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import { dbConfigOf } from "../config/source-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { chooseStreamId } from "../worker/core/stream-id.ts";
 
@@ -13,13 +15,9 @@ export async function probeSource(
   decrypt: (text: string) => string,
   signal: AbortSignal,
 ): Promise<SourceConfig> {
-  const { host, port, user, password, tls } = dbConfigOf(source.from, decrypt);
+  const endpoint = endpointOf(dbConfigOf(source.from, decrypt));
   try {
-    await using connection = await openConnection(
-      world,
-      { host, port, user, password, ...(tls === null ? {} : { tls }) },
-      { mode: "text", signal },
-    );
+    await using connection = await openConnection(world, endpoint, { mode: "text", signal });
     const flavor = source.flavor === "" ? connection.flavor : source.flavor;
     if (source.enableGtid && flavor === "mysql") {
       const [row] = await connection.queryObjects("SELECT @@GLOBAL.gtid_mode AS mode", signal);

@@ -1,7 +1,9 @@
 /** Sources. */
+
 import { openConnection, quoteText } from "@skein/mysql";
 import { dbConfigOf } from "../config/source-config.ts";
 import { parseSource } from "../config/source-yaml.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import type { QueryStatusListMessage } from "../wire/messages.ts";
 import { ApiError } from "./api-error.ts";
@@ -158,12 +160,8 @@ async function setEnabled(context: ApiContext, name: string, isEnabled: boolean,
 
 export async function askSource(context: ApiContext, name: string, sql: string, signal: AbortSignal): Promise<string[][]> {
   const source = parseSource(await knownSource(context, name, signal));
-  const { host, port, user, password, tls } = dbConfigOf(source.from, context.decrypt);
-  await using connection = await openConnection(
-    context.world,
-    { host, port, user, password, ...(tls === null ? {} : { tls }) },
-    { mode: "text", signal },
-  );
+  const endpoint = endpointOf(dbConfigOf(source.from, context.decrypt));
+  await using connection = await openConnection(context.world, endpoint, { mode: "text", signal });
   const { rows } = await connection.query(sql, signal);
   return rows.map((row) => row.map((value) => value ?? ""));
 }

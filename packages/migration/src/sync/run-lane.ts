@@ -1,30 +1,49 @@
 /** A lane and its checkpoint as one transaction of the target. */
-import { type ByteString, MysqlServerError } from "@skein/mysql";
-import { classifyTargetErrno } from "../target/core/classify.ts";
-import { codedTargetError, type Target, type TransactionOptions } from "../target/target.ts";
+import { type ByteString, type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
+import type { Target, TransactionOptions } from "../target/target.ts";
+import { StatementFailure } from "../target/target-errors.ts";
 import type { Lane } from "./core/plan-batch.ts";
-
-/** A statement removed rows that the source still has: the transaction is rolled back. */
-class RemovedTooMany extends Error {
-  override readonly name = "RemovedTooMany";
-}
+import { type RowSession, removeRows } from "./remove-rows.ts";
 
 export async function runLane(target: Target, lane: Lane, checkpoint: readonly ByteString[], options: TransactionOptions): Promise<void> {
-  if (lane.rowsMax.size === 0) {
+  if (lane.removals.length === 0) {
     await target.transaction([...lane.statements, ...checkpoint], options);
     return;
   }
-  const statements = [...lane.statements, ...checkpoint];
-  try {
-    await target.transactionWith(async (connection) => {
-      const results = await connection.executeAll(statements, options.signal).catch((error: unknown) => {
-        const isFinal = error instanceof MysqlServerError && classifyTargetErrno(error.errno) === "fatal";
-        throw isFinal ? codedTargetError(error, statements[error.statementIndex ?? 0] ?? "") : error;
-      });
-      for (const [at, rowsMax] of lane.rowsMax) if ((results[at]?.affectedRows ?? 0) > rowsMax) throw new RemovedTooMany();
-    }, options);
-  } catch (error) {
-    if (!(error instanceof RemovedTooMany)) throw error;
-    await target.transaction([...lane.exact(), ...checkpoint], options);
+  await target.transactionWith(async (connection) => {
+    const session = new OverlappingSession(connection, options.signal);
+    for (const list of lane.removals) await removeRows(session, list);
+    await session.execute([...lane.statements, ...checkpoint]);
+    await session.running;
+  }, options);
+}
+
+/** `execute` returns once its statements are sent, so that the next ones are built while the target works. */
+class OverlappingSession implements RowSession {
+  readonly #connection: Connection;
+  readonly #signal: AbortSignal | undefined;
+  running: Promise<unknown> = Promise.resolve();
+
+  constructor(connection: Connection, signal: AbortSignal | undefined) {
+    this.#connection = connection;
+    this.#signal = signal;
   }
+
+  async query(sql: ByteString): Promise<ResultSet> {
+    await this.running;
+    return await this.#connection.query(sql, this.#signal).catch(failIn([sql]));
+  }
+
+  async execute(statements: readonly ByteString[]): Promise<void> {
+    await this.running;
+    this.running = this.#connection.executeAll(statements, this.#signal).catch(failIn(statements));
+    this.running.catch(() => {}); // awaited by the next call
+  }
+}
+
+/** Errors name the statement that failed. */
+function failIn(statements: readonly ByteString[]): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof MysqlServerError ? new StatementFailure(statements[error.statementIndex ?? 0] ?? "", error) : error;
+  };
 }

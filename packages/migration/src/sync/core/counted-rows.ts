@@ -1,128 +1,203 @@
 /**
- * Tables whose rows only their values tell apart: so many of each are removed, then so many are put.
- *
- * Searching row by row costs a walk through the table for each. One statement with a list of rows walks once, but it removes every
- * row that is like one of the list; so the server says how many it removed, and when those are more than are gone in the source,
- * the lane is rolled back and runs again with a limit for each row.
+ * SQL for tables without a key, whose rows only their values tell apart. A batch says how many copies of each row to remove and to
+ * insert. `../remove-rows.ts` chooses among the statements made here.
  */
 import type { ByteString, Row } from "@skein/mysql";
-import type { CountedChanges } from "./net-changes.ts";
-import type { PlanColumn } from "./plan-column.ts";
-import { LargeValues, valueOf } from "./row-text.ts";
+import type { CountedChanges, CountedRow } from "./net-changes.ts";
+import type { ColumnImage, PlanColumn } from "./plan-column.ts";
+import { LargeValues, valueOf, whereText } from "./row-text.ts";
 import { packetBytesSpare, StatementGroups, type StatementLimits } from "./statement-groups.ts";
 import type { TablePlan } from "./table-plan.ts";
 
-export interface CountedStatements {
-  readonly statements: ByteString[];
-  /** How many rows a statement may remove, by its number in the list. */
-  readonly rowsMax: Map<number, number>;
+/** Distinct rows of one table that fit into one statement. Counts are the copies to remove. */
+export interface RemovalList {
+  readonly plan: TablePlan;
+  readonly rows: readonly CountedRow[];
+  readonly limits: StatementLimits;
 }
 
-/** Fewer, larger statements than for other tables: each is a walk. */
-const listRowsMax = 8_000;
-const listBytesMax = 2 * 1024 * 1024;
+type TextRow = readonly (ByteString | null)[];
 
-export function countedStatements(
-  changes: ReadonlyMap<TablePlan, CountedChanges>,
-  limits: StatementLimits,
-  isExact: boolean,
-): CountedStatements {
-  const result: CountedStatements = { statements: [], rowsMax: new Map() };
+/** Larger than other statements, because each scans the table. */
+const listBytesMax = 8 * 1024 * 1024;
+/** Upper bound of what a value adds to a list besides its own bytes: quotes, casts, its column's name. */
+const valueBytesSpare = 64;
+const sampleRows = 64;
+
+export function removalLists(changes: ReadonlyMap<TablePlan, CountedChanges>, limits: StatementLimits): RemovalList[] {
+  return [...changes].flatMap(([plan, { rows }]) => {
+    const removed: CountedRow[] = [];
+    for (const { row, count } of rows.values()) if (count < 0) removed.push({ row, count: -count });
+    return splitBySize({ plan, rows: removed, limits });
+  });
+}
+
+export function countedInserts(changes: ReadonlyMap<TablePlan, CountedChanges>, limits: StatementLimits): ByteString[] {
   const puts = new StatementGroups(limits);
   for (const [plan, { rows, isSafe }] of changes) {
-    // A unique key that allows NULLs finds no row, and still refuses one that is there.
+    // A unique key that allows NULLs identifies no row, but still refuses a duplicate.
     const put = isSafe && plan.uniques.length > 0 && !plan.plainInserts && !plan.hasStricterKey ? "replace" : "insert";
-    const lists = new RemovalLists(plan, limits, result);
-    for (const { row, count } of rows.values()) {
-      if (count < 0 && isExact) result.statements.push(...removeSome(plan, row, -count, limits));
-      else if (count < 0) lists.add(row, -count);
-      for (let left = count; left > 0; left--) puts.add(put, plan, row, "");
-    }
-    lists.close();
+    for (const { row, count } of rows.values()) for (let left = count; left > 0; left--) puts.add(put, plan, row, "");
   }
-  result.statements.push(...puts.statements());
-  return result;
+  return puts.statements();
 }
 
-/** Rows with NULLs in the same columns share a list: in a comparison of lists a NULL is equal to nothing. */
-class RemovalLists {
-  readonly #plan: TablePlan;
-  readonly #limits: StatementLimits;
-  readonly #result: CountedStatements;
-  readonly #lists = new Map<string, { readonly head: ByteString; text: ByteString; images: number; rows: number }>();
-
-  constructor(plan: TablePlan, limits: StatementLimits, result: CountedStatements) {
-    this.#plan = plan;
-    this.#limits = limits;
-    this.#result = result;
-  }
-
-  add(row: Row, count: number): void {
-    const { nulls, head, values } = listParts(this.#plan, row);
-    if (head.length + values.length > this.#limits.packetBytesMax - packetBytesSpare) {
-      this.#result.statements.push(...removeSome(this.#plan, row, count, this.#limits));
-      return;
+function splitBySize(list: RemovalList): RemovalList[] {
+  const bytesMax = Math.min(listBytesMax, list.limits.packetBytesMax / 2);
+  const parts: CountedRow[][] = [];
+  let bytes = bytesMax;
+  for (const counted of list.rows) {
+    let size = 0;
+    for (const value of counted.row) size += valueBytesSpare + (typeof value === "string" ? 2 * value.length : 0);
+    bytes += size;
+    if (bytes > bytesMax) {
+      parts.push([]);
+      bytes = size;
     }
-    let list = this.#lists.get(nulls);
-    const bytesMax = Math.min(listBytesMax, this.#limits.packetBytesMax / 2);
-    if (list !== undefined && (!this.#limits.multipleRows || list.images >= listRowsMax || list.text.length + values.length > bytesMax)) {
-      this.#write(list);
-      list = undefined;
-    }
-    if (list === undefined) {
-      list = { head, text: "", images: 0, rows: 0 };
-      this.#lists.set(nulls, list);
-    }
-    list.text += list.images === 0 ? values : `,${values}`;
-    list.images++;
-    list.rows += count;
+    parts.at(-1)?.push(counted);
   }
-
-  close(): void {
-    for (const list of this.#lists.values()) this.#write(list);
-    this.#lists.clear();
-  }
-
-  #write({ head, text, rows }: { readonly head: ByteString; readonly text: ByteString; readonly rows: number }): void {
-    this.#result.rowsMax.set(this.#result.statements.length, rows);
-    this.#result.statements.push(text === "" ? head : `${head}(${text})`);
-  }
+  return parts.map((rows) => ({ ...list, rows }));
 }
 
-/** `DELETE … WHERE a IS NULL AND (b,c) IN` and `(1,'x')`; a row of NULLs needs no list. */
-function listParts(plan: TablePlan, row: Row): { readonly nulls: string; readonly head: ByteString; readonly values: ByteString } {
-  const conditions: ByteString[] = [];
-  const names: ByteString[] = [];
-  const values: ByteString[] = [];
-  let nulls = "";
-  for (const column of plan.columns) {
-    const value = valueOf(column, row);
-    const image = column.image as NonNullable<PlanColumn["image"]>;
-    const isNull = value === null && column.sourceIndex >= 0;
-    nulls += isNull ? "n" : "-";
-    if (isNull) conditions.push(`${column.sqlName} IS NULL`);
-    else {
-      names.push(image.sql);
-      values.push(image.literal(value));
-    }
-  }
-  const isOne = names.length === 1;
-  if (names.length > 0) conditions.push(`${isOne ? names.join() : `(${names.join(",")})`} IN `);
-  return {
-    nulls,
-    head: `DELETE FROM ${plan.target} WHERE ${conditions.join(" AND ")}`,
-    values: names.length === 0 ? "" : isOne ? values.join() : `(${values.join(",")})`,
-  };
-}
-
-function removeSome(plan: TablePlan, row: Row, count: number, limits: StatementLimits): ByteString[] {
-  const { head, values } = listParts(plan, row);
-  const statement = `${head}${values === "" ? "" : `(${values})`} LIMIT ${count}`;
-  if (statement.length <= limits.packetBytesMax - packetBytesSpare) return [statement];
-  const large = new LargeValues(limits.packetBytesMax);
-  const conditions = plan.columns.map((column) => {
-    const value = valueOf(column, row);
-    return column.sqlName + (large.matched(column, value) ?? column.matches(value));
+/** One DELETE with a LIMIT for each row: always exact, but each scans the table. */
+export function deleteEach({ plan, rows, limits }: RemovalList): ByteString[] {
+  return rows.flatMap(({ row, count }) => {
+    const statement = `DELETE FROM ${plan.target} WHERE ${anyOf(plan.columns, [row], [])} LIMIT ${count}`;
+    if (statement.length <= limits.packetBytesMax - packetBytesSpare) return [statement];
+    const large = new LargeValues(limits.packetBytesMax);
+    return large.around(`DELETE FROM ${plan.target} WHERE ${whereText(plan, row, large)} LIMIT ${count}`);
   });
-  return large.around(`DELETE FROM ${plan.target} WHERE ${conditions.join(" AND ")} LIMIT ${count}`);
+}
+
+/** True for every copy of every row of the list. */
+export function listCondition({ plan, rows }: RemovalList): ByteString {
+  return anyOf(
+    plan.columns,
+    rows.map(({ row }) => row),
+    [],
+  );
+}
+
+/** Compares only the column that best tells the rows apart. Several times cheaper than `listCondition`, but may match other rows too. */
+export function roughCondition({ plan, rows }: RemovalList): ByteString {
+  const all = rows.map(({ row }) => row);
+  const sample = all.slice(0, sampleRows);
+  const variety = (column: PlanColumn) => new Set(sample.map((row) => valueOf(column, row))).size;
+  return anyOf([plan.columns.reduce((best, column) => (variety(column) > variety(best) ? column : best))], all, []);
+}
+
+/** NULL equals nothing in an IN list, so the condition branches on each column that is NULL in only some of the rows. */
+function anyOf(columns: readonly PlanColumn[], rows: readonly Row[], notNull: readonly PlanColumn[]): ByteString {
+  const conditions: ByteString[] = [];
+  const listed = [...notNull];
+  for (const [at, column] of columns.entries()) {
+    const nulls = rows.filter((row) => isNull(column, row));
+    if (nulls.length === 0) listed.push(column);
+    else if (nulls.length === rows.length) conditions.push(`${column.sqlName} IS NULL`);
+    else {
+      const rest = columns.slice(at + 1);
+      const others = anyOf(
+        rest,
+        rows.filter((row) => !isNull(column, row)),
+        [...listed, column],
+      );
+      const branches = `(${anyOf([column, ...rest], nulls, listed)} OR ${column.sqlName} IS NOT NULL AND ${others})`;
+      return [...conditions, branches].join(" AND ");
+    }
+  }
+  if (listed.length > 0) {
+    const values = rows.map((row) => tuple(listed.map((column) => imageOf(column).literal(valueOf(column, row)))));
+    conditions.push(`${tuple(listed.map((column) => imageOf(column).sql))} IN (${values.join()})`);
+  }
+  return conditions.join(" AND ");
+}
+
+/** The select list whose results `RowFinder` recognises. */
+export function selectList(plan: TablePlan): ByteString {
+  return sourceColumns(plan)
+    .map((column) => imageOf(column).select)
+    .join();
+}
+
+/** Each distinct row that meets the condition, followed by the number of its copies. */
+export function countQuery(plan: TablePlan, condition: ByteString): ByteString {
+  const images = sourceColumns(plan).map(imageOf);
+  // Servers may group long values by their first `max_sort_length` bytes only.
+  const groups = images.map(({ select, isLong }) => (isLong ? `SHA2(${select},256)` : select));
+  const values = images.map(({ select }) => `MIN(${select})`);
+  return `SELECT ${values.join()},COUNT(*) FROM ${plan.target} WHERE ${condition} GROUP BY ${groups.join()} FOR UPDATE`;
+}
+
+/** Whether the target's answer consists of exactly the copies that the list removes. */
+export function isWholeList(list: RemovalList, answer: readonly TextRow[]): boolean {
+  if (answer.length !== copiesIn(list)) return false;
+  const columns = sourceColumns(list.plan);
+  const isInOrder = list.rows.every(
+    ({ row, count }, at) => count === 1 && columns.every((column, part) => selectedText(column, row) === answer[at]?.[part]),
+  );
+  if (isInOrder) return true;
+  const finder = new RowFinder(list);
+  const seen = new Map<CountedRow, number>();
+  for (const match of answer) {
+    const row = finder.find(match);
+    if (row === null || seen.get(row) === row.count) return false;
+    seen.set(row, (seen.get(row) ?? 0) + 1);
+  }
+  return true;
+}
+
+export function copiesIn({ rows }: RemovalList): number {
+  return rows.reduce((sum, { count }) => sum + count, 0);
+}
+
+/** Finds the row of a list that a row of the target's answer is a copy of. */
+export class RowFinder {
+  readonly #images: readonly ColumnImage[];
+  /** Null: several rows of the list look the same in the target. */
+  readonly #rows = new Map<string, CountedRow | null>();
+
+  constructor({ plan, rows }: RemovalList) {
+    const columns = sourceColumns(plan);
+    this.#images = columns.map(imageOf);
+    for (const counted of rows) {
+      const key = this.#keyOf(columns.map((column) => selectedText(column, counted.row)));
+      this.#rows.set(key, this.#rows.has(key) ? null : counted);
+    }
+  }
+
+  find(answer: TextRow): CountedRow | null {
+    return this.#rows.get(this.#keyOf(answer)) ?? null;
+  }
+
+  #keyOf(texts: TextRow): string {
+    let key = "";
+    for (let at = 0; at < this.#images.length; at++) {
+      const text = texts[at] ?? null;
+      const part = text === null ? null : (this.#images[at]?.normalize?.(text) ?? text);
+      key += part === null ? "n" : `${part.length}:${part}`;
+    }
+    return key;
+  }
+}
+
+function selectedText(column: PlanColumn, row: Row): ByteString | null {
+  const value = valueOf(column, row);
+  return value === null ? null : imageOf(column).selected(value);
+}
+
+function sourceColumns({ columns }: TablePlan): PlanColumn[] {
+  return columns.filter(({ sourceIndex }) => sourceIndex >= 0);
+}
+
+/** Every column has one in a plan that counts rows. */
+function imageOf({ image }: PlanColumn): ColumnImage {
+  return image as ColumnImage;
+}
+
+function isNull(column: PlanColumn, row: Row): boolean {
+  return column.sourceIndex >= 0 && valueOf(column, row) === null;
+}
+
+function tuple(parts: readonly ByteString[]): ByteString {
+  return parts.length === 1 ? parts.join() : `(${parts.join()})`;
 }

@@ -1,6 +1,7 @@
 import { type Random, seededRandom } from "@skein/base";
 import { parseCreateTable, type Row, type TableDefinition } from "@skein/mysql";
 import { describe, expect, test } from "vitest";
+import { deleteEach, listCondition } from "./counted-rows.ts";
 import { NetChanges } from "./net-changes.ts";
 import { type BatchLimits, type Lane, planBatch } from "./plan-batch.ts";
 import { planTable, type TablePlan } from "./table-plan.ts";
@@ -22,7 +23,8 @@ function plan(sql: string, target = sql): TablePlan {
   return planTable(table(sql), table(target));
 }
 
-const statementsOf = (lanes: readonly Lane[]) => lanes.flatMap(({ statements }) => statements);
+const statementsOf = (lanes: readonly Lane[]) =>
+  lanes.flatMap(({ removals, statements }) => [...removals.flatMap(deleteEach), ...statements]);
 
 describe("statements", () => {
   const simple = plan("CREATE TABLE t (id INT NOT NULL, v VARCHAR(20), n INT, PRIMARY KEY (id)) DEFAULT CHARSET=utf8mb4");
@@ -128,18 +130,11 @@ describe("statements", () => {
     expect(lane.onceTables).toEqual([{ schema: "s", table: "k" }]);
     const image = "(`a`,`b`,CAST(`c` AS BINARY)) IN ";
     const rest = ["INSERT INTO `s`.`k` (`a`,`b`,`c`) VALUES (NULL,2,'y')", "INSERT INTO `s`.`t` (`id`,`v`,`n`) VALUES (1,'a',1)"];
-    expect(lane.statements).toEqual([
-      `DELETE FROM \`s\`.\`k\` WHERE ${image}((5,1.100000023841858,'A'),(6,0,''))`,
-      "DELETE FROM `s`.`k` WHERE `a` IS NULL AND `b` IS NULL AND CAST(`c` AS BINARY) IN ('z')",
-      "DELETE FROM `s`.`k` WHERE `a` IS NULL AND `b` IS NULL AND `c` IS NULL",
-      ...rest,
+    expect(lane.removals.map(listCondition)).toEqual([
+      "(`a` IS NULL AND `b` IS NULL AND (`c` IS NULL OR `c` IS NOT NULL AND CAST(`c` AS BINARY) IN ('z'))" +
+        ` OR \`a\` IS NOT NULL AND ${image}((5,1.100000023841858,'A'),(6,0,'')))`,
     ]);
-    expect([...lane.rowsMax]).toEqual([
-      [0, 3],
-      [1, 1],
-      [2, 1],
-    ]);
-    expect(lane.exact()).toEqual([
+    expect([...lane.removals.flatMap(deleteEach), ...lane.statements]).toEqual([
       `DELETE FROM \`s\`.\`k\` WHERE ${image}((5,1.100000023841858,'A')) LIMIT 2`,
       `DELETE FROM \`s\`.\`k\` WHERE ${image}((6,0,'')) LIMIT 1`,
       "DELETE FROM `s`.`k` WHERE `a` IS NULL AND `b` IS NULL AND CAST(`c` AS BINARY) IN ('z') LIMIT 1",

@@ -7,7 +7,7 @@
  * In every lane rows are removed before rows are put.
  */
 import type { ByteString, Row } from "@skein/mysql";
-import { countedStatements } from "./counted-rows.ts";
+import { countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { serialStatements } from "./serial-statements.ts";
@@ -25,11 +25,9 @@ export interface BatchLimits extends StatementLimits {
 export interface Lane {
   /** Made when they are asked for first: a batch as a whole would keep the process busy for long. */
   readonly statements: readonly ByteString[];
-  /** How many rows a statement may remove, by its number; one that removes more has taken rows that are still there in the source. */
-  readonly rowsMax: ReadonlyMap<number, number>;
-  /** The same with a limit for each such row. */
-  exact(): readonly ByteString[];
-  /** The same in the form that may run again over a part of itself (safe mode). Made when it is asked for. */
+  /** Rows of tables without a key, to be removed before the statements run. */
+  readonly removals: readonly RemovalList[];
+  /** The statements in the form that may run again over a part of itself (safe mode). Made when it is asked for. */
   repeat(): readonly ByteString[];
   /** Source tables whose changes in this lane are right only when they run once; without any the lane may be repeated. */
   readonly onceTables: readonly SourceTable[];
@@ -99,43 +97,30 @@ class PlannedLane implements Lane {
   readonly #limits: BatchLimits;
   readonly onceTables: readonly SourceTable[];
   readonly rowCount: number;
-  #usual: LaneStatements | null = null;
+  readonly removals: readonly RemovalList[];
+  #usual: readonly ByteString[] | null = null;
 
   constructor(work: LaneWork, limits: BatchLimits) {
     this.#work = work;
     this.#limits = limits;
     this.onceTables = sourceTables(work);
+    this.removals = removalLists(work.counted, limits);
     this.rowCount = work.items.length + work.serial.length + [...work.counted.values()].reduce((sum, { rows }) => sum + rows.size, 0);
   }
 
   get statements(): readonly ByteString[] {
-    return this.#made().statements;
+    this.#usual ??= laneStatements(this.#work, this.#limits, "usual");
+    return this.#usual;
   }
   get stricterTables(): readonly ByteString[] {
     const { items, serial, counted } = this.#work;
     const plans = [...items.map(({ entry }) => entry.plan), ...serial.map(({ plan }) => plan), ...counted.keys()];
     return [...new Set(plans.filter((plan) => plan.hasStricterKey).map(({ target }) => target))];
   }
-  get rowsMax(): ReadonlyMap<number, number> {
-    return this.#made().rowsMax;
-  }
 
-  exact(): readonly ByteString[] {
-    return laneStatements(this.#work, this.#limits, "exact").statements;
-  }
   repeat(): readonly ByteString[] {
-    return laneStatements(this.#work, this.#limits, "repeat").statements;
+    return laneStatements(this.#work, this.#limits, "repeat");
   }
-
-  #made(): LaneStatements {
-    this.#usual ??= laneStatements(this.#work, this.#limits, "usual");
-    return this.#usual;
-  }
-}
-
-interface LaneStatements {
-  readonly statements: readonly ByteString[];
-  readonly rowsMax: ReadonlyMap<number, number>;
 }
 
 function sourceTables({ serial, counted }: LaneWork): SourceTable[] {
@@ -235,11 +220,7 @@ function movesUniqueValue(entry: Entry): boolean {
   return entry.plan.uniques.some((_, number) => !isSameKey(entry, number));
 }
 
-function laneStatements(
-  { items, serial, counted, passing }: LaneWork,
-  limits: BatchLimits,
-  form: "usual" | "exact" | "repeat",
-): LaneStatements {
+function laneStatements({ items, serial, counted, passing }: LaneWork, limits: BatchLimits, form: "usual" | "repeat"): ByteString[] {
   const isRepeat = form === "repeat";
   const removals = new StatementGroups(limits);
   const puts = new StatementGroups(limits);
@@ -265,10 +246,9 @@ function laneStatements(
       if (changed !== "") puts.add("update", after.plan, after.row, changed);
     }
   }
-  const byCount = countedStatements(counted, limits, form !== "usual");
   const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(serial, limits, isRepeat)];
   const seen = passing.flatMap(({ plan, image }) => passingStatements(plan, image));
-  return { statements: [...byCount.statements, ...rest, ...seen], rowsMax: byCount.rowsMax };
+  return [...countedInserts(counted, limits), ...rest, ...seen];
 }
 
 /** Numbers of the columns with other values, joined, and of those that the target would change itself; empty when all are the same. */

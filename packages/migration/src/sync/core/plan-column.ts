@@ -38,7 +38,20 @@ export interface PlanColumn {
     readonly dropsBlanks: boolean;
   } | null;
   /** For telling whole rows apart by every byte, in a list of rows; null where only the server can compare. */
-  readonly image: { readonly sql: ByteString; readonly literal: (value: Value) => ByteString } | null;
+  readonly image: ColumnImage | null;
+}
+
+export interface ColumnImage {
+  /** The two sides of an exact comparison. */
+  readonly sql: ByteString;
+  readonly literal: (value: Value) => ByteString;
+  /** The expression that reads the column back, and what the target answers for a value. */
+  readonly select: ByteString;
+  readonly selected: (value: Value) => ByteString;
+  /** For values that have several spellings. */
+  readonly normalize?: (text: ByteString) => ByteString;
+  /** May be longer than what a server sorts by. */
+  readonly isLong?: boolean;
 }
 
 export function planColumn(source: ColumnDefinition, target: ColumnDefinition | undefined, sourceIndex: number): PlanColumn {
@@ -125,6 +138,13 @@ function charsetName(charset: string): string {
   return charset === "utf8" ? "utf8mb3" : charset;
 }
 
+/** Characters that fit into the default `max_sort_length` in any charset. */
+const shortLengthMax = 255;
+
+function withoutTrailingZeros(text: ByteString): ByteString {
+  return text.includes(".") ? text.replace(/\.?0*$/, "") : text;
+}
+
 function imageOf(
   source: ColumnDefinition,
   target: ColumnDefinition | undefined,
@@ -137,16 +157,23 @@ function imageOf(
   const there = typeFacts[target.type.name].family;
   if (family === "json") return jsonImage(there, target, sqlName);
   if (there !== family) return null;
+  const plain = { sql: sqlName, literal: comparable, selected: String };
+  const bytes = `CAST(${sqlName} AS BINARY)`;
+  const fraction = source.type.decimals === target.type.decimals ? {} : { normalize: withoutTrailingZeros };
+  const isLong = (target.type.length ?? Number.POSITIVE_INFINITY) > shortLengthMax;
   switch (family) {
     case "integer":
     case "decimal":
-    case "float":
     case "bit":
+      return { ...plain, ...fraction, select: `${sqlName}+0` };
+    case "float":
+      return { ...plain, select: `${sqlName}+0e0`, selected: comparable, normalize: (text) => String(Number(text)) };
     case "temporal":
+      return { ...plain, ...fraction, select: bytes };
     case "bytes":
     case "fixedBytes":
     case "geometry":
-      return { sql: sqlName, literal: comparable };
+      return { ...plain, select: bytes, isLong };
     case "text": {
       // 'a' and 'A ' may be equal in the column's collation, and are different rows.
       const charset = charsetName(target.type.charset ?? "binary");
@@ -155,10 +182,12 @@ function imageOf(
         return quoteByteString(String(value));
       };
       const converted = (value: Value) => `CAST(CONVERT(${introducer}${quoteByteString(String(value))} USING ${charset}) AS BINARY)`;
-      return { sql: `CAST(${sqlName} AS BINARY)`, literal: introducer === "" ? quoted : converted };
+      if (introducer === "") return { sql: bytes, literal: quoted, select: bytes, selected: String, isLong };
+      const select = `CAST(CONVERT(${sqlName} USING ${introducer.slice(1)}) AS BINARY)`;
+      return { sql: bytes, literal: converted, select, selected: String, isLong };
     }
     case "members":
-      return { sql: `${sqlName}+0`, literal: memberNumber(target) };
+      return { sql: `${sqlName}+0`, literal: memberNumber(target), select: `${sqlName}+0`, selected: memberNumber(target) };
     case "vector":
     case "xml":
       return null;
@@ -167,12 +196,15 @@ function imageOf(
 
 /** MariaDB keeps the text as it came; MySQL prints its own of a document, so the value goes through its hands as well. */
 function jsonImage(family: TypeFamily, { type }: ColumnDefinition, sqlName: ByteString): PlanColumn["image"] {
+  const readAs = (sql: ByteString) => ({ sql, select: sql, selected: String, isLong: true });
   if (family === "text") {
-    return type.charset === "utf8mb4" ? { sql: `CAST(${sqlName} AS BINARY)`, literal: (value) => quoteByteString(String(value)) } : null;
+    return type.charset === "utf8mb4"
+      ? { ...readAs(`CAST(${sqlName} AS BINARY)`), literal: (value) => quoteByteString(String(value)) }
+      : null;
   }
   if (family !== "json") return null;
   const printed = (sql: ByteString) => `CAST(CAST(${sql} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`;
-  return { sql: printed(sqlName), literal: (value) => printed(`CAST(_utf8mb4${quoteByteString(String(value))} AS JSON)`) };
+  return { ...readAs(printed(sqlName)), literal: (value) => printed(`CAST(_utf8mb4${quoteByteString(String(value))} AS JSON)`) };
 }
 
 function hasSameMembers(source: ColumnDefinition, target: ColumnDefinition): boolean {

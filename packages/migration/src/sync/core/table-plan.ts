@@ -53,6 +53,10 @@ export interface TablePlan {
    * target's rows hold more than the source's, or where only the server can compare a column.
    */
   readonly countsRows: boolean;
+  /** The target may find rows by their values without scanning the table. */
+  readonly hasIndex: boolean;
+  /** Every scan of the target table meets its rows in the same order, and rows that others insert meanwhile come last. */
+  readonly scansInOrder: boolean;
   /** A text that is equal for rows with the same values only. */
   readonly image: (row: Row) => string;
   /** Number of the source's column that the target counts on from (AUTO_INCREMENT); -1 when there is none. */
@@ -121,7 +125,7 @@ export function planTable(
       matches: () => ` = ${literal}`,
       introducer: "",
       comparison: null,
-      image: { sql: nameLiteral(column), literal: constant },
+      image: { sql: nameLiteral(column), literal: constant, select: nameLiteral(column), selected: constant },
     });
     targetOf.push(byName.get(column.toLowerCase()));
   }
@@ -154,6 +158,13 @@ export function planTable(
     cascades,
     countsRows:
       keyColumns === null && !cascades && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
+    hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
+    scansInOrder:
+      dialect !== "tidb" &&
+      /^innodb$/i.test(target.engine ?? "innodb") &&
+      target.partitioning === undefined &&
+      !hasPeriodKey &&
+      uniques.length === 0,
     image: imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0)),
     counterIndex: columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1,
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,

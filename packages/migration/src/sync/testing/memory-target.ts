@@ -80,6 +80,17 @@ export class MemoryServer {
     return 0;
   }
 
+  /** Answers the two questions that precede a removal from a table without a key: its first matches, or its copies of each row. */
+  select(sql: string): ResultSet {
+    const [, name = "", where = "", limit] = /FROM (\S+) .*?WHERE (.*) (?:LIMIT (\d+)|GROUP BY .*) FOR UPDATE$/s.exec(sql) ?? [];
+    const matches = this.#table(name)
+      .rows.filter(condition(where))
+      .map((row) => Object.values(row).map((text) => (text === "NULL" ? null : text)));
+    if (limit !== undefined) return { columns: [], rows: matches.slice(0, Number(limit)) };
+    const groups = [...Map.groupBy(matches, (row) => row.join()).values()];
+    return { columns: [], rows: groups.map((copies) => [...(copies[0] ?? []), String(copies.length)]) };
+  }
+
   #table(name: string): MemoryTable {
     const table = this.tables.get(name.replaceAll("`", ""));
     if (table === undefined) throw new Error(`no table ${name}`);
@@ -98,8 +109,8 @@ export class MemoryServer {
   }
 }
 
-/** Splits at commas that are outside of quotes and parentheses. */
-function splitList(text: string): string[] {
+/** Splits at separators that are outside of quotes and parentheses. */
+function splitList(text: string, separator = ","): string[] {
   const parts: string[] = [];
   let depth = 0;
   let start = 0;
@@ -110,9 +121,9 @@ function splitList(text: string): string[] {
     else if (isQuoted) continue;
     else if (char === "(") depth++;
     else if (char === ")") depth--;
-    else if (char === "," && depth === 0) {
+    else if (text.startsWith(separator, at) && depth === 0) {
       parts.push(text.slice(start, at).trim());
-      start = at + 1;
+      start = at + separator.length;
     }
   }
   return [...parts, text.slice(start).trim()];
@@ -127,7 +138,13 @@ function isCheckpoint(statement: string): boolean {
 }
 
 function condition(text: string): (row: MemoryRow) => boolean {
-  const parts = text.split(" AND ").map((part): ((row: MemoryRow) => boolean) => {
+  if (text.startsWith("IF(")) return condition(text.slice("IF(".length, -",1,0)".length));
+  const parts = splitList(text, " AND ").map((part): ((row: MemoryRow) => boolean) => {
+    if (part.includes(" OR ")) {
+      const branches = splitList(part.slice(1, -1), " OR ").map(condition);
+      return (row) => branches.some((matches) => matches(row));
+    }
+    if (part.endsWith(" IS NOT NULL")) return (row) => row[bare(part.slice(0, -" IS NOT NULL".length))] !== "NULL";
     const within = /^(\S+) IN \((.*)\)$/s.exec(part);
     if (within !== null) {
       const names = splitList((within[1] as string).replace(/^\((.*)\)$/, "$1")).map(bare);
@@ -230,7 +247,7 @@ export class MemoryTarget implements Target {
       };
       let result: T;
       try {
-        result = await body({ executeAll } as unknown as Connection);
+        result = await body({ executeAll, query: async (sql: string) => server.select(sql) } as unknown as Connection);
       } catch (error) {
         server.restore(before);
         throw error;

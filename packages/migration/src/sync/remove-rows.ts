@@ -1,0 +1,98 @@
+/**
+ * Removes many rows from a table without a key in a few scans. SQL cannot say "two copies of this row and one of that" in one
+ * statement, so the target is asked first what a DELETE would hit. Nothing relies on a rollback, which MyISAM and Aria lack.
+ */
+import type { ByteString, ResultSet } from "@skein/mysql";
+import {
+  copiesIn,
+  countQuery,
+  deleteEach,
+  isWholeList,
+  listCondition,
+  type RemovalList,
+  RowFinder,
+  roughCondition,
+  selectList,
+} from "./core/counted-rows.ts";
+import type { CountedRow } from "./core/net-changes.ts";
+import { StatementGroups } from "./core/statement-groups.ts";
+
+/** An open transaction of the target. */
+export interface RowSession {
+  query(sql: ByteString): Promise<ResultSet>;
+  execute(statements: readonly ByteString[]): Promise<void>;
+}
+
+/** A list costs two scans of the table, a single row half of one on average. */
+const listRowsMin = 4;
+/** Deleting a row and inserting it again costs about as much as scanning this many rows. */
+const rewriteCostRows = 50;
+/** Saving fewer rewrites than this is not worth scanning a table that has an index. */
+const scanSurplusMin = 1_000;
+/** Of the rows that are inserted again in one round trip. */
+const restoreBytesMax = 256 * 1024;
+
+export async function removeRows(session: RowSession, list: RemovalList): Promise<void> {
+  const { plan } = list;
+  if (list.rows.length < listRowsMin) return await session.execute(deleteEach(list));
+  if (!plan.hasIndex && (await removeFirstMatches(session, list, roughCondition(list)))) return;
+  const condition = listCondition(list);
+  if (!plan.hasIndex && (await removeFirstMatches(session, list, condition))) return;
+
+  const { rows: groups } = await session.query(countQuery(plan, condition));
+  if (groups.every((group) => group.at(-1) === "1")) {
+    return await session.execute([`DELETE FROM ${plan.target} WHERE ${condition} LIMIT ${groups.length}`]);
+  }
+  const finder = new RowFinder(list);
+  const surplus = new Map<CountedRow, number>();
+  let surplusCount = 0;
+  for (const group of groups) {
+    const row = finder.find(group);
+    if (row === null || surplus.has(row)) return await session.execute(deleteEach(list));
+    const copies = Math.max(0, Number(group.at(-1)) - row.count);
+    surplus.set(row, copies);
+    surplusCount += copies;
+  }
+  if (plan.hasIndex && surplusCount >= scanSurplusMin && (await removeFirstMatches(session, list, condition))) return;
+
+  // A row with few surviving copies is deleted with the list, and those are inserted again. One with many gets its own DELETE.
+  const tableRowsMin = surplusCount + copiesIn(list);
+  const { listed = [], single = [] } = Object.groupBy(surplus.keys(), (row) =>
+    (surplus.get(row) ?? 0) * rewriteCostRows <= tableRowsMin ? "listed" : "single",
+  );
+  if (listed.length > 0) await session.execute([`DELETE FROM ${plan.target} WHERE ${listCondition({ ...list, rows: listed })}`]);
+  await session.execute(deleteEach({ ...list, rows: single }));
+  await restore(session, { ...list, rows: listed.map((counted) => ({ row: counted.row, count: surplus.get(counted) ?? 0 })) });
+}
+
+/**
+ * The source changes rows in storage order, which the target mostly shares: then the first matches of a scan are exactly the copies
+ * to remove, and the scan ends with them. Returns false, with nothing changed, if they are not.
+ */
+async function removeFirstMatches(session: RowSession, list: RemovalList, condition: ByteString): Promise<boolean> {
+  const { plan } = list;
+  if (!plan.scansInOrder) return false;
+  // IF hides the condition from the optimizer, so both statements scan the table itself and meet its rows in the same order.
+  const firstMatches = `WHERE IF(${condition},1,0) LIMIT ${copiesIn(list)}`;
+  const { rows } = await session.query(`SELECT ${selectList(plan)} FROM ${plan.target} USE INDEX () ${firstMatches} FOR UPDATE`);
+  if (!isWholeList(list, rows)) return false;
+  await session.execute([`DELETE FROM ${plan.target} ${firstMatches}`]);
+  return true;
+}
+
+async function restore(session: RowSession, { plan, rows, limits }: RemovalList): Promise<void> {
+  let inserts = new StatementGroups(limits);
+  let bytes = 0;
+  for (const { row, count } of rows) {
+    const rowBytes = plan.image(row).length;
+    for (let left = count; left > 0; left--) {
+      inserts.add("insert", plan, row, "");
+      bytes += rowBytes;
+      if (bytes < restoreBytesMax) continue;
+      await session.execute(inserts.statements());
+      inserts = new StatementGroups(limits);
+      bytes = 0;
+    }
+  }
+  await session.execute(inserts.statements());
+}
