@@ -8,6 +8,7 @@
  *
  * Connections are in "bytes" mode: statements and values are ByteStrings.
  */
+
 import { Backoff, isCodedError, Semaphore, type World } from "@skein/base";
 import {
   type Connection,
@@ -22,6 +23,7 @@ import { dmErrors } from "../errors.ts";
 import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
+import { strictMode } from "./core/strictness.ts";
 import { takeOverSource } from "./take-over.ts";
 import { StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
@@ -96,14 +98,6 @@ export interface Target extends AsyncDisposable {
   /** Without a fence: creating what exists already harms nobody (`CREATE TABLE IF NOT EXISTS` in the meta schema). */
   ensure(statements: readonly string[], signal?: AbortSignal): Promise<void>;
 }
-
-/** What every session here needs so that values arrive as they left: zero dates, 31 February and id 0 are data, truncation is an error. */
-const sessionBase: Readonly<Record<string, string>> = {
-  sql_mode: "STRICT_TRANS_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
-  time_zone: "+00:00",
-  foreign_key_checks: "0",
-  unique_checks: "1",
-};
 
 export async function openTarget(world: World, config: TargetConfig, options: TargetOptions): Promise<Target> {
   const control = await openControl(world, config, options.signal);
@@ -306,10 +300,13 @@ class FencedTarget implements Target {
         if (options.hasRun !== undefined && (await options.hasRun(signal))) return true;
         unanswered = null;
       }
-      const runner = await this.#connect(signal);
+      const runner = await this.#connect("ddl", signal);
       try {
         // Members, defaults and comments are characters, not bytes: the server has to know their charset.
         await runner.execute("SET NAMES utf8mb4", signal);
+        // A key that MySQL adds on its own would collide with the source's later ones. Older servers lack the setting.
+        if (this.flavor === "mysql")
+          await runner.execute("SET SESSION sql_generate_invisible_primary_key = 0", signal).catch(ignoreServerRefusal);
         if (options.schema !== undefined && options.schema !== "") await runner.execute(`USE ${nameLiteral(options.schema)}`, signal);
         for (const assignment of options.assignments ?? []) await runner.execute(`SET SESSION ${assignment}`, signal);
         try {
@@ -440,24 +437,28 @@ class FencedTarget implements Target {
   async #take(signal: AbortSignal): Promise<Connection> {
     for (;;) {
       const connection = this.#idle.pop();
-      if (connection === undefined) return await this.#connect(signal);
+      if (connection === undefined) return await this.#connect("transactions", signal);
       if (connection.isOpen) return connection;
       this.#drop(connection);
     }
   }
 
   /** A connection that is in the fence's list before it writes for the first time. */
-  async #connect(signal: AbortSignal): Promise<Connection> {
+  async #connect(purpose: "transactions" | "ddl", signal: AbortSignal): Promise<Connection> {
     const connection = await openConnection(this.#world, this.#config.endpoint, {
       mode: "bytes",
       signal,
       session: {
-        ...sessionBase,
+        foreign_key_checks: "0",
+        unique_checks: "1",
         ...(this.isTiDB ? { tidb_txn_mode: "pessimistic" } : {}),
         // What the source holds may be older than its checks.
         ...(this.flavor === "mariadb" ? { check_constraint_checks: "0" } : {}),
         ...this.#config.session,
+        sql_mode: `${this.#config.session?.["sql_mode"] ?? strictMode},NO_AUTO_VALUE_ON_ZERO`.replace(/^,/, ""),
         time_zone: "+00:00",
+        // Statements are sent ahead of their answers. After a deadlock has ended the transaction, the rest must not commit one by one.
+        autocommit: purpose === "ddl" ? "1" : "0",
       },
     });
     this.#open.add(connection);

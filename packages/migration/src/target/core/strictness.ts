@@ -9,7 +9,7 @@ import { type ColumnDefinition, type ColumnType, type TableDefinition, type Type
 
 /** Zero dates, 31 February and id 0 are data in both. */
 export const lenientMode = "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES";
-export const strictMode = `STRICT_TRANS_TABLES,${lenientMode}`;
+export const strictMode = `STRICT_ALL_TABLES,${lenientMode}`;
 
 /** Every column of the target takes whatever the source's column of that name holds. `added`: columns that the route fills, in lower case. */
 export function takesSameValues(source: TableDefinition, target: TableDefinition, added: ReadonlySet<string> = new Set()): boolean {
