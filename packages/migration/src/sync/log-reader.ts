@@ -345,7 +345,7 @@ export class LogReader {
     if (action === "insert" ? rows.ignoresInsert : action === "update" ? rows.ignoresUpdate : rows.ignoresDelete) return null;
     guard.observe(at, event.timestamp);
     let changes: readonly Row[] = rows.decoder.decode(event);
-    if (rows.plan.identity === null) {
+    if (rows.plan.identity === null || rows.plan.hasStricterKey) {
       const key = keyOf(state.schema, state.table);
       const perChange = action === "update" ? 2 : 1;
       const before = transaction.changes.get(key) ?? 0;
@@ -357,13 +357,15 @@ export class LogReader {
     if (this.#committedMs === 0) this.#committedMs = event.timestamp * 1000;
     const isSafe = guard.isSafe || (state.safeUntil !== null && order.isWithin(at, state.safeUntil));
     const facts = { isSafe, sizeBytes: event.sizeBytes, committedMs: this.#committedMs };
+    // With foreign_key_checks = 0 the source cascaded nothing.
+    const plan = rows.plan.cascades && !event.foreignKeyChecks && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {
       const kept = rows.filter === null ? run.rows : keptRows(run.action, run.rows, rows.filter);
       if (kept.length === 0) continue;
       isEmpty = false;
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
-      applier.addRows(run.action, rows.plan, kept, facts);
+      applier.addRows(run.action, plan, kept, facts);
     }
     if (isEmpty) return null;
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);

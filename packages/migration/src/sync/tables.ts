@@ -2,6 +2,7 @@
  * What is known of every table that the binlog names: its structure at the present position, its place in the target, how its
  * rows are decoded and written, and what of it is filtered.
  */
+
 import {
   type Connection,
   createRowDecoder,
@@ -28,6 +29,7 @@ import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { firstStructure, lacksCharset, withFoundCharsets, withLoggedCharsets, withSourceCharsets } from "./core/first-structure.ts";
+import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
@@ -99,8 +101,8 @@ export class Tables {
   /** Structures that were read and are not in the checkpoint yet. */
   readonly #unsaved = new Map<string, TableDefinition>();
 
-  /** Tables of the target that a foreign key may change, or change others through; null: not asked since the last DDL. */
-  #cascades: ReadonlySet<string> | null = null;
+  /** Of the target's tables, by `keyOf`; null: not asked since the last DDL. */
+  #roles: ReadonlyMap<string, ForeignKeyRole> | null = null;
 
   constructor(options: TablesOptions) {
     this.#options = options;
@@ -164,7 +166,7 @@ export class Tables {
   forget(): void {
     this.#states.clear();
     this.#targets.clear();
-    this.#cascades = null;
+    this.#roles = null;
   }
 
   async targetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
@@ -197,6 +199,7 @@ export class Tables {
       if (decision === "error") throw dmErrors.eventFilter([eventType, quoteTable(schema, table)]);
       return decision === "ignore";
     };
+    this.#roles ??= await this.#readRoles(signal);
     const copied = copy?.table(schema, table) ?? null;
     return {
       schema,
@@ -207,7 +210,7 @@ export class Tables {
           definition,
           target,
           route.extracted,
-          (await this.#cascading(signal)).has(keyOf(route.schema, route.table)),
+          this.#roles.get(keyOf(route.schema, route.table)) ?? "none",
           this.#options.target.isTiDB ? "tidb" : this.#options.target.flavor,
         ),
         decoder: createRowDecoder(map, definition),
@@ -231,24 +234,21 @@ export class Tables {
     return withFoundCharsets(definition, present);
   }
 
-  async #cascading(signal: AbortSignal): Promise<ReadonlySet<string>> {
-    if (this.#cascades !== null) return this.#cascades;
-    if (await logsCascades(await this.#options.source(), signal)) {
-      this.#cascades = new Set();
-      return this.#cascades;
-    }
+  async #readRoles(signal: AbortSignal): Promise<ReadonlyMap<string, ForeignKeyRole>> {
+    if (await logsCascades(await this.#options.source(), signal)) return new Map();
     const { rows } = await this.#options.target.query(
-      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS " +
-        "WHERE DELETE_RULE IN (_utf8mb4'CASCADE', _utf8mb4'SET NULL', _utf8mb4'SET DEFAULT') OR UPDATE_RULE IN (_utf8mb4'CASCADE', _utf8mb4'SET NULL', _utf8mb4'SET DEFAULT')",
+      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
       signal,
     );
-    const found = new Set<string>();
-    for (const [schema, table, referencedSchema, referenced] of rows) {
-      found.add(keyOf(textOf(schema ?? ""), textOf(table ?? "")));
-      found.add(keyOf(textOf(referencedSchema ?? ""), textOf(referenced ?? "")));
-    }
-    this.#cascades = found;
-    return found;
+    return foreignKeyRoles(
+      rows.map((row) => {
+        const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
+        return {
+          tables: [keyOf(schema, table), keyOf(parentSchema, parent)],
+          cascades: rules.some((rule) => /^(?:CASCADE|SET)/.test(rule)),
+        };
+      }),
+    );
   }
 
   async #definitionFor(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {

@@ -56,7 +56,7 @@ interface Item {
 
 export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
   const ordered: LaneWork = { items: [], serial: changes.serial, counted: changes.counted, passing: [] };
-  const isOnce = changes.serial.length > 0 || changes.counted.size > 0;
+  let isOnce = changes.serial.length > 0 || changes.counted.size > 0;
   const free: Item[] = [];
   for (const { entries, isSafe } of changes.tables.values()) {
     const items: Item[] = [];
@@ -68,6 +68,8 @@ export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
         if (!isSafe) continue; // came and went
       } else if (entry.after !== null) passing.put(entry.after.plan, entry.after.row);
       items.push({ entry, isSafe });
+      // A replay could meet a unique value that has moved to another row since, and could not tell that from a real collision.
+      isOnce ||= entry.plan.hasStricterKey;
       uniques ||= entry.plan.uniques.length;
     }
     if (passing.highest !== null) ordered.passing.push(passing.highest);
@@ -123,9 +125,12 @@ class PlannedLane implements Lane {
   }
 }
 
-function sourceTables({ serial, counted }: LaneWork): SourceTable[] {
+function sourceTables({ items, serial, counted }: LaneWork): SourceTable[] {
   const plans = new Set(counted.keys());
   for (const { plan } of serial) plans.add(plan);
+  for (const { entry } of items) {
+    if (entry.plan.hasStricterKey) plans.add(entry.plan).add(entry.after?.plan ?? entry.plan);
+  }
   const found = new Map<string, SourceTable>();
   for (const { sourceSchema: schema, sourceTable: table } of plans) found.set(keyOf(schema, table), { schema, table });
   return [...found.values()];

@@ -39,10 +39,10 @@ export function isValueList({ key, hasStricterKey }: TablePlan): boolean {
 }
 
 /** By its collation alone a column may find another row of the source: that has an index, and then every byte counts. */
-function sameBytes({ hasStricterKey }: TablePlan, column: PlanColumn, row: Row): ByteString {
+function sameBytes({ key, hasStricterKey }: TablePlan, column: PlanColumn, row: Row): ByteString {
   const { comparison, image } = column;
   const value = valueOf(column, row);
-  if (!hasStricterKey || value === null || image === null || comparison === null || comparison.dropsBlanks) return "";
+  if ((key !== null && !hasStricterKey) || value === null || image === null || comparison === null || comparison.dropsBlanks) return "";
   return ` AND ${image.sql} = ${image.literal(value)}`;
 }
 

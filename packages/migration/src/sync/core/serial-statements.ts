@@ -11,9 +11,9 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
     const safe = (isSafe || isRepeat) && !plan.plainInserts;
     if (before === null) writer.put(plan, after as Row, safe);
     else if (after === null) writer.remove(plan, before);
-    else if (plan.keepsRowStart) {
+    else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
       writer.remove(plan, before);
-      writer.put(plan, after, false);
+      writer.put(plan, after, safe);
     } else {
       writer.update(plan, before, after);
       // The row may have gone on to a later state; its image has to be there for what follows.

@@ -2,6 +2,7 @@
  * How rows of one source table become rows of one target table: which values go where, how each is written as SQL, what
  * identifies a row in the target, and which of its values another row must not have at the same time.
  */
+
 import {
   type ByteString,
   type ColumnDefinition,
@@ -16,6 +17,7 @@ import {
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { strictMode, takesSameValues } from "../../target/core/strictness.ts";
+import type { ForeignKeyRole } from "./foreign-key-roles.ts";
 import { type PlanColumn, planColumn } from "./plan-column.ts";
 
 export interface UniqueKey {
@@ -98,7 +100,7 @@ export function planTable(
   source: TableDefinition,
   target: TableDefinition,
   extracted: readonly ExtractedValue[] = [],
-  cascades = false,
+  role: ForeignKeyRole = "none",
   dialect: DdlDialect = "mariadb",
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
@@ -155,9 +157,9 @@ export function planTable(
     columns,
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
-    cascades,
+    cascades: role === "cascades",
     countsRows:
-      keyColumns === null && !cascades && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
+      keyColumns === null && role === "none" && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
     hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
     scansInOrder:
       dialect !== "tidb" &&
@@ -174,7 +176,7 @@ export function planTable(
     // Only the last state of a sequence counts.
     identity: isSequence
       ? () => 0
-      : keyColumns === null || cascades
+      : keyColumns === null || role !== "none"
         ? null
         : identityOf(keyColumns.map((part) => columns[part] as PlanColumn)),
     uniques: uniques.flatMap((unique) => {
