@@ -124,7 +124,13 @@ export {
   statementTables,
   withDefaultSchema,
 } from "./ddl/core/statement-operations.ts";
-export { definitionToStatement, type TargetOptions, type TargetTable, targetCreateTable } from "./ddl/core/target-table.ts";
+export {
+  definitionToStatement,
+  type TargetOptions,
+  type TargetTable,
+  targetCreateTable,
+  withHashedParts,
+} from "./ddl/core/target-table.ts";
 export { binlogErrors } from "./errors.ts";
 export {
   emptyGtidSet,

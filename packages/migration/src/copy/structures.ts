@@ -131,7 +131,10 @@ export async function prepareTargetTable(
       ),
     );
   }
-  const isLenient = takesSameValues(definition, found.definition, new Set(constants.map((column) => column.toLowerCase())));
+  // Servers print an emoji in an ENUM or SET as "?", so equal definitions do not prove that the target has the member.
+  const mayLackMembers = definition.columns.some(({ type }) => type.members?.some((member) => member.includes("?")));
+  const isLenient =
+    !mayLackMembers && takesSameValues(definition, found.definition, new Set(constants.map((column) => column.toLowerCase())));
   // With INSERT the server says which two rows its key takes for the same.
   const isStricter = hasStricterKey(definition, found.definition, dialectOf(target));
   const onlyInserts = takesOnlyInserts(found.definition) || isStricter;

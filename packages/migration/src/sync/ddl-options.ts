@@ -1,4 +1,5 @@
 /** What those who carry DDL out share. */
+
 import type { Logger } from "@skein/base";
 import type { Connection, SchemaTracker, TrackedChange } from "@skein/mysql";
 import type { EventFilter } from "../filter/core/event-filter.ts";
@@ -8,6 +9,7 @@ import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { Target } from "../target/target.ts";
 import type { Operators } from "./core/operators.ts";
 import type { LogHistory } from "./log-history.ts";
+import type { PendingAlters } from "./pending-alters.ts";
 import type { Tables } from "./tables.ts";
 
 export interface DdlHandlerOptions {
@@ -15,6 +17,7 @@ export interface DdlHandlerOptions {
   /** In text mode, with the clock of UTC; opened again when it was lost. */
   readonly source: () => Promise<Connection>;
   readonly history: Pick<LogHistory, "since">;
+  readonly pending: PendingAlters;
   readonly target: Target;
   readonly tracker: SchemaTracker;
   readonly tables: Tables;

@@ -3,6 +3,7 @@
  * text and under the session that the log tells; what the target's dialect, a filter, an online schema change or an operator needs
  * otherwise is taken apart and printed anew (`rebuilt-ddl.ts`). Either runs when everything before it is applied.
  */
+
 import {
   type DdlStatement,
   ddlEventTypes,
@@ -23,11 +24,12 @@ import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
-import { treatmentOf } from "./core/statement-treatment.ts";
+import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { concernedNames, type PlaceName, valueOfItsOwn, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
+import { watchDroppedRows } from "./dropped-rows.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
@@ -107,7 +109,7 @@ export class DdlHandler {
   }
 
   async #treat(outline: StatementOutline, event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<DdlOutcome> {
-    const { log } = this.#options;
+    const { log, tables } = this.#options;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
@@ -115,7 +117,8 @@ export class DdlHandler {
         log.debug("a statement is passed over", { why: treatment.why, sql });
         return nothingDone;
       case "refuse":
-        if (isSystemSchema(event.schema)) return nothingDone;
+        if (isSystemSchema(event.schema) && !qualifiedTables(event.sql).some(({ schema, name }) => tables.isWanted(schema, name)))
+          return nothingDone;
         throw dmErrors.statementInBinlog([sql]);
       case "unknown":
         return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
@@ -166,6 +169,7 @@ export class DdlHandler {
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
     }
     const way = this.#way(outline, names, event, sqlMode);
+    if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
       log.debug("temporary tables are renamed, which are their session's alone", { sql });
@@ -189,6 +193,7 @@ export class DdlHandler {
       }
       case "rebuilt":
         log.debug("a statement is taken apart", { why: way.why, sql });
+        if (this.#isLetPass(event, sqlMode)) await this.#refuseOwnValues(outline, names, signal);
         return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
       case "asWritten":
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
@@ -203,6 +208,12 @@ export class DdlHandler {
       default:
         return way satisfies never;
     }
+  }
+
+  /** MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists: its columns then say nothing about the rows that follow. */
+  async #createsNothing({ what, ifExists }: StatementOutline, [table]: readonly PlaceName[], signal: AbortSignal): Promise<boolean> {
+    if (this.#options.flavor !== "mysql" || !what.startsWith("create table") || !ifExists || table === undefined) return false;
+    return !this.#steps.isRepeat && (await this.#readBack.isThere(table, signal));
   }
 
   async #areThere(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {
@@ -276,8 +287,9 @@ export class DdlHandler {
       charset,
     );
     await this.#options.beforeExecute();
-    await this.#refuseOwnValues(outline, names, route, signal);
+    await this.#refuseOwnValues(outline, names, signal);
     const before = await this.#readBack.before(names, signal);
+    const checkSurvivors = await watchDroppedRows(this.#options, event.sql, [...before.values()][0]?.tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const session = writtenSession(event, {
       defaults: await this.#defaults(signal),
@@ -319,6 +331,7 @@ export class DdlHandler {
         new Error(`the target took it for done in part, and lacks ${missing.join(", ")}; add them there, and use \`binlog skip\``),
       );
     }
+    await checkSurvivors?.();
     const [place] = names;
     if (place !== undefined && numbersRows(outline, before.get(keyOf(place.schema, place.name))?.tracked)) {
       const to = route(place.schema, place.name);
@@ -337,17 +350,14 @@ export class DdlHandler {
   }
 
   /** Old rows whose new values each server makes up for itself. */
-  async #refuseOwnValues(
-    outline: StatementOutline,
-    names: readonly PlaceName[],
-    route: (schema: string, name: string) => PlaceName,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #refuseOwnValues(outline: StatementOutline, names: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const own = valueOfItsOwn(outline);
     const [table] = names;
-    if (own === null || table === undefined) return;
-    const to = route(table.schema, table.name);
-    if (!(await this.#readBack.hasRows(to, signal))) return;
+    const { tables, router, beforeExecute } = this.#options;
+    if (own === null || table === undefined || !tables.isWanted(table.schema, table.name)) return;
+    await beforeExecute();
+    const to = router.route(table.schema, table.name);
+    if (!(await this.#readBack.hasRows({ schema: to.schema, name: to.table }, signal))) return;
     throw dmErrors.ddlJob(
       [`ALTER TABLE ${table.schema}.${table.name}`],
       new Error(

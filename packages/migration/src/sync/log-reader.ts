@@ -84,6 +84,11 @@ export class LogReader {
     this.#file = options.start.file;
   }
 
+  /** Where the transaction at hand begins. */
+  get position(): Position {
+    return this.#transaction?.start ?? this.#options.applier.applied;
+  }
+
   /** `follow` returns at the next end of a transaction. */
   stop(): void {
     this.#isStopAsked = true;

@@ -4,6 +4,7 @@
  *
  *   split → online tools → block-allow-list (not tracked) → event filter (tracked) → tracker → route → target
  */
+
 import { isCodedError } from "@skein/base";
 import {
   type AlterTable,
@@ -29,6 +30,7 @@ import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { bytesOf, nameLiteral, textLiteral } from "../target/core/meta-tables.ts";
+import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
@@ -233,8 +235,9 @@ export class RebuiltDdl {
     await this.#options.beforeExecute();
     const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
     if (statement.kind === "alterTable") await this.#refuseNumbersFromTexts(statement, names[0], event, signal);
+    if (statement.kind === "alterTable" && this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
     const changes = this.#track(statement, event);
-    const sql = this.#print(statement, routed, event, isSpelledOut);
+    const sql = this.#print(statement, await this.#adapted(routed, before, signal), event, isSpelledOut);
     let outcome: StepOutcome = "ran";
     if (sql !== "") {
       const assignments = rebuiltSession(event, {
@@ -268,6 +271,14 @@ export class RebuiltDdl {
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  async #adapted(routed: DdlStatement, before: TableDefinition | undefined, signal: AbortSignal): Promise<DdlStatement> {
+    const { flavor, router, tables, tracker } = this.#options;
+    if (flavor !== "mariadb" || this.#dialect !== "mysql" || before === undefined) return routed;
+    const to = router.route(before.schema, before.name);
+    const target = await tables.targetDefinition(to.schema, to.table, signal);
+    return target === null ? routed : alterForMysql(routed, { before, after: tracker.table(before.schema, before.name) ?? before, target });
   }
 
   /** Has the tracker know what a table gets that says no character set. True: the target's schema would give it another one. */
@@ -372,4 +383,19 @@ export class RebuiltDdl {
       throw error;
     }
   }
+}
+
+/** Each family has its own hash for texts, so partitions of one name hold different rows. */
+function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinition | undefined, event: QueryEvent): void {
+  const [, key] = /^\s*(?:PARTITION BY )?(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(table?.partitioning ?? "") ?? [];
+  const movesRows = changes.some(
+    (change) => change.kind === "exchangePartition" || (change.kind === "truncatePartition" && change.names.length > 0),
+  );
+  if (key === undefined || !movesRows) return;
+  throw dmErrors.ddlJob(
+    [event.sql.slice(0, 500)],
+    new Error(
+      `PARTITION BY KEY (${key}) may place rows in other partitions in the target; make the same change to its rows by hand and use \`binlog skip\``,
+    ),
+  );
 }

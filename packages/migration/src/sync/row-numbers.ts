@@ -12,7 +12,12 @@ export function numbersRows(
   { what, saysAutoIncrement }: Pick<StatementOutline, "what" | "saysAutoIncrement">,
   before: TableDefinition | undefined,
 ): boolean {
-  if (what !== "alter table" || !saysAutoIncrement || before === undefined) return false;
+  return what === "alter table" && saysAutoIncrement && before !== undefined && lacksOrder(before);
+}
+
+/** Whether two servers may store the table's rows in different orders. */
+export function lacksOrder(before: TableDefinition): boolean {
+  if (!/^innodb$/i.test(before.engine ?? "innodb")) return true;
   const isNullable = (name: string | null) => before.columns.find((column) => column.name === name)?.nullable ?? true;
   // By such a key the rows are in the same order everywhere.
   return !before.indexes.some(
@@ -55,7 +60,7 @@ export async function checkNumbers(
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} had no key, and may have got other numbers than in the source; give each row its number by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} had no key that orders them, and may have got other numbers than in the source; give each row its number by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }

@@ -1,7 +1,10 @@
 /** The character set that a table of the source gets when its statement says none: that of its schema, which the target's need not share. */
+
 import { type Connection, quoteText } from "@skein/mysql";
+import type { Router } from "../filter/core/router.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import type { PendingAlters } from "./pending-alters.ts";
 
 export interface Charset {
   readonly charset: string;
@@ -10,6 +13,8 @@ export interface Charset {
 
 export interface SchemaCharsetsOptions {
   readonly source: () => Promise<Connection>;
+  readonly pending: PendingAlters;
+  readonly router: Router;
   readonly target: Target;
 }
 
@@ -26,7 +31,18 @@ export class SchemaCharsets {
 
   /** Of a schema of the source; null when it has none of that name any more. */
   async source(schema: string, signal: AbortSignal): Promise<Charset | null> {
-    return this.#followed.get(schema) ?? (await this.#ofSource(schema, signal));
+    const followed = this.#followed.get(schema);
+    if (followed !== undefined) return followed;
+    const { pending, router } = this.#options;
+    const present = await this.#ofSource(schema, signal);
+    const there = await this.#ofTarget(router.routeSchema(schema), signal);
+    if (present === null || there === null || present.collation === there.collation) return present;
+    // Until a later ALTER DATABASE is replicated, the target's schema has what the source's had.
+    const isAlteredLater = (await pending.list(signal)).some(
+      (later) =>
+        later.kind === "alterDatabase" && later.name === schema && (later.options.charset ?? later.options.collation) !== undefined,
+    );
+    return isAlteredLater ? there : present;
   }
 
   /** What has to be spelled out for a table of `schema` that is made in `to`; null when both schemas mean the same. */

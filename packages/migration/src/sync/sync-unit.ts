@@ -9,6 +9,7 @@
  * While one batch is under way the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
  */
+
 import { type Logger, TaskGroup, type World } from "@skein/base";
 import {
   type BinlogEvent,
@@ -40,6 +41,7 @@ import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
+import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
 import { differInDefaults, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
@@ -213,7 +215,11 @@ class Syncer implements SyncUnit {
     const router = this.#router();
     const filter = createTableFilter(config.blockAllowList, { caseSensitive });
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
+    const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal));
+    const position = () => this.#reader?.position ?? start;
+    const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
     const tables = new Tables({
+      pending,
       source: () => this.#source.get(signal),
       target,
       order,
@@ -255,9 +261,9 @@ class Syncer implements SyncUnit {
     });
     this.#applier = applier;
     this.#progress.begin(master, target, applier);
-    const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal));
     const statements = new Statements({
       ddl: {
+        pending,
         history,
         flavor,
         source: () => this.#source.get(signal),

@@ -31,9 +31,11 @@ import type { Target } from "../target/target.ts";
 import { firstStructure, lacksCharset, withFoundCharsets, withLoggedCharsets, withSourceCharsets } from "./core/first-structure.ts";
 import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
+import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
+import type { PendingAlters } from "./pending-alters.ts";
 
 /** Of the full copy: what was copied when. */
 export interface CopyWatermarks {
@@ -80,6 +82,7 @@ export interface TablesOptions {
   readonly source: () => Promise<Connection>;
   readonly target: Target;
   readonly order: LogOrder;
+  readonly pending: PendingAlters;
   readonly tracker: SchemaTracker;
   readonly sourceFlavor: "mysql" | "mariadb";
   readonly filter: TableFilter;
@@ -150,7 +153,9 @@ export class Tables {
     const now = renamed ?? { schema, name: table };
     const present = known === null ? await this.#fromSource(now.schema, now.name, signal) : null;
     const target = known === null ? await this.#likeTarget(schema, table, signal) : null;
-    const definition = known ?? (target !== null ? withSourceCharsets(target, present) : renamed === null ? present : null);
+    const definition =
+      known ??
+      (target !== null ? withSourceCharsets(target, await this.#asItWas(present, target, signal)) : renamed === null ? present : null);
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
   }
@@ -230,7 +235,7 @@ export class Tables {
     const { schema, name } = definition;
     if (!definition.columns.some(lacksCharset)) return definition;
     const present = await this.#fromSource(schema, name, signal);
-    if (present === null || (await this.#changedSeconds(schema, name, signal)) > loggedSeconds) return definition;
+    if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, signal)) > loggedSeconds) return definition;
     return withFoundCharsets(definition, present);
   }
 
@@ -259,14 +264,17 @@ export class Tables {
       return tracked;
     }
     const present = await this.#fromSource(schema, table, signal);
-    const definition = firstStructure({
-      map,
-      loggedSeconds,
-      present: present === null ? null : { definition: present, sinceSeconds: await this.#changedSeconds(schema, table, signal) },
-      target: await this.#likeTarget(schema, table, signal),
-    });
+    const target = await this.#likeTarget(schema, table, signal);
+    const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, signal);
+    const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(present, target, signal);
+    const definition = firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
+  }
+
+  async #asItWas(present: TableDefinition | null, target: TableDefinition | null, signal: AbortSignal): Promise<TableDefinition | null> {
+    if (present === null || target === null || !encodeDifferently(present, target)) return present;
+    return withPastEncodings(present, target, await this.#options.pending.list(signal));
   }
 
   #known(schema: string, table: string): TableDefinition | null {
@@ -300,13 +308,15 @@ export class Tables {
   }
 
   /** When the source's table got its present structure, as far as the server says. */
-  async #changedSeconds(schema: string, table: string, signal: AbortSignal): Promise<number> {
+  async #changedSeconds(schema: string, table: string, loggedSeconds: number, signal: AbortSignal): Promise<number> {
     const source = await this.#options.source();
     const { rows } = await source.query(
       `SELECT UNIX_TIMESTAMP(CREATE_TIME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(table)}`,
       signal,
     );
     const [seconds] = rows[0] ?? [];
+    // Within one second only the binlog knows which came first.
+    if (Number(seconds) === loggedSeconds && isReplaced(schema, table, await this.#options.pending.list(signal))) return loggedSeconds + 1;
     return seconds === null || seconds === undefined ? Number.POSITIVE_INFINITY : Number(seconds);
   }
 

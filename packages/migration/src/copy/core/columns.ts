@@ -55,21 +55,39 @@ export function copyColumns(
   takesRowStart = false,
 ): CopyColumns | ColumnMismatch {
   const targets = new Map((target ?? source).columns.map((column) => [column.name.toLowerCase(), column]));
-  const columns = source.columns.filter((column) => !isMade(column, takesRowStart));
+  // A generated column that the target stores as a plain one is data like any other.
+  const columns = source.columns.filter((column) =>
+    column.generated === undefined ? !isMade(column, takesRowStart) : targets.has(column.name.toLowerCase()),
+  );
   const missing = [...columns.map(({ name }) => name), ...constants].filter((name) => target !== null && !targets.has(name.toLowerCase()));
   if (missing.length > 0) return { missing };
   const written = columns.filter((column) => {
     const there = targets.get(column.name.toLowerCase());
     return there === undefined || !isMade(there, takesRowStart);
   });
-  const encoded = written.map((column) => encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column));
+  const numbered = new Set(written.filter((column) => target !== null && needsNumbers(column, targets.get(column.name.toLowerCase()))));
+  const encoded = written.map(
+    (column): EncodedColumn =>
+      numbered.has(column) ? { kind: "plain", introducer: "" } : encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column),
+  );
   return {
-    select: written.map((column) => (column.type.name === "float" ? `${nameOf(column.name)} + 0e0` : nameOf(column.name))).join(", "),
+    select: written
+      .map((column) => nameOf(column.name) + (numbered.has(column) ? " + 0" : column.type.name === "float" ? " + 0e0" : ""))
+      .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
     encoded,
-    isPlain: encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
-    isBytes: encoded.every(({ introducer }) => introducer === ""),
+    isPlain: numbered.size === 0 && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
+    isBytes: numbered.size === 0 && encoded.every(({ introducer }) => introducer === ""),
   };
+}
+
+/** An ENUM or SET with the member '' prints different values alike. */
+function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
+  return (
+    type.members?.includes("") === true &&
+    type.name === target?.type.name &&
+    type.members.every((member, at) => member === target.type.members?.[at])
+  );
 }
 
 function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition): EncodedColumn {

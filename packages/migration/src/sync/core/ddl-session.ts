@@ -30,6 +30,7 @@ export interface SessionOptions {
 const portableModes: ReadonlySet<string> = new Set([
   "ALLOW_INVALID_DATES",
   "ERROR_FOR_DIVISION_BY_ZERO",
+  "NO_AUTO_VALUE_ON_ZERO",
   "NO_ENGINE_SUBSTITUTION",
   "NO_UNSIGNED_SUBTRACTION",
   "NO_ZERO_DATE",
@@ -103,7 +104,11 @@ function utf8mb4Of({ defaultCollations }: QueryEvent, collationNames: ReadonlyMa
 
 function timeOf(event: QueryEvent, timezone: string): string[] {
   const fraction = event.microseconds === 0 ? "" : `.${String(event.microseconds).padStart(6, "0")}`;
-  return [`TIMESTAMP = ${event.timestamp}${fraction}`, `time_zone = '${timezone}'`];
+  return [
+    `TIMESTAMP = ${event.timestamp}${fraction}`,
+    `time_zone = '${timezone}'`,
+    ...(event.timeLocale > 0 ? [`lc_time_names = ${event.timeLocale}`] : []),
+  ];
 }
 
 /** How rows are numbered, and where tables are kept that do not say it. */

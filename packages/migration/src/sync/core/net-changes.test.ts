@@ -98,6 +98,13 @@ describe("statements", () => {
     ]);
   });
 
+  test("S15: rows of a table with a stricter key are never replayed", () => {
+    const stricter = plan("CREATE TABLE c (id INT PRIMARY KEY, u INT)", "CREATE TABLE c (id INT PRIMARY KEY, u INT UNIQUE)");
+    const changes = new NetChanges();
+    for (let id = 0; id < 20; id++) changes.insert(stricter, [id, id], false);
+    expect(planBatch(changes, limits).map(({ onceTables }) => onceTables)).toEqual([[{ schema: "s", table: "c" }]]);
+  });
+
   test("values: quotes, bytes, charsets of both sides, floats, negative zero, generated columns, keys of several columns", () => {
     const source =
       "CREATE TABLE t (a VARCHAR(9) CHARACTER SET latin1 NOT NULL, b BIGINT UNSIGNED NOT NULL, f FLOAT, j JSON, g INT GENERATED ALWAYS AS (b) STORED, e ENUM('x'), d DECIMAL(9,2), PRIMARY KEY (a,b)) DEFAULT CHARSET=utf8mb4";
@@ -252,7 +259,7 @@ function randomChange(source: ModelTable, random: Random): { readonly before: Ro
   const row: Row = [
     id,
     random.chance(0.2) ? null : random.below(25),
-    random.chance(0.2) ? null : random.pick(["a", "A", "b", "B", "c ", "ä", "d"]),
+    random.chance(0.2) ? null : random.pick(["a", "A", "b", "B", "c ", "\xc3\xa4", "d"]),
     random.below(5),
   ];
   const before = source.rows.get(id) ?? null;

@@ -64,21 +64,30 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const numberOf = target !== undefined && hasSameMembers(source, target) ? memberNumber(target) : null;
   const changes = target === undefined ? null : changesValue(source, target);
   const isUnknown = lacksCharset(source) && target !== undefined;
+  const isWidenedFloat = source.type.name === "float" && target?.type.name === "double";
+  const isUtf8 = isText && source.type.charset?.startsWith("utf8") === true;
+  const isStoredAsText =
+    typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";
+  const asText = !isStoredAsText || family !== "fixedBytes" ? null : source.type.name === "uuid" ? uuidText : addressText;
   const literal = (value: Value): ByteString => {
     if (value === null) return "NULL";
+    if (asText !== null) return asText(String(value));
     if (isUnknown) refuseUnknown(source, value);
+    if (isUtf8) refuseMalformed(source, value);
     if (numberOf !== null) return numberOf(value);
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
     if (typeof value === "string") return isNumber ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
-    return String(value);
+    return String(isWidenedFloat ? Math.fround(Number(value)) : value);
   };
   // A plain literal is a binary string here, and comparing with one would leave the index of a text column unused.
   const compareWith = isText ? charsetIntroducer(source.type.charset) : introducer;
   const isFloat32 = source.type.name === "float";
   const comparable = (value: Value): ByteString => {
     if (value === null) return "NULL";
+    if (asText !== null) return asText(String(value));
     if (isUnknown) refuseUnknown(source, value);
+    if (numberOf !== null && source.type.members?.includes("") === true) return numberOf(value);
     if (typeof value === "string") return isNumber ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
   };
@@ -114,9 +123,27 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   };
 }
 
+/** MariaDB logs UUID, INET4 and INET6 values as bytes. Other families keep them in text columns. */
+function uuidText(bytes: ByteString): ByteString {
+  const hex = Array.from(bytes, (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0")).join("");
+  return `_ascii'${hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")}'`;
+}
+
+function addressText(bytes: ByteString): ByteString {
+  return `CONVERT(INET6_NTOA(_binary${quoteByteString(bytes)}) USING ascii)`;
+}
+
 /** ASCII reads the same in what a table's texts are usually in. */
 function refuseUnknown({ name }: ColumnDefinition, value: Value): void {
-  if (/[^\0-\x7f]/.test(String(value))) throw dmErrors.charsetUnknown([name]);
+  if (nonAscii.test(String(value))) throw dmErrors.charsetUnknown([name]);
+}
+
+const nonAscii = /[\x80-\xff]/;
+const malformedUtf8 = /[\xc0-\xff](?![\x80-\xbf])|[\xe0-\xff].(?![\x80-\xbf])|(?<![\x80-\xff])[\x80-\xbf]/;
+
+/** Such bytes were logged before the column was converted to UTF-8. The target would store question marks. */
+function refuseMalformed({ name }: ColumnDefinition, value: Value): void {
+  if (typeof value === "string" && nonAscii.test(value) && malformedUtf8.test(value)) throw dmErrors.charsetUnknown([name]);
 }
 
 /** The charset that a literal must name, so that the target stores the same characters; empty when its bytes are right as they are. */

@@ -52,8 +52,6 @@ const passedOver: Readonly<Record<string, string>> = {
   "set default": accounts,
   set: session,
   use: session,
-  do: noChange,
-  select: noChange,
   call: "what a procedure did is logged as statements and rows of its own",
   prepare: session,
   execute: session,
@@ -84,7 +82,8 @@ const passedOver: Readonly<Record<string, string>> = {
   stop: server,
 };
 
-const rowStatements = new Set(["insert", "update", "delete", "replace", "load", "with"]);
+/** SELECT and DO are logged only for stored functions that change rows. */
+const rowStatements = new Set(["insert", "update", "delete", "replace", "load", "with", "select", "do"]);
 
 export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what" | "isTemporary">): Treatment {
   if (isTemporary) return { kind: "passOver", why: "temporary tables are their session's alone" };
@@ -92,4 +91,14 @@ export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what"
   if (rowStatements.has(what)) return { kind: "refuse" };
   const why = passedOver[what] ?? passedOver[what.replace(/^(?:create|alter|drop|rename) /, "")];
   return why === undefined ? { kind: "unknown" } : { kind: "passOver", why };
+}
+
+const qualifiedTable = /\b(?:INSERT|REPLACE|UPDATE|IGNORE|INTO|FROM|JOIN|TABLE|SELECT)\s+(`[^`]+`|[^\s.`'(]+)\.(`[^`]+`|[^\s(,]+)/gi;
+
+/** Tables that a refused statement names together with their schema. */
+export function qualifiedTables(sql: string): { readonly schema: string; readonly name: string }[] {
+  return [...sql.matchAll(qualifiedTable)].map(([, schema = "", name = ""]) => ({
+    schema: schema.replaceAll("`", ""),
+    name: name.replaceAll("`", ""),
+  }));
 }

@@ -194,6 +194,8 @@ export function planTable(
 
 /** A row that is removed and put again loses nothing. */
 function isWhole(target: TableDefinition, planned: ReadonlyMap<string, number>): boolean {
+  // A MERGE table would insert it into another of its parts.
+  if (/^mrg_/i.test(target.engine ?? "")) return false;
   return target.columns.every((column) => column.generated !== undefined || isRowEnd(column) || planned.has(column.name.toLowerCase()));
 }
 

@@ -27,6 +27,7 @@ test.each([
     [1, 2],
   ],
   [["rows", "SAVEPOINT `odd``name`", "rows", "ROLLBACK WORK TO SAVEPOINT `odd``name`"], [1]],
+  [["rows", 'SAVEPOINT "é 1"', "rows", 'SAVEPOINT "é 2"', "rows", 'ROLLBACK TO "E 1"'], [1]],
   [["rows", "savepoint s", "rows", "rollback to s"], [1]],
 ])("of %j the rows %j count", (steps, expected) => {
   expect(kept(...steps)).toEqual(expected);

@@ -25,7 +25,12 @@ export class TransactionOutline {
     const match = form.exec(sql);
     if (match === null) return;
     const verb = (match[1] as string).toLowerCase();
-    const name = (match[2] ?? match[3] ?? "").replaceAll("``", "`").toLowerCase();
+    // Servers compare these names without regard to case and accents.
+    const name = (match[2] ?? match[3] ?? match[4] ?? "")
+      .replaceAll("``", "`")
+      .normalize("NFD")
+      .replaceAll(/[\u0300-\u036f]/g, "")
+      .toLowerCase();
     const at = this.#savepoints.findLastIndex((savepoint) => savepoint.name === name);
     if (verb === "savepoint") {
       this.#savepoints = [...this.#savepoints.filter((savepoint) => savepoint.name !== name), { name, rowsEvents: this.#rowsEvents }];
@@ -42,4 +47,5 @@ export class TransactionOutline {
   }
 }
 
-const form = /^\s*(SAVEPOINT|RELEASE\s+SAVEPOINT|ROLLBACK\s+(?:WORK\s+)?TO(?:\s+SAVEPOINT)?)\s+(?:`((?:[^`]|``)*)`|(\S+))/i;
+const form =
+  /^\s*(SAVEPOINT|RELEASE\s+SAVEPOINT|ROLLBACK\s+(?:WORK\s+)?TO(?:\s+SAVEPOINT)?)\s+(?:`((?:[^`]|``)*)`|"((?:[^"]|"")*)"|(\S+))/i;

@@ -101,6 +101,8 @@ export function changesValue({ type: own }: ColumnDefinition, { type: there }: C
   if (own.name === "decimal" && (family === "decimal" || family === "integer"))
     return fractionBeyond(there.decimals ?? 0, own.decimals ?? 0);
   if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
+  if (typeFacts[own.name].family === "float" && family === "decimal")
+    return (value) => value !== null && Number(Number(value).toFixed(there.decimals ?? 0)) !== Number(value);
   if (!isClock(own.name)) return null;
   if (there.name === "date") return (value) => value !== null && /[1-9]/.test(String(value).slice(10));
   return isClock(there.name) ? fractionBeyond(there.decimals ?? 0, own.decimals ?? 0) : null;

@@ -56,6 +56,8 @@ export interface QueryEvent extends EventFacts {
   /** What a charset without a collation meant in the session, where that is not the charset's own default. */
   readonly defaultCollations: readonly { readonly charset: string; readonly collation: number }[];
   readonly timeZone: string | null;
+  /** `lc_time_names` by its number; 0 is en_US. */
+  readonly timeLocale: number;
   /** `SET foreign_key_checks` … of the session: OPTION bits; null when the log does not say. */
   readonly foreignKeyChecks: boolean | null;
   readonly uniqueChecks: boolean | null;

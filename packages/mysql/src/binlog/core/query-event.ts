@@ -16,6 +16,7 @@ type Session = Pick<
   | "serverCollation"
   | "defaultCollations"
   | "timeZone"
+  | "timeLocale"
   | "foreignKeyChecks"
   | "uniqueChecks"
   | "checkConstraintChecks"
@@ -94,6 +95,7 @@ function parseStatus(reader: ByteReader, writer: QueryWriter | undefined): Statu
     serverCollation: null,
     defaultCollations: [],
     timeZone: null,
+    timeLocale: 0,
     foreignKeyChecks: null,
     uniqueChecks: null,
     checkConstraintChecks: null,
@@ -134,8 +136,8 @@ function parseStatus(reader: ByteReader, writer: QueryWriter | undefined): Statu
       case 6: // catalog
         reader.skip(reader.u8());
         break;
-      case 7: // lc_time_names
-        reader.skip(2);
+      case 7:
+        session.timeLocale = reader.u16();
         break;
       case 8: // character_set_database, which no statement heeds but LOAD DATA
         reader.skip(2);

@@ -402,6 +402,8 @@ class CompiledDecoder implements RowDecoder {
       case step.set: {
         this.#at = at + column.size;
         const bits = column.size <= 6 ? bytes.readUIntLE(at, column.size) : wideBits(bytes, at, column.size);
+        // The member '' leaves no trace in the text when it comes first.
+        if (column.members?.[0] === "" && (BigInt(bits) & 1n) === 1n) return bits;
         return column.members === null ? bits : this.#setText(bits, column.members, index);
       }
       case step.json: {

@@ -217,6 +217,11 @@ function belongTogether(changes: readonly AlterChange[]): boolean {
   // A key that replaces another one, when a foreign key may need either.
   if (has("dropIndex") && has("addIndex")) return true;
   if (has("convertCharset") && columns.length > 0) return true;
+  // Columns take their charset and their first number from options, and values from other columns, anywhere in the statement.
+  const options = changes.flatMap((change) => (change.kind === "options" ? change.options : []));
+  if (columns.length > 0 && options.some(({ name }) => name === "CHARACTER SET" || name === "COLLATE")) return true;
+  if (columns.some(({ autoIncrement }) => autoIncrement) && options.some(({ name }) => name === "AUTO_INCREMENT")) return true;
+  if (columns.length > 1 && columns.some(({ defaultSql }) => /^[(`]/.test(defaultSql ?? ""))) return true;
   if (has("systemVersioning") || has("addPeriod") || has("dropPeriod")) return true;
   // Old and new names that cross.
   const from = new Set<string>();

@@ -1,4 +1,5 @@
 /** A tracked structure → the CREATE TABLE that makes its equal in a target of this or another family. */
+import { quoteIdentifier } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
@@ -151,6 +152,27 @@ function indexSpec(index: IndexDefinition): IndexSpec {
   return spec;
 }
 
+/** The longest key of InnoDB, 3072 bytes, in characters of utf8mb4. */
+const keyCharactersMax = 768;
+
+/** MariaDB keeps long values unique by a hidden hash. MySQL does the same with a key on an expression. */
+export function withHashedParts(index: IndexSpec, table: TableDefinition): IndexSpec {
+  if (index.kind !== "unique") return index;
+  const parts = index.parts.map((part) => {
+    const column = table.columns.find(({ name }) => name.toLowerCase() === part.column?.toLowerCase());
+    if (column === undefined || part.prefixLength !== undefined) return part;
+    const { name: type, length = 0, charset, collation } = column.type;
+    if (!/text$|blob$/.test(type) && !(charset === "utf8mb4" && length > keyCharactersMax)) return part;
+    const name = quoteIdentifier(column.name);
+    const compared = typeof collation !== "string" ? name : `weight_string(${collation.includes("_nopad_") ? name : `rtrim(${name})`})`;
+    return { column: null, expression: `unhex(sha2(${compared},256))` };
+  });
+  if (parts.every((part, at) => part === index.parts[at])) return index;
+  const { using: _, ...rest } = index;
+  const name = index.name ?? index.parts[0]?.column ?? undefined;
+  return { ...rest, parts, ...(name === undefined ? {} : { name }) };
+}
+
 /** The differences that are about more than the spelling of one clause. */
 function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlDialect, note: (text: string) => void): CreateTable {
   if (dialect === "mariadb") return statement;
@@ -162,11 +184,12 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
   if (bounds.size > 0) note(`columns ${[...bounds].join(", ")} (row start and end of system versioning) are left out`);
   const periods = (statement.periods ?? []).filter((period) => period.name.toUpperCase() !== "SYSTEM_TIME");
   if (periods.length > 0) refuse(`the period ${periods[0]?.name}`);
-  const indexes = statement.indexes.map((index) => {
+  const indexes = statement.indexes.map((written) => {
+    const index = dialect === "mysql" ? withHashedParts(written, table) : written;
     for (const part of index.parts) {
       const column = table.columns.find((one) => one.name === part.column);
       const needsPrefix = column !== undefined && /text$|blob$/.test(column.type.name) && part.prefixLength === undefined;
-      // MariaDB makes a hash of it; the other families have nothing that would keep such values unique.
+      // MariaDB makes a hash of it; TiDB has nothing that would keep such values unique.
       if (needsPrefix && (index.kind === "unique" || index.kind === "primary"))
         refuse(`the unique key ${index.name ?? "PRIMARY"} on the whole of ${column.name} (${column.type.name})`);
     }

@@ -1,0 +1,49 @@
+/** What MariaDB does implicitly when it changes a table, written out for a MySQL target. */
+import { type AlterTable, type DdlStatement, quoteIdentifier, type TableDefinition, withHashedParts } from "@skein/mysql";
+
+type Change = AlterTable["changes"][number];
+
+export interface AlteredTable {
+  /** The source's table before and after the statement. */
+  readonly before: TableDefinition;
+  readonly after: TableDefinition;
+  readonly target: TableDefinition;
+}
+
+export function alterForMysql(statement: DdlStatement, table: AlteredTable): DdlStatement {
+  if (statement.kind === "createIndex") return { ...statement, index: withHashedParts(statement.index, table.after) };
+  if (statement.kind !== "alterTable") return statement;
+  return {
+    ...statement,
+    changes: statement.changes.flatMap((change) => [...droppedCheck(change, table), ...withHashedKey(change, table.after)]),
+  };
+}
+
+function withHashedKey(change: Change, table: TableDefinition): Change[] {
+  if (change.kind === "addIndex") return [{ ...change, index: withHashedParts(change.index, table) }];
+  if (!("column" in change) || change.column.keys?.includes("unique") !== true) return [change];
+  const plain = { kind: "unique", parts: [{ column: change.column.name }] } as const;
+  const index = withHashedParts(plain, table);
+  return index === plain
+    ? [change]
+    : [
+        { ...change, column: { ...change.column, keys: [] } },
+        { kind: "addIndex", index },
+      ];
+}
+
+/** In MariaDB a column's CHECK ends with the column's definition. MySQL keeps it as a table constraint, under a name of its own. */
+function droppedCheck(change: Change, { before, target }: AlteredTable): Change[] {
+  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
+  const name = change.kind === "changeColumn" ? change.from : change.column.name;
+  const column = before.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+  if (column?.check === undefined) return [];
+  const wanted = bare(column.check);
+  const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
+  const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => bare(expression) === wanted);
+  return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
+}
+
+function bare(expression: string): string {
+  return expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
+}

@@ -1,0 +1,54 @@
+/**
+ * A binlog need not say in which charset a text is, or whether a number has a sign. Where the source's present table and the target's
+ * disagree on that, either the target was made so on purpose, or an ALTER that is still to be replicated has changed the source.
+ */
+import { type ColumnDefinition, type DdlStatement, statementRenames, type TableDefinition } from "@skein/mysql";
+
+export function encodeDifferently(present: TableDefinition, target: TableDefinition): boolean {
+  return present.charset !== target.charset || present.columns.some((column) => differingTwin(column, target) !== undefined);
+}
+
+/** The present table, with the target's encodings wherever a pending statement explains the difference. */
+export function withPastEncodings(present: TableDefinition, target: TableDefinition, pending: readonly DdlStatement[]): TableDefinition {
+  const changes = pending.flatMap((statement) =>
+    statement.kind === "alterTable" && isSameName(statement.table.schema, present.schema) && isSameName(statement.table.name, present.name)
+      ? statement.changes
+      : [],
+  );
+  const isConverted = changes.some(({ kind }) => kind === "convertCharset");
+  const hasNewDefault =
+    isConverted ||
+    changes.some(
+      (change) => change.kind === "options" && change.options.some(({ name }) => name === "CHARACTER SET" || name === "COLLATE"),
+    );
+  const redefined = changes.flatMap((change) => ("column" in change ? [change.column] : []));
+  const columns = present.columns.map((column) => {
+    const twin = differingTwin(column, target);
+    if (twin === undefined) return column;
+    const specs = redefined.filter(({ name }) => isSameName(name, column.name));
+    // MODIFY without a charset gives the column the table's default.
+    const changesAnyway = hasNewDefault || twin.type.charset !== target.charset;
+    const isExplained =
+      (isConverted && typeof twin.type.charset === "string") ||
+      specs.some(({ type }) => changesAnyway || (type.charset ?? type.collation) !== undefined);
+    return isExplained ? { ...column, type: twin.type } : column;
+  });
+  const { charset, collation } = hasNewDefault ? target : present;
+  return { ...present, charset, collation, columns };
+}
+
+/** Whether the table that has the name now is another one. */
+export function isReplaced(schema: string, name: string, pending: readonly DdlStatement[]): boolean {
+  return pending
+    .flatMap((statement) => (statement.kind === "dropTables" ? statement.tables : statementRenames(statement).map(({ from }) => from)))
+    .some((table) => isSameName(table.schema, schema) && isSameName(table.name, name));
+}
+
+function differingTwin({ name, type }: ColumnDefinition, target: TableDefinition): ColumnDefinition | undefined {
+  const twin = target.columns.find((column) => isSameName(column.name, name));
+  return twin?.type.charset === type.charset && twin?.type.unsigned === type.unsigned ? undefined : twin;
+}
+
+function isSameName(one: string | undefined, other: string): boolean {
+  return one?.toLowerCase() === other.toLowerCase();
+}

@@ -1,0 +1,232 @@
+/** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
+import { currentPosition, openConnection } from "@skein/mysql";
+import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { endpointOf } from "../endpoint.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { contents, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
+
+interface History {
+  /** Tables that the user has made in the target. */
+  readonly prepared?: string;
+  readonly copied: string;
+  readonly logged: string;
+  readonly stopsWith?: number;
+}
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let other: DatabaseServer;
+let mysql: DatabaseServer;
+beforeAll(async () => {
+  [mariadb, other, mysql] = await Promise.all([
+    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
+    startMariadb(world).then((server) => servers.use(server)),
+    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+/** Copies, runs the logged statements, and returns the incremental task that has them ahead of it. */
+async function prepare(source: DatabaseServer, target: DatabaseServer, { prepared, copied, logged }: History): Promise<SubtaskConfig> {
+  const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
+  await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
+  await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
+  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
+  const { file, offset } = await currentPosition(connection);
+  await source.sql(`USE d; ${logged}`);
+  return testSubtask(source, target, { meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } });
+}
+
+async function catchUp(config: SubtaskConfig): Promise<void> {
+  const running = start(config);
+  await synced(running, config).finally(running.kill);
+}
+
+async function check(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
+  const migration = prepare(source, target, history).then(catchUp);
+  if (history.stopsWith !== undefined) return await expect(migration).rejects.toMatchObject({ code: history.stopsWith });
+  await migration;
+  expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+}
+
+const parent = "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2)";
+const child = "CREATE TABLE c (tag VARCHAR(9), p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)";
+const latin1 = "CREATE TABLE t (id INT PRIMARY KEY, v TEXT) CHARSET latin1";
+const convert = "ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4";
+const twoRows = "CREATE TABLE t (k INT PRIMARY KEY, a DECIMAL(5,2)); INSERT INTO t VALUES (0, 1.55), (5, 1)";
+
+const withinMariadb: Record<string, History> = {
+  "a delete without foreign key checks cascades nothing": {
+    copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1), ('b', 2)`,
+    logged: "DELETE FROM p WHERE id = 2; SET foreign_key_checks = 0; DELETE FROM p",
+  },
+  "a parent is replaced before a restricting child refers to it": {
+    copied: `${parent}; ${child}; CREATE TABLE r (p INT PRIMARY KEY, FOREIGN KEY (p) REFERENCES p (id))`,
+    logged: "BEGIN; DELETE FROM p; INSERT INTO p VALUES (2); INSERT INTO r VALUES (2); COMMIT",
+  },
+  "children without a key that differ only in case": {
+    copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1), ('A', 1)`,
+    logged: "DELETE FROM c WHERE BINARY tag = 'A'",
+  },
+  "a short-lived row whose key equals another by collation": {
+    copied: "CREATE TABLE t (k VARCHAR(9) PRIMARY KEY, n INT AUTO_INCREMENT UNIQUE); INSERT INTO t VALUES ('z', 1)",
+    logged: "BEGIN; INSERT INTO t VALUES ('a', 5); DELETE FROM t WHERE k = 'a'; UPDATE t SET k = 'A'; COMMIT",
+  },
+  "rows before a change of charset": { copied: latin1, logged: `INSERT INTO t VALUES (1, 'Ã©'); ${convert}` },
+  "a first ALTER before a change of charset": {
+    copied: latin1,
+    logged: `ALTER TABLE t ADD w TEXT; INSERT INTO t VALUES (1, 'Ã©', 'é'); ${convert}`,
+  },
+  "a change of charset that the target has already": {
+    prepared: `${latin1}; ${convert}`,
+    copied: latin1,
+    logged: `INSERT INTO t VALUES (1, 'é'); ${convert}`,
+    stopsWith: 36106,
+  },
+  "a table of another charset takes the name": {
+    copied: `${latin1}; ${convert}`,
+    logged: `INSERT INTO t VALUES (1, 'é'); RENAME TABLE t TO old; ${latin1}`,
+    stopsWith: 36106,
+  },
+  "a table created before its schema changes charset": {
+    copied: "ALTER DATABASE d CHARSET latin1",
+    logged: "CREATE TABLE t (v TEXT); INSERT INTO t VALUES ('é'); ALTER DATABASE d CHARSET utf8mb4",
+  },
+  "month names of the source's session": {
+    copied: twoRows,
+    logged: "SET lc_time_names = 'de_DE'; ALTER TABLE t ADD m VARCHAR(20) DEFAULT (MONTHNAME('2020-03-01'))",
+  },
+  "a generated column that the target stores, and a wider float": {
+    prepared: "CREATE TABLE t (id INT, g INT, f DOUBLE)",
+    copied: "CREATE TABLE t (id INT, g INT AS (id * 2), f FLOAT); INSERT INTO t (id) VALUES (1)",
+    logged: "INSERT INTO t (id, f) VALUES (2, 0.1); CREATE TABLE u (a INT); DELETE FROM t WHERE id = 2",
+  },
+  "a narrower MyISAM table": {
+    prepared: "CREATE TABLE t (v VARCHAR(3)) ENGINE=MyISAM",
+    copied: "CREATE TABLE t (v VARCHAR(9))",
+    logged: "INSERT INTO t VALUES ('a'), ('abcdef')",
+    stopsWith: 10006,
+  },
+  "a double that a decimal would round": {
+    prepared: "CREATE TABLE t (v DECIMAL(9,1))",
+    copied: "CREATE TABLE t (v DOUBLE)",
+    logged: "INSERT INTO t VALUES (1.25)",
+    stopsWith: 36104,
+  },
+  "ENUM and SET with an empty member": {
+    copied: "CREATE TABLE t (e ENUM('x',''), s SET('','a')); INSERT IGNORE INTO t VALUES (0, 0), (2, 1), (1, 3)",
+    logged: "INSERT INTO t VALUES (2, 1); ALTER TABLE t MODIFY e INT, MODIFY s INT",
+  },
+  "an ENUM member that the server cannot print": {
+    copied: "CREATE TABLE t (e ENUM('ok 😀')); INSERT INTO t VALUES (1)",
+    logged: "",
+    stopsWith: 10006,
+  },
+  "an update through a MERGE table": {
+    copied: `CREATE TABLE a (k INT) ENGINE=MyISAM; CREATE TABLE b LIKE a; INSERT INTO a VALUES (1);
+      CREATE TABLE m (k INT) ENGINE=MERGE UNION=(a,b) INSERT_METHOD=LAST`,
+    logged: "UPDATE m SET k = 2",
+  },
+  "ALTER IGNORE keeps another duplicate": {
+    copied: "CREATE TABLE t (a INT, b INT); INSERT INTO t VALUES (1, 1), (1, 2)",
+    logged: "UPDATE t SET b = 3 WHERE b = 1; ALTER IGNORE TABLE t ADD UNIQUE (a)",
+    stopsWith: 36061,
+  },
+  "MyISAM numbers rows in storage order": {
+    copied: "CREATE TABLE t (k INT PRIMARY KEY) ENGINE=MyISAM; INSERT INTO t VALUES (5), (2)",
+    logged: "ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE",
+    stopsWith: 36061,
+  },
+  "a change logged as a statement from a system schema": {
+    copied: twoRows,
+    logged: "SET binlog_format = STATEMENT; USE mysql; UPDATE d.t SET a = 2",
+    stopsWith: 36014,
+  },
+};
+
+const toMysql: Record<string, History> = {
+  "UUID and INET values": {
+    copied: "CREATE TABLE t (u UUID PRIMARY KEY, a INET6, b INET4); INSERT INTO t (u) VALUES (UUID())",
+    logged: "DELETE FROM t; INSERT INTO t VALUES (UUID(), '2001:db8::', '10.0.0.0')",
+  },
+  "MODIFY drops a column's CHECK": {
+    copied: "",
+    logged: "CREATE TABLE t (v INT CHECK (v > 0), CHECK (v < 100)); ALTER TABLE t MODIFY v BIGINT; INSERT INTO t VALUES (-1)",
+  },
+  "id 0 stays": { copied: twoRows, logged: "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'; ALTER TABLE t MODIFY k INT AUTO_INCREMENT" },
+  "clauses that depend on later ones": {
+    copied: twoRows,
+    logged: `ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE, AUTO_INCREMENT = 100;
+      ALTER TABLE t ADD b DECIMAL(5,2) DEFAULT (a), MODIFY a DECIMAL(5,1);
+      ALTER TABLE t ADD w TEXT, CHARSET latin1; UPDATE t SET w = 'é'`,
+  },
+  "random values for old rows": { copied: twoRows, logged: "ALTER TABLE t ADD r DOUBLE DEFAULT (RAND())", stopsWith: 36061 },
+  "a partition by KEY is truncated": {
+    copied: "CREATE TABLE t (v CHAR(9)) PARTITION BY KEY (v) PARTITIONS 3",
+    logged: "ALTER TABLE t TRUNCATE PARTITION p1",
+    stopsWith: 36061,
+  },
+};
+
+test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
+test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));
+
+test("to MySQL: long texts stay unique", async () => {
+  await check(mariadb, mysql, {
+    copied: "CREATE TABLE t (v TEXT UNIQUE, w BLOB); INSERT INTO t VALUES ('a', 'a')",
+    logged: "ALTER TABLE t ADD UNIQUE (w); ALTER TABLE t ADD x TEXT UNIQUE; INSERT INTO t VALUES ('b', 'A', 'c')",
+  });
+  await expect(mysql.sql("INSERT INTO d.t (v) VALUES ('A ')")).rejects.toMatchObject({ errno: 1062 });
+});
+
+test("from MySQL: CREATE TABLE IF NOT EXISTS of a table that exists", () =>
+  check(mysql, other, {
+    copied: "CREATE TABLE t (a INT, b INT)",
+    logged: "CREATE TABLE IF NOT EXISTS t (b INT, a INT); INSERT INTO t VALUES (1, 2)",
+  }));
+
+describe.each([")", ", KEY (n))", ") ENGINE=MyISAM"])("equal rows in a table without a key (…%s", (ending) => {
+  const history = {
+    copied: `CREATE TABLE pause (a INT); CREATE TABLE t (n INT, v TEXT, f FLOAT, at DATETIME(2)${ending};
+      INSERT INTO t SELECT NULLIF(seq % 500, 7), ELT(seq % 4, 'a', 'A', 'a '), 0.1, '2025-01-01' FROM seq_1_to_3000;
+      INSERT INTO t (n) SELECT 1 FROM seq_1_to_500`,
+    logged: "UPDATE t SET f = 2 LIMIT 700; TRUNCATE pause; DELETE FROM t ORDER BY RAND(1) LIMIT 1500",
+  };
+  test.each(["mariadb", "mysql"])("are removed from %s in a few statements", async (family) => {
+    const target = family === "mysql" ? mysql : other;
+    const deletes = async () => Number((await target.sql("SHOW GLOBAL STATUS LIKE 'Com_delete'"))[0]?.["Value"]);
+    const before = await deletes();
+    await check(mariadb, target, history);
+    expect((await deletes()) - before).toBeLessThan(30);
+  });
+});
+
+test("global settings of the servers change nothing", async () => {
+  const setAll = (settings: string) => Promise.all([mariadb, other].map((server) => server.sql(`SET GLOBAL ${settings}`)));
+  await setAll("sql_select_limit = 1, sql_mode = 'ANSI', completion_type = 'RELEASE'");
+  await prepare(mariadb, other, { copied: twoRows, logged: "ALTER TABLE t ADD b INT; UPDATE t SET b = 1" })
+    .then(catchUp)
+    .finally(() => setAll("sql_select_limit = DEFAULT, sql_mode = DEFAULT, completion_type = DEFAULT"));
+  expect(await expectEqual(mariadb, other, "d")).toBe(2);
+});
+
+test("statements that follow a deadlock are applied once", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: `${parent}; ${child}; ${twoRows}`,
+    logged: "BEGIN; UPDATE t SET a = 9; INSERT INTO c VALUES ('once', 1); COMMIT",
+  });
+  // The larger transaction survives a deadlock.
+  await using rival = await openSql(other, { database: "d" });
+  await rival.query("BEGIN; INSERT INTO p SELECT seq FROM seq_10_to_999; UPDATE t SET a = 0 WHERE k = 5");
+  const replication = catchUp(config);
+  const waits = async () => (await other.sql("SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'"))[0]?.["Value"];
+  await expect.poll(waits, { timeout: 30_000 }).toBe("1");
+  await rival.query("UPDATE t SET a = 0 WHERE k = 0; ROLLBACK");
+  await replication;
+  expect(await contents(other, "d.c")).toEqual(await contents(mariadb, "d.c"));
+});

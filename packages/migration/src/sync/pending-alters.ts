@@ -1,0 +1,63 @@
+/**
+ * The ALTERs, RENAMEs and DROPs that the source has run and replication has not finished yet. A task that is behind needs them to
+ * know what the source's present structures say about the past. The binlog is read ahead once, on demand.
+ */
+import { isCodedError } from "@skein/base";
+import {
+  comparePositions,
+  type DdlStatement,
+  type Position,
+  parseStatements,
+  type QueryEvent,
+  sqlModeNames,
+  withDefaultSchema,
+} from "@skein/mysql";
+import type { LogHistory } from "./log-history.ts";
+
+export interface PendingAltersOptions {
+  readonly history: Pick<LogHistory, "since">;
+  readonly flavor: "mysql" | "mariadb";
+  readonly version: number;
+  /** Where the transaction or statement at hand begins. */
+  readonly position: () => Position;
+}
+
+const altersMax = 100_000;
+
+export class PendingAlters {
+  readonly #options: PendingAltersOptions;
+  #alters: { readonly end: Position; readonly statement: DdlStatement }[] = [];
+  #readUntil: Position | null = null;
+
+  constructor(options: PendingAltersOptions) {
+    this.#options = options;
+  }
+
+  /** In order, with every name qualified. Call it after reading the present structure, so that it covers all that led there. */
+  async list(signal: AbortSignal): Promise<DdlStatement[]> {
+    const from = { ...this.#options.position(), gtidSet: null };
+    this.#alters = this.#alters.filter(({ end }) => comparePositions(end, from) > 0);
+    const start = this.#readUntil !== null && comparePositions(this.#readUntil, from) > 0 ? this.#readUntil : from;
+    for await (const event of this.#options.history.since(start, signal)) {
+      if (this.#alters.length >= altersMax) break;
+      if (!event.endsTransaction) continue;
+      const end = { ...event.end, gtidSet: null };
+      this.#readUntil = end;
+      if (event.kind === "query") this.#alters.push(...this.#altersIn(event).map((statement) => ({ end, statement })));
+    }
+    return this.#alters.map(({ statement }) => statement);
+  }
+
+  #altersIn(event: QueryEvent): DdlStatement[] {
+    if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP)\b/i.test(event.sql)) return [];
+    const { flavor, version } = this.#options;
+    const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
+    try {
+      return parseStatements(event.sql, { flavor, version, sqlMode }).map((statement) => withDefaultSchema(statement, event.schema));
+    } catch (error) {
+      // It may concern a table that is not migrated. If not, replication deals with it when it gets there.
+      if (isCodedError(error)) return [];
+      throw error;
+    }
+  }
+}
