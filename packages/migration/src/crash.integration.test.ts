@@ -231,7 +231,7 @@ describe.each([
   const all = seeds(counts);
   // the long run has many more of them
   const timeout = Math.max(180_000, all.length * secondsPerSeedMax * 1000);
-  test("killed or frozen anywhere, the next worker goes on, and both sides end equal", { timeout }, async () => {
+  test("killed or frozen anywhere, the next worker continues, and both sides end equal", { timeout }, async () => {
     let deaths = 0;
     let frozen = 0;
     for (const seed of all) {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { asCodedError, dmErrors } from "./errors.ts";
 
 /**
- * What the original answered when it was run. A master names itself as the class of what it refuses in a configuration or at a
+ * What TiDB DM answered when it was run. A master names itself as the class of what it refuses in a configuration or at a
  * database, and the scope of a database's error is that of the connection: here are the table's own.
  */
 const seen = `
@@ -26,7 +26,7 @@ const seen = `
   48002 dmctl internal medium; 49001 openapi internal high
 `;
 
-/** What was not seen has the facts of the original's own list. */
+/** What was not seen has the facts of TiDB DM's own list. */
 const listed = `
   11123 functional upstream low; 11125 functional upstream medium; 20039 config internal high; 20040 config internal high
   20041 config internal high; 20042 config internal high; 20043 config internal high; 20047 config internal high

@@ -43,7 +43,7 @@ const scheduler = make("scheduler", "medium");
 const dmctl = make("dmctl", "high");
 const openapi = make("openapi", "high");
 
-/** Lists as the original prints them: `[a b c]`. */
+/** Lists as TiDB DM prints them: `[a b c]`. */
 const list = (items: readonly Text[]): string => `[${items.join(" ")}]`;
 const taskFile = (field: string) => `Please check the \`${field}\` config in task configuration file.`;
 const sourceFile = (field: string) => `Please check the \`${field}\` config in source configuration file.`;
@@ -382,7 +382,7 @@ export const dmErrors = {
   checkpointInvalid: checkpoint(
     24001,
     (what: string) => `invalid checkpoint: ${what}`,
-    "Please check the checkpoint tables in the meta schema; `start-task --remove-meta` begins anew.",
+    "Please check the checkpoint tables in the meta schema; `start-task --remove-meta` starts over.",
     { level: "high" },
   ),
   checkpointSave: checkpoint(24002, (what: string) => `save checkpoint: ${what}`, "Please check the target, then `resume-task`.", {
@@ -567,14 +567,14 @@ export const dmErrors = {
   ),
   charsetUnknown: syncUnit(
     36106,
-    (column: string) => `nothing says in which character set the texts of ${column} were logged`,
+    (column: string) => `cannot determine the character set in which column ${column} was logged`,
     "Please set the table's structure with `binlog-schema update` (`--from-target` where both sides have the same), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
     { scope: "upstream" },
   ),
   transactionGone: syncUnit(
     36103,
     (what: string) => `the rows of ${what} are in no binlog file that the source still has`,
-    "Please copy the tables that it changed again, or pass over it with `binlog skip` if it changed none that matter.",
+    "Please copy the tables that it changed again, or skip it with `binlog skip` if it changed none that matter.",
     { scope: "upstream" },
   ),
 
@@ -785,7 +785,7 @@ export const dmErrors = {
     "Please stop the validator first.",
   ),
 
-  /** A number of our own: the original has no error for it. */
+  /** A number of our own: TiDB DM has no error for it. */
   boundUnknown: worker(40101, (what: string) => `the bound of this worker does not fit: ${what}`, "Please restart the worker."),
 
   // ── high availability, validation, tracker ──

@@ -14,7 +14,7 @@ describe("the next step after a server's refusal", () => {
     expect(withNextStep(dmErrors.databaseExecute(["x"], refused(1142, "denied"))).workaround).toContain("grant");
     expect(withNextStep(dmErrors.databaseDriver([], refused(1045, "denied"))).workaround).toContain("password");
   });
-  test("purged logs say how to begin anew; other errors of the dump thread keep the code's advice", () => {
+  test("purged logs say how to start over; other errors of the dump thread keep the code's advice", () => {
     const error = (text: string) => withNextStep(dmErrors.binlogEvent([text], refused(1236, text)));
     expect(error("Could not find first log file name in binary log index file").workaround).toContain("--remove-meta");
     expect(error("bogus data in log event").workaround).toContain("mysqlbinlog");

@@ -3,19 +3,19 @@ import type { CodedError } from "@skein/base";
 import { MysqlConnectionError, MysqlServerError } from "@skein/mysql";
 import { dmErrors } from "./errors.ts";
 
-const makeRoom = "Please make room on the server's disk or raise its size limit; the task goes on by itself or by `resume-task`.";
-const grant = "Please grant the account what the server names, then `resume-task`. `check-task` lists all that is lacking.";
+const makeRoom = "Please make room on the server's disk or raise its size limit; the task continues by itself or by `resume-task`.";
+const grant = "Please grant the account the privilege that the server names, then `resume-task`. `check-task` lists the missing privileges.";
 const login =
   "Please check the user and password at the server, then `resume-task`. To change them in the configuration: `stop-task`, `operate-source stop` and `create` if it is the source's, then `start-task`, which continues from the checkpoint.";
 const startAgain =
-  "The source has purged logs that the task still needs, so it cannot go on from here. Copy anew: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
+  "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
 
 const steps: ReadonlyMap<number, string> = new Map([
-  [1005, "Please look in the server's answer why the table cannot be made (no room, no privilege), mend it, then `resume-task`."],
+  [1005, "Please check the server's error for why the table cannot be created (disk space, privileges), fix it, then `resume-task`."],
   [1021, makeRoom],
   [1044, grant],
   [1045, login],
-  [1062, "Please look whether somebody else writes to the target; remove the row that is in the way, then `resume-task`."],
+  [1062, "Please check whether something else writes to the target; remove the row that is in the way, then `resume-task`."],
   [1114, makeRoom],
   [1142, grant],
   [1143, grant],
@@ -28,12 +28,12 @@ const steps: ReadonlyMap<number, string> = new Map([
   [1836, "Please make the server writable (`read_only`), then `resume-task`."],
   [3675, makeRoom],
 ]);
-const otherwise = "Please look at the server's answer, mend what it names, then `resume-task`.";
+const otherwise = "Please fix the problem that the server reports, then `resume-task`.";
 /** Their own advice is about other causes. */
 const overridden: ReadonlySet<number> = new Set([10001, 36069]);
 
 const comesBack =
-  "Nothing, if the server comes back: the worker tries again by itself. Else please check that it runs, and its address in the configuration.";
+  "Nothing, if the server comes back: the worker tries again by itself. Otherwise please check that it runs, and its address in the configuration.";
 /** What a server says that shuts down, has just started, or ends a connection. */
 const awayErrors: ReadonlySet<number> = new Set([1053, 1077, 1079, 1158, 1159, 1160, 1161, 1927, 2006, 2013, 3159, 4031]);
 /** Codes that a unit gives to whatever fails in a statement or a stream: a server that is away is 10001 instead, wherever it was noticed. */

@@ -3,7 +3,7 @@ import { isCodedError, type RunningServer, runServerProcess, type ServerText, ty
 import type { Launch, LogConfig } from "./config/process-config.ts";
 import { versionText } from "./version.ts";
 
-/** Runs a server process to its end: exit code 0 after a signal, 2 when it cannot start, 1 when it cannot go on. */
+/** Runs a server process to its end: exit code 0 after a signal, 2 when it cannot start, 1 when it cannot continue. */
 export function runProcess<C extends { readonly log: LogConfig }>(options: {
   readonly launch: Launch<C>;
   readonly sample: string;

@@ -10,7 +10,7 @@ export interface Unit extends AsyncDisposable {
   /** A copy that reads and writes in one pipeline shows `Dump` while it plans and `Load` while it moves rows. */
   readonly kind: UnitKind;
   /**
-   * Works until done (resolves), until told to stop (resolves after `stop`), or until it fails (rejects with a CodedError).
+   * Works until done (resolves), until asked to stop (resolves after `stop`), or until it fails (rejects with a CodedError).
    * Aborting `signal` is the ungraceful way: running transactions are rolled back, nothing more is written.
    */
   run(signal: AbortSignal): Promise<void>;
@@ -26,7 +26,7 @@ export type UnitStatus =
   | { readonly kind: "Load"; readonly load: LoadStatus }
   | { readonly kind: "Sync"; readonly sync: SyncStatus };
 
-/** What every unit can tell beyond the original's fields. */
+/** What every unit can report beyond TiDB DM's fields. */
 export interface ProgressStatus {
   readonly rowsPerSecond: number;
   readonly bytesPerSecond: number;
@@ -59,7 +59,7 @@ export interface LoadStatus extends ProgressStatus {
   /** `(mysql-bin.000001, 1234)` */
   readonly metaBinlog: string;
   readonly metaBinlogGtid: string;
-  /** The classic consistent snapshot cannot go on at another worker; the chunked copy can. */
+  /** The classic consistent snapshot cannot continue at another worker; the chunked copy can. */
   readonly movable: boolean;
   readonly tables: readonly TableProgress[];
 }

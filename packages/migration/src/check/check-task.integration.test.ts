@@ -137,7 +137,7 @@ describe.each([
     expect(await check("", null)).not.toContain("meta position");
   });
 
-  test("too many threads for the servers are told", async () => {
+  test("too many threads for the servers are reported", async () => {
     const made = subtask();
     const found = await problemsOf({
       ...made,

@@ -87,7 +87,7 @@ function checkInstances(shape: TaskShape, needsMeta: boolean): void {
     const one = (name: string) => (name === "" ? [] : [name]);
     const { "mydumper-config-name": dumper, "loader-config-name": loader, "syncer-config-name": syncer } = instance;
     at(where, () => {
-      // Files that the original's OpenAPI gives have a block under its name and once more in the instance.
+      // Files that TiDB DM's OpenAPI gives have a block under its name and once more in the instance.
       const conflicts = (name: string, inline: unknown, blocks: object) =>
         name !== "" && inline !== undefined && !isDeepStrictEqual(inline, (blocks as Readonly<Record<string, unknown>>)[name]);
       if (conflicts(dumper, instance.mydumper, shape.mydumpers)) throw dmErrors.mydumperConflict([]);

@@ -1,4 +1,4 @@
-/** Where in the user's file a refusal has its cause: kept with the coded error, and told once the file's name is known. */
+/** Where in the user's file a refusal has its cause: kept with the coded error, and reported once the file's name is known. */
 import { CodedError, isCodedError, lineOf, ValueRefusal } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 
@@ -22,7 +22,7 @@ export function at<T>(path: string, run: () => T): T {
   }
 }
 
-/** The innermost place is the right one. A cause that the message has told already gives way to it. */
+/** The innermost place is the right one. A cause that the message already includes gives way to it. */
 function placed(error: CodedError, path: string): CodedError {
   if (error.cause instanceof KeyPlace || !error.detail.includes(error.rawCause)) return error;
   const { code, class: className, scope, level, detail, workaround } = error;

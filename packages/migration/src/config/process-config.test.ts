@@ -45,7 +45,7 @@ join = ":8261, http://b:8261/"
     expect(worker('join = ":8261"')).toMatchObject({ config: { join: ["127.0.0.1:8261"] } });
   });
 
-  test("what the original's `config worker` prints is a file", () => {
+  test("what TiDB DM's `config worker` prints is a file", () => {
     expect(worker('join = "a:1"\nconfig-file = "w1.toml"\nssl-ca-base64 = ""\nlog-rotate = ""')).toMatchObject({ kind: "run" });
   });
 });

@@ -42,7 +42,7 @@ const logKeys = {
   "ssl-cert": text(),
   "ssl-key": text(),
   "cert-allowed-cn": Type.Array(Type.String(), { default: [] }),
-  // What `config master` and `config worker` of the original print may be a file again.
+  // What `config master` and `config worker` of TiDB DM print may be a file again.
   "config-file": Type.Optional(Type.Unknown()),
   "ssl-ca-base64": Type.Optional(Type.Literal("")),
   "ssl-cert-base64": Type.Optional(Type.Literal("")),

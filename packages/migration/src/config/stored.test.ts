@@ -6,7 +6,7 @@ import { parseSource } from "./source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "./stored.ts";
 import { makeSubtasks, parseTask, taskToYaml } from "./task-yaml.ts";
 
-/** As the original stored them. */
+/** As TiDB DM stored them. */
 const storedSubtask = String.raw`is-sharding = false
 shard-mode = ""
 strict-optimistic-shard-mode = false
@@ -150,7 +150,7 @@ describe("what is stored", () => {
   const source = sourceFromToml(storedSource);
   const subtask = subtaskFromToml(storedSubtask.replaceAll("src-2", "src-1"), source);
 
-  test("the original's subtasks are read, and written with its keys", () => {
+  test("TiDB DM's subtasks are read, and written with its keys", () => {
     expect(subtask).toMatchObject({
       name: "t2",
       mode: "all",
@@ -164,7 +164,7 @@ describe("what is stored", () => {
       to: { port: 18400, user: "dm" },
     });
     const written = keysOf(subtaskToToml(subtask, source));
-    // The source's part stays with the source, and lists that are empty may be left out by the original.
+    // The source's part stays with the source, and lists that are empty may be left out by TiDB DM.
     const expected = keysOf(storedSubtask).filter((line) => !/^(source-id|host|port|rows =)/.test(line));
     expect(expected.filter((line) => !written.includes(line))).toEqual([]);
   });
@@ -227,7 +227,7 @@ describe("passwords", () => {
   let draw = 0;
   const cipher = createPasswordCipher(parseSecretKey(`${key}\n`), (length) => new Uint8Array(length).fill(++draw));
 
-  test("what the original encrypted is decrypted", () => {
+  test("what TiDB DM encrypted is decrypted", () => {
     expect(cipher.decrypt("dT2ks40l+7biHGb8yiE8oEB1SA2FqQ==")).toBe("pw123");
   });
 

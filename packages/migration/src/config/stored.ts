@@ -1,5 +1,5 @@
 /**
- * Subtasks and sources as the metastore keeps them: TOML, with the keys that the field's own tools read there.
+ * Subtasks and sources as the metastore keeps them: TOML, with the keys that upstream tools read there.
  * What belongs to a source is stored with the source only; a subtask takes it from there each time it is read.
  */
 import { ConfigError, checkShape, readToml as readTomlText, type Static, stringifyToml, type TSchema } from "@skein/base";
@@ -78,7 +78,7 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
 
 /**
  * `source` null: the source's part is what was stored with the subtask, enough to show it, not to run it. `decrypt` gives
- * passwords in clear. Throws 20004 for a text that was not written by `subtaskToToml` or the original.
+ * passwords in clear. Throws 20004 for a text that was not written by `subtaskToToml` or TiDB DM.
  */
 export function subtaskFromToml(
   toml: string,

@@ -95,7 +95,7 @@ export const modeKey = choice("task-mode", ["all", "full", "incremental", "dump"
 });
 
 export const experimentalKeys = block({
-  asyncCheckpointFlush: flag("async-checkpoint-flush", false, "replication goes on while a checkpoint is written"),
+  asyncCheckpointFlush: flag("async-checkpoint-flush", false, "replication continues while a checkpoint is written"),
 });
 
 export const taskKeys = block({

@@ -59,7 +59,7 @@ describe("task.yaml", () => {
     });
   });
 
-  test("a list that no instance names is told when a source has none", () => {
+  test("a list that no instance names is reported when a source has none", () => {
     const lists = "block-allow-list: {shop: {do-dbs: [shop]}, other: {do-dbs: [b]}}";
     expect(parseTask(task(lists)).warnings).toEqual([
       "no instance names `block-allow-list` shop, other, and s-1 has none: all its tables are migrated",

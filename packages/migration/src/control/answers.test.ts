@@ -1,5 +1,5 @@
 /**
- * Answers in the forms that the original printed when it was run: every field in its place, lists, numbers and escapes as they were.
+ * Answers in the forms that TiDB DM printed when it was run: every field in its place, lists, numbers and escapes as they were.
  * `testdata/answers.txt` has one of each shape for each message; its sentences are only "text".
  */
 import { readFileSync } from "node:fs";

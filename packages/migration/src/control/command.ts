@@ -32,7 +32,7 @@ export class SoftFailure extends Error {
   }
 }
 
-/** The help of the command, and exit code 0: what the original does with wrong arguments of some groups. */
+/** The help of the command, and exit code 0: what TiDB DM does with wrong arguments of some groups. */
 export class ShowHelp extends Error {
   override readonly name = "ShowHelp";
 }

@@ -1,4 +1,4 @@
-/** The file of `dmctl --config`: what flags would say. Keys that it does not know are passed over, as ever, with a hint when one is near. */
+/** The file of `dmctl --config`: what flags would say. Keys that it does not know are skipped, as ever, with a hint when one is near. */
 import {
   ConfigError,
   joinPath,

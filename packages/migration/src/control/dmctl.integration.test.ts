@@ -220,7 +220,7 @@ describe("dmctl", () => {
     expect((await dmctl(["encrypt", "secret"])).stdout).toBe("izQFLtbK\n");
   });
 
-  test("the loop goes on after a wrong line, and ends with exit", async () => {
+  test("the loop continues after a wrong line, and ends with exit", async () => {
     const { code, stdout, stderr } = await dmctl([], ["foo", "query-status", "", "pause-task 'x", "exit", "query-status never"]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toBe(

@@ -90,7 +90,7 @@ class Runner {
   }
 
   async loop(given: FlagValues): Promise<number> {
-    await this.#connect(given); // a wrong address is told before the first prompt
+    await this.#connect(given); // a wrong address is reported before the first prompt
     const { io } = this.#options;
     for await (const line of io.lines("\u001b[31m»\u001b[0m ")) {
       const words = splitWords(line);
@@ -112,7 +112,7 @@ class Runner {
   close(): void {
     this.#connection?.then(
       (connection) => connection[Symbol.dispose](),
-      () => {}, // told to the one who connected
+      () => {}, // reported to the caller
     );
   }
 

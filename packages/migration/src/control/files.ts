@@ -1,4 +1,4 @@
-/** Files that commands read, with the original's texts for what is wrong with them. */
+/** Files that commands read, with TiDB DM's texts for what is wrong with them. */
 import { causeText, decodeText, readYaml, Type, type World } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { ControlError } from "./command.ts";

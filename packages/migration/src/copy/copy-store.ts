@@ -1,5 +1,5 @@
 /**
- * The copy's progress, in the target's meta schema: what any worker needs to go on, and what replication needs to begin.
+ * The copy's progress, in the target's meta schema: what any worker needs to continue, and what replication needs to begin.
  *
  *   <task>_copy_table   one row per source table: state, watermarks, structure at the low watermark
  *   <task>_copy_chunk   one row per chunk whose rows are in the target; written in the transaction of its rows

@@ -91,7 +91,7 @@ describe.each([
     }
   });
 
-  test("goes on from the last committed chunk at another worker, whatever moment the first one is cut off at", async () => {
+  test("resumes from the last committed chunk at another worker, whatever moment the first one is cut off at", async () => {
     await clean(source, target);
     await source.sql(
       `CREATE DATABASE d; CREATE TABLE d.big (id INT PRIMARY KEY AUTO_INCREMENT, v VARCHAR(100)) CHARACTER SET utf8mb4; INSERT INTO d.big (v) VALUES ('x'),('y'),('z'),('w')`,
@@ -277,7 +277,7 @@ describe.each([
     // As a worker leaves it that ended while the table was copied; since then it has changed.
     await target.sql("UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't' AND id = 'src-1'");
     await source.sql("ALTER TABLE d.t ADD COLUMN w INT");
-    await expect(copy(config)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("cannot be told from those") });
+    await expect(copy(config)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("cannot be distinguished from those") });
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", v: "1" }]);
   });
 

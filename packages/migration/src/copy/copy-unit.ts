@@ -93,7 +93,7 @@ class CopyUnit implements Unit {
     try {
       await this.#copy(either);
     } catch (error) {
-      if (this.#kill.signal.aborted && !signal.aborted) return; // told to stop, and the grace was over
+      if (this.#kill.signal.aborted && !signal.aborted) return; // asked to stop, and the grace was over
       throw error;
     } finally {
       resolve();
@@ -189,7 +189,7 @@ class CopyUnit implements Unit {
       router: createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId }),
       tables: this.#tables,
       where: bytesOf(asked.where || config.dumper.where),
-      canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement anew for each execution
+      canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
       canLoad: writer !== "insert" && config.loader.onDuplicateLogical === "replace" && (await takesLocalFiles(target, signal)),
       count: (table, rows, bytes) => {
         table.rows += rows;
@@ -213,7 +213,7 @@ class CopyUnit implements Unit {
     }
   }
 
-  /** Returns when every table is finished, or has to be planned anew. */
+  /** Returns when every table is finished, or has to be planned again. */
   async #copyTables(
     run: CopyRun,
     snapshots: readonly SnapshotPlan[],

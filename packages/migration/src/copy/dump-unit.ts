@@ -1,4 +1,4 @@
-/** `task-mode: dump`: one consistent snapshot into files of the documented layout. It cannot go on elsewhere; it begins again. */
+/** `task-mode: dump`: one consistent snapshot into files of the documented layout. It cannot continue elsewhere; it begins again. */
 import { TaskGroup, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -55,7 +55,7 @@ class DumpUnit implements Unit {
 
   /** A dump that is stopped has to begin again, so there is nothing to wait for. */
   async stop(_graceMs: number): Promise<void> {
-    this.#cut.abort(new DOMException("the dump is told to stop", "AbortError"));
+    this.#cut.abort(new DOMException("the dump is asked to stop", "AbortError"));
     await this.#ended;
   }
 

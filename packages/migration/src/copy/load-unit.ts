@@ -1,6 +1,6 @@
 /**
  * `task-mode: load` and `load&sync`: the files of a dump into the target. Progress is a file's offset, committed in the target with
- * the rows before it; a worker that has the files goes on from there.
+ * the rows before it; a worker that has the files resumes from there.
  */
 
 import { TaskGroup, type World } from "@skein/base";

@@ -12,7 +12,7 @@ export type Prepared = ReadonlySet<string>;
 
 /**
  * Transactions that are about to commit, as the engine of MySQL reports them. Null when the account may not see them, or when there are
- * too many for the report. MariaDB tells positions that are exact for these.
+ * too many for the report. MariaDB reports positions that are exact for these.
  */
 export async function preparedToCommit(connection: Connection, signal: AbortSignal): Promise<Prepared | null> {
   if (connection.flavor === "mariadb") return await preparedByXa(connection, signal);

@@ -150,7 +150,7 @@ describe("MariaDB to MariaDB", () => {
     });
   });
 
-  test("numbers of a table that was there go on where the source's do", async () => {
+  test("numbers of a table that was there continue where the source's do", async () => {
     await source.sql("CREATE DATABASE d; CREATE TABLE d.t (no INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 50");
     await target.sql("CREATE DATABASE d; CREATE TABLE d.t (no INT AUTO_INCREMENT PRIMARY KEY)");
     await copy(subtask(source, target));

@@ -1,7 +1,7 @@
 /**
  * Tables that are read at one position: those that foreign keys carry changes between, those without a key, and all when a consistent
  * snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a connection is
- * lost, or when a table was changed since, is planned anew with its whole group.
+ * lost, or when a table was changed since, is planned again with its whole group.
  */
 import { type Connection, comparePositions } from "@skein/mysql";
 import { type CopyRun, type CopyTable, move } from "./copy-run.ts";

@@ -3,7 +3,7 @@
  *
  *   flush   FLUSH TABLES WITH READ LOCK, held while the snapshots begin (milliseconds, once running statements have ended)
  *   lock    LOCK TABLES … READ of the tables that are read, likewise
- *   auto    MariaDB: none where all connections begin at the same position, which the server tells; else flush, else lock, and when
+ *   auto    MariaDB: none where all connections begin at the same position, which the server reports; else flush, else lock, and when
  *           both are refused, one connection on MariaDB
  *   none    no lock: the connections may differ, the position is the one before the first
  */

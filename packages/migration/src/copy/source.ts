@@ -54,7 +54,7 @@ export const lockWaitSeconds = 20;
  * A position such that every transaction before it is visible to reads that begin now.
  *
  * The end of the log alone is not one: servers write the log before the engine commits, and a replica's acknowledgement may be waited
- * for in between. MariaDB tells the position of a snapshot. MySQL does not: there the log's end is taken, and the reads begin when what
+ * for in between. MariaDB reports the position of a snapshot. MySQL does not: there the log's end is taken, and the reads begin when what
  * was prepared to commit then has committed.
  */
 export async function lowWatermark(world: World, connection: Connection, signal: AbortSignal): Promise<Position> {

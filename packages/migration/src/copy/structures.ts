@@ -203,7 +203,7 @@ async function isKnownThere(run: () => Promise<boolean>): Promise<boolean> {
   }
 }
 
-/** What a table gets when its rows are there: the indexes that were left out, and numbers that go on where the source's do. */
+/** What a table gets when its rows are there: the indexes that were left out, and numbers that continue where the source's do. */
 export async function finishTargetTable(
   target: Target,
   source: TableDefinition,

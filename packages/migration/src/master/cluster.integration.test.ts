@@ -220,7 +220,7 @@ describe("one master, two workers", () => {
     });
     expect(world.clock.monotonicMs() - leftMs).toBeLessThan(3000);
 
-    // By command it moves to a free worker and goes on there; to a bound one it does not move.
+    // By command it moves to a free worker and continues there; to a bound one it does not move.
     await openWorkerProcess("w3", port);
     await until("w3 free", async () =>
       new RegExp(`"name":"w3","addr":"[^"]*","stage":"free"`).test(JSON.stringify(await service.ListMember({ worker: true }))),

@@ -48,7 +48,7 @@ export interface Master {
   readonly service: MasterService;
   /** Whether this master leads and serves. */
   readonly isLeader: boolean;
-  /** Rejects when the process cannot go on. */
+  /** Rejects when the process cannot continue. */
   readonly ended: Promise<void>;
   close(): Promise<void>;
 }
@@ -247,7 +247,7 @@ class MasterProcess implements Master {
               leadership,
               log: this.#world.log,
               onBroken: (error) => {
-                this.#log.error("the leader cannot go on, it starts anew", { error });
+                this.#log.error("the leader cannot continue, it starts again", { error });
                 round.abort(new DOMException("the leader is broken", "AbortError"));
               },
               ...(this.#options.tls === undefined ? {} : { tls: this.#options.tls }),

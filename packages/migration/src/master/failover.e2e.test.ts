@@ -65,7 +65,7 @@ async function equal(limitMs = 30_000): Promise<void> {
   );
 }
 
-/** Small transactions until told to stop. */
+/** Small transactions until asked to stop. */
 function writer(): { stop(): Promise<number> } {
   const told = new AbortController();
   let count = 0;
@@ -108,7 +108,7 @@ describe("a migration whose processes come and go", () => {
   }, 90_000);
 
   test.each(["copy", "sync"] as const)(
-    "kill -9 of the worker in %s: the other one goes on within 10 s",
+    "kill -9 of the worker in %s: the other one continues within 10 s",
     async (phase) => {
       await freshTables(phase === "copy" ? 400_000 : 2000);
       const [master] = (await startMasters(1)) as [Process];
@@ -178,7 +178,7 @@ describe("a migration whose processes come and go", () => {
     expect((await subtask(master))?.worker).not.toBe(frozen.name);
   }, 120_000);
 
-  test("kill -9 of the only master: replication goes on without it, and it comes back to the same state", async () => {
+  test("kill -9 of the only master: replication continues without it, and it comes back to the same state", async () => {
     await freshTables(2000);
     const [master] = (await startMasters(1)) as [Process];
     await startWorkers([master], "w1", "w2");
@@ -234,7 +234,7 @@ describe("a migration whose processes come and go", () => {
     expect(await listed(first)).toEqual(["m1 true", "m2 true"]);
   }, 120_000);
 
-  test("three masters on a real etcd: the leader is killed, another one answers the next command, replication goes on", async () => {
+  test("three masters on a real etcd: the leader is killed, another one answers the next command, replication continues", async () => {
     expect(await whyNotEtcd(world)).toBeNull();
     await freshTables(2000);
     const masters = await startMasters(3);

@@ -3,7 +3,7 @@
  *
  * L1 Every write carries the election's guard: a leader that was replaced writes nothing.
  * L2 Steps come one after the other; the state in memory moves on only when the store took the operations. When the store refuses, the
- *    leader ends: the next one reads everything anew.
+ *    leader ends: the next one reads everything again.
  * L3 A worker is online when its keepalive key exists and it has answered a probe.
  */
 import { type Logger, TaskGroup, type TlsFiles, type World } from "@skein/base";

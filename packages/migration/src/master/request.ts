@@ -23,7 +23,7 @@ export function answering(
   };
 }
 
-/** Answered as its text alone: the field's answer to a wrong `--start-time` has no code. */
+/** Answered as its text alone: TiDB DM's answer to a wrong `--start-time` has no code. */
 class StartTimeError extends Error {}
 
 export function checkedDuration(request: Message, name: string): string {

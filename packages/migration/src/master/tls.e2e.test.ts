@@ -111,7 +111,7 @@ test("a master and a worker with certificates: they find each other; strangers a
   for (const name of ["m1", "w1"]) expect(await readFile(file(`${name}.out`), "utf8")).not.toMatch(/Warning/);
 }, 60_000);
 
-test("without allowed names a client needs the CA only, as the field's tools expect", async () => {
+test("without allowed names a client needs the CA only, as upstream tools expect", async () => {
   const address = `127.0.0.1:${await freePort(world)}`;
   start("dm-master", "m2", [...tlsFlags("dm-master"), "-master-addr", address, "-data-dir", file("m2")]);
   await until("the master answers", () => listMembers(address, null));

@@ -13,7 +13,7 @@ const pollDeadlineMs = 3000;
 const doubtedDeadlineMs = 3000;
 const doubtedPauseMs = 250;
 
-const finishedText = "the subtask has finished, so nothing is left to run; to copy anew, `stop-task`, then `start-task --remove-meta`";
+const finishedText = "the subtask has finished, so nothing is left to run; to copy again, `stop-task`, then `start-task --remove-meta`";
 
 export type WorkerQuestions = ReturnType<typeof createWorkerQuestions>;
 

@@ -1,4 +1,4 @@
-/** Whether a request fits its shape; the texts are those that clients of the original know. */
+/** Whether a request fits its shape; the texts are those that clients of TiDB DM know. */
 import type { Shape } from "./key-shapes.ts";
 
 /** Null when it fits, else the first thing that does not: `Error at "/source/port": property "port" is missing`. */

@@ -112,7 +112,7 @@ function refused(problem: string): ApiError {
   return new ApiError("request", `error in openapi3filter.RequestError: ${problem}`);
 }
 
-/** Keys in alphabetical order, indented by four, as clients of the original see them. */
+/** Keys in alphabetical order, indented by four, as clients of TiDB DM see them. */
 export function jsonText(value: unknown): string {
   const text = (each: unknown, at: string): string => {
     const inner = `${at}    `;

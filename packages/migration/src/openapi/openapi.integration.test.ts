@@ -191,7 +191,7 @@ describe("a master's HTTP", () => {
     expect((await api("POST", "/tasks/oat/start", badDuration)).body).toMatchObject({ error_msg: expect.stringContaining("`long`") });
     expect((await api("POST", "/tasks/oat/start", { safe_mode_time_duration: "30s" })).status).toBe(200);
 
-    // A disabled source lets no task run; what ran goes on when it is enabled.
+    // A disabled source lets no task run; what ran continues when it is enabled.
     const stage = async () => ((await api("GET", "/tasks/oat/status")).body as { data: { stage: string }[] }).data[0]?.stage;
     expect(await stage()).toBe("Running");
     expect((await api("POST", "/sources/oa-1/disable")).status).toBe(200);

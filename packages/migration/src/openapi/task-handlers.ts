@@ -98,7 +98,7 @@ async function startTask(request: ApiRequest, context: ApiContext): Promise<unde
     await ask(context, "OperateTask", { op: "Resume", name, sources }, request.signal);
     return undefined;
   }
-  // Another start point, or an empty one: the task is made anew from its own configuration, and kept if that is refused.
+  // Another start point, or an empty one: the task is made again from its own configuration, and kept if that is refused.
   const present = await subtasks(context, name, [], request.signal);
   if (present.some(({ status }) => stagesOfRunning.has(status.stage)))
     throw dmErrors.openapiCommon([`task ${name} have running subtasks, please stop them first`]);

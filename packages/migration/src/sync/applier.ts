@@ -46,7 +46,7 @@ export interface ApplierOptions {
 /** After an event that has been taken in. */
 export interface BatchPlace {
   readonly end: Position;
-  /** Of the transaction that goes on after it; null at a transaction's end. */
+  /** Of the transaction that continues after it; null at a transaction's end. */
   readonly gtid: string | null;
   /** Number of the rows event in its transaction. */
   readonly rowsEvent: number;
@@ -60,7 +60,7 @@ interface Batch {
   readonly place: BatchPlace;
   /** After the last whole transaction that is in it; null when it has none. */
   readonly boundary: Position | null;
-  /** It holds changes of a transaction that goes on after it. */
+  /** It holds changes of a transaction that continues after it. */
   readonly isPartial: boolean;
 }
 
@@ -114,7 +114,7 @@ export class Applier {
   get isOverfull(): boolean {
     return this.#changes.changeCount >= 2 * this.#options.batchChangesMax || this.#bytes >= 2 * this.#options.batchBytesMax;
   }
-  /** Changes were taken in whose transaction goes on. */
+  /** Changes were taken in whose transaction continues. */
   get isPartial(): boolean {
     return this.#isPartial;
   }

@@ -141,7 +141,7 @@ describe.each([
     }
   });
 
-  test("a source that is far ahead has other tables, or views, by the names that the log tells of", async () => {
+  test("a source that is far ahead has other tables, or views, by the names that the log uses", async () => {
     const config = testSubtask(source, target, { name: "ahead" });
     await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
     const { file, offset } = await currentPosition(connection);
@@ -420,7 +420,7 @@ test("between families: character sets of schemas, fractions of seconds, and wha
     await source.sql(
       "CREATE TABLE s.n (id INT PRIMARY KEY, v VARCHAR(9)); INSERT INTO s.n VALUES (1, '12.5'); SET sql_mode = ''; ALTER TABLE s.n MODIFY v INT",
     );
-    expect(String((await running.ended).error)).toContain("texts of v that are no whole numbers become other ones here than in the source");
+    expect(String((await running.ended).error)).toContain("texts of v that are not whole numbers would be converted differently than in the source");
     running = start(config);
     expect((await running.ended).error).toMatchObject({ code: 36061 });
   } finally {

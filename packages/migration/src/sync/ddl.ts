@@ -1,7 +1,7 @@
 /**
  * DDL from the source. Between servers of one family a statement goes over as it was written, whole, with the routes' names in its
- * text and under the session that the log tells; what the target's dialect, a filter, an online schema change or an operator needs
- * otherwise is taken apart and printed anew (`rebuilt-ddl.ts`). Either runs when everything before it is applied.
+ * text and under the session that the log records; what the target's dialect, a filter, an online schema change or an operator needs
+ * otherwise is taken apart and printed again (`rebuilt-ddl.ts`). Either runs when everything before it is applied.
  */
 
 import {
@@ -83,7 +83,7 @@ export class DdlHandler {
       if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n"), ""), event, signal));
     }
     const instead = told.find(({ kind }) => kind !== "inject");
-    if (instead?.kind === "skip") log.info("statement is skipped as told", { position: start.offset, file: start.file });
+    if (instead?.kind === "skip") log.info("statement is skipped on request", { position: start.offset, file: start.file });
     else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
     else outcomes.push(await this.#statement(event, sqlMode, signal));
     return merge(outcomes);
@@ -113,8 +113,8 @@ export class DdlHandler {
     const sql = event.sql.slice(0, sqlCharactersMax);
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
-      case "passOver":
-        log.debug("a statement is passed over", { why: treatment.why, sql });
+      case "ignore":
+        log.debug("a statement is skipped", { why: treatment.why, sql });
         return nothingDone;
       case "refuse":
         if (isSystemSchema(event.schema) && !qualifiedTables(event.sql).some(({ schema, name }) => tables.isWanted(schema, name)))
@@ -147,7 +147,7 @@ export class DdlHandler {
       return this.#parse(event.sql, sqlMode);
     } catch (error) {
       if (isSystemSchema(event.schema)) return [];
-      // A filter that asks for no name but for a text may pass over what cannot be read.
+      // A filter that asks for no name but for a text may skip what cannot be read.
       const { eventFilter } = this.#options;
       if (eventFilter.decide({ schema: "", table: "", eventType: "", sql: event.sql }) === "ignore") return [];
       throw error;
@@ -165,19 +165,19 @@ export class DdlHandler {
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
     }
     if (event.errorCode !== 0 && outline.orReplace) {
-      log.info("the source dropped a table and failed to make it anew", { sql, errorCode: event.errorCode });
+      log.info("the source dropped a table and failed to make it again", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
     }
     const way = this.#way(outline, names, event, sqlMode);
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
-      log.debug("temporary tables are renamed, which are their session's alone", { sql });
+      log.debug("temporary tables are renamed, which are private to their session", { sql });
       return await this.#rebuilt.run([{ kind: "renameTables", pairs: real }], event, signal);
     }
     switch (way.kind) {
       case "nothing":
-        log.debug("a statement is passed over", { why: way.why, sql });
+        log.debug("a statement is skipped", { why: way.why, sql });
         return nothingDone;
       case "refuse":
         throw dmErrors.ddlJob(
@@ -328,7 +328,7 @@ export class DdlHandler {
       if (missing.length === 0) return parts;
       throw dmErrors.ddlJob(
         [sql],
-        new Error(`the target took it for done in part, and lacks ${missing.join(", ")}; add them there, and use \`binlog skip\``),
+        new Error(`the target already had part of the change, but lacks ${missing.join(", ")}; add them there, and use \`binlog skip\``),
       );
     }
     await checkSurvivors?.();

@@ -19,7 +19,7 @@ export interface StatementAtHand {
   readonly start: Position;
 }
 
-/** What operators told lives as long as the process: a unit ends with its error, the next one must know. */
+/** Operators' instructions live as long as the process: a unit ends with its error, the next one must know. */
 const operatorsOfWorld = new WeakMap<World, Map<string, Operators>>();
 
 export function operatorsOf(world: World, config: SubtaskConfig): Operators {

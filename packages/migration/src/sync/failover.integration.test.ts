@@ -44,7 +44,7 @@ async function promote({ first, second }: { readonly first: DatabaseServer; read
 }
 
 describe.each(families)("%s: the source fails over to a replica with other file names", (_family, startServer) => {
-  test("changes of copied tables go on, and synced is said when they are there", async () => {
+  test("changes of copied tables continue, and synced is said when they are there", async () => {
     const pair = await startPair(startServer);
     await using _first = pair.first;
     await using _second = pair.second;

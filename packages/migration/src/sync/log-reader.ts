@@ -95,7 +95,7 @@ export class LogReader {
     this.#wakeUp?.();
   }
 
-  /** Reads until it is told to stop; then everything read is applied, and the checkpoint is exact. */
+  /** Reads until it is asked to stop; then everything read is applied, and the checkpoint is exact. */
   async follow(signal: AbortSignal): Promise<void> {
     const { applier, progress } = this.#options;
     const reading = new AbortController();
@@ -143,7 +143,7 @@ export class LogReader {
     }
   }
 
-  /** True when it was told to stop and a transaction's end is reached. */
+  /** True when it was asked to stop and a transaction's end is reached. */
   async #handle(events: readonly BinlogEvent[], signal: AbortSignal): Promise<boolean> {
     const { applier, progress } = this.#options;
     for (const event of events) {
@@ -313,7 +313,7 @@ export class LogReader {
       return;
     }
     if ([at.start, transaction.start].some((position) => operators.at(position).some(({ kind }) => kind === "skip"))) {
-      log.info("a prepared transaction is passed over as told", { xid });
+      log.info("a prepared transaction is skipped on request", { xid });
       return;
     }
     for await (const rows of history.preparedRows(xid, this.#startOf(event), signal)) {

@@ -1,4 +1,4 @@
-/** What gh-ost and pt-osc have done so far, in the target's `onlineddl` table: a restart in the middle of their work goes on with it. */
+/** What gh-ost and pt-osc have done so far, in the target's `onlineddl` table: a restart in the middle of their work continues with it. */
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";

@@ -311,7 +311,7 @@ export class RebuiltDdl {
       throw dmErrors.ddlJob(
         [event.sql.slice(0, 500)],
         new Error(
-          `texts of ${old.name} that are no whole numbers become other ones here than in the source; change the column in the target by hand, and use \`binlog skip\``,
+          `texts of ${old.name} that are not whole numbers would be converted differently than in the source; change the column in the target by hand, and use \`binlog skip\``,
         ),
       );
     }

@@ -174,7 +174,7 @@ describe.each([
     }
   });
 
-  test("a random workload with kills and a large transaction ends equal, whoever goes on", async () => {
+  test("a random workload with kills and a large transaction ends equal, whoever continues", async () => {
     const seed = 1000 + Math.floor(world.random.float() * 1_000_000);
     const config = testSubtask(source, target, { name: "storm", sourceId: "src-2", serverId: 4343 });
     const workload = new RandomWorkload(seededRandom(seed), "w");

@@ -2,7 +2,7 @@
  * The checkpoint of incremental replication, in the target's own meta schema, in the documented columns: one global row and one
  * per table that has a position of its own or a structure worth keeping.
  *
- * The `exit_safe_*` columns of the global row hold the *horizon*: nothing after it may have been applied. Going on from a global
+ * The `exit_safe_*` columns of the global row hold the *horizon*: nothing after it may have been applied. Resuming from a global
  * position that is before the horizon is done in safe mode until the horizon is passed. A table's position may be ahead of the
  * global one: what is at or before it is in the target, and its `exit_safe_binlog_pos` numbers the rows event of the transaction.
  */

@@ -26,7 +26,7 @@ export class Control {
       return await work(this.#connection);
     };
     const result = this.#queue.then(run, run);
-    this.#queue = result.catch(() => {}); // the caller hears of it
+    this.#queue = result.catch(() => {}); // the caller gets the error
     return result;
   }
 

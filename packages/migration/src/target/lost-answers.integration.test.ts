@@ -10,7 +10,7 @@ const never = new AbortController().signal;
 
 interface Loss {
   readonly statement: string;
-  /** The server has the statement and goes on with it, or has answered. */
+  /** The server has the statement and continues with it, or has answered. */
   readonly when: "under way" | "answered";
   /** Connections that are refused afterwards. */
   refusals: number;
@@ -126,7 +126,7 @@ describe.each([
     expect(await indexes()).toEqual(["b"]);
   });
 
-  test("a DDL that has run is not run again, and other errors than expected are told", async () => {
+  test("a DDL that has run is not run again, and other errors than expected are reported", async () => {
     const own = lossyWorld();
     await using target = await open(own);
     await server.sql("ALTER TABLE d.t DROP INDEX b");

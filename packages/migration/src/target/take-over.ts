@@ -40,7 +40,7 @@ export async function takeOverSource(world: World, control: Control, claim: Clai
       const seen = epochBefore;
       await endFormerSessions(control, claim, signal);
       const epoch = await control.run((connection) => raiseEpoch(world, connection, claim, wasCut ? seen : null, signal), signal);
-      // Where no row lock is shared, a connection that was opened meanwhile may be inside a transaction: it ends before anyone goes on.
+      // Where no row lock is shared, a connection that was opened meanwhile may be inside a transaction: it ends before anyone continues.
       const isTiDB = await control.run(async (connection) => connection.isTiDB, signal);
       if (isTiDB) await endFormerSessions(control, claim, signal);
       await control.run(

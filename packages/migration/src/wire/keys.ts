@@ -1,5 +1,5 @@
 /**
- * Keys and values of the metadata store, as the field's tools read them. Segments are hex-encoded names; values are JSON, except
+ * Keys and values of the metadata store, as upstream tools read them. Segments are hex-encoded names; values are JSON, except
  * configurations, which are TOML.
  */
 import { hexKey, hexPrefix } from "@skein/metastore";

@@ -1,5 +1,5 @@
 /**
- * The gRPC services of migration, package `pb`: field numbers and names are facts of the field's wire protocol, so that stock clients
+ * The gRPC services of migration, package `pb`: field numbers and names are facts of TiDB DM's wire protocol, so that stock clients
  * and ours understand each other. Fields from 1000 on are ours; stock clients skip them.
  *
  * (`Empty` stands for `google.protobuf.Empty`: type names are not on the wire.)
@@ -142,7 +142,7 @@ message SubTaskDetail {
   double rowsPerSecond = 3;
   double bytesPerSecond = 4;
   repeated Blocker blockers = 5;
-  // Whether another worker could go on with this subtask.
+  // Whether another worker could continue with this subtask.
   bool movable = 6;
   // The take-over count in the target's fence; 0 while no unit has fenced.
   int64 epoch = 7;

@@ -51,7 +51,7 @@ export interface WorkerReaders {
 
 export interface Worker {
   readonly port: number;
-  /** Rejects when the worker cannot go on: its name is taken by another address. */
+  /** Rejects when the worker cannot continue: its name is taken by another address. */
   readonly ended: Promise<void>;
   /** Graceful: transactions end, checkpoints are flushed, then the keepalive key is removed, so that another takes over at once. */
   close(): Promise<void>;
@@ -180,7 +180,7 @@ class WorkerProcess implements Worker {
             this.#log.info("registered", { endpoint, addr: advertiseAddr });
             return;
           }
-          // Waiting does not mend a name that is taken.
+          // Waiting does not fix a name that is taken.
           if (answer.msg.includes("[code=46003:")) throw dmErrors.workerJoin([join, answer.msg]);
           problems.push(answer.msg);
         } catch (error) {

@@ -22,7 +22,7 @@ test.each([
   ["MariaDB", startMariadb, "SHOW SLAVE HOSTS", "Server_id"],
   ["MySQL", startMysql, "SHOW REPLICAS", "Server_Id"],
 ] as const)(
-  "%s: each task has a stream of its own, and all go on when the source has shut down and is back",
+  "%s: each task has a stream of its own, and all continue when the source has shut down and is back",
   async (_family, startSource, listReplicas, idColumn) => {
     const [source, target] = await Promise.all([startSource(world), startMariadb(world)]);
     servers.push(source, target);

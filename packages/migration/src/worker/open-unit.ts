@@ -24,7 +24,7 @@ export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) =
   }
 };
 
-/** Where a worker goes on that has not run this subtask before: with Sync when that has left a checkpoint in the target. */
+/** Where a worker continues that has not run this subtask before: with Sync when that has left a checkpoint in the target. */
 export const firstStep: FirstStep = async (steps, context) => {
   const sync = steps.indexOf("sync");
   return sync > 0 && (await hasCheckpoint(context)) ? sync : 0;

@@ -1,4 +1,4 @@
-/** `pb.Worker`: what a master asks. Failures of a request are answers with `result: false`, as the field's masters expect. */
+/** `pb.Worker`: what a master asks. Failures of a request are answers with `result: false`, as TiDB DM's masters expect. */
 import type { Message, UnaryHandler } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
 import type { CommonWorkerResponse, QueryStatusMessage } from "../wire/messages.ts";

@@ -24,7 +24,7 @@ export interface SourceWorkerOptions {
   readonly readSubtask: (toml: string, source: SourceConfig) => SubtaskConfig;
   readonly startOptions: (args: CliArgsValue | null) => StartOptions;
   readonly log: Logger;
-  /** It hears of no more commands, and must be started anew. */
+  /** It receives no more commands, and must be started again. */
   readonly onBroken: (error: unknown) => void;
   readonly onFailed?: (task: string, unit: string, isResumable: boolean) => void;
 }
@@ -228,7 +228,7 @@ export class SourceWorker implements AsyncDisposable {
     return entry;
   }
 
-  /** Without a master a subtask that begins again by itself goes on as it was told last. */
+  /** Without a master a subtask that begins again by itself continues as it was told last. */
   async #loadConfig(entry: Entry): Promise<RunConfig> {
     const reading = this.#readConfig(entry.subtask.name).then((read) => {
       entry.known = read;

@@ -71,7 +71,7 @@ export class Subtask {
     return this.#config;
   }
 
-  /** The hooks of the sync unit that runs, or that ran last: operators mend what an error has ended. Null when none ran yet. */
+  /** The hooks of the sync unit that runs, or that ran last: operators fix what an error has ended. Null when none ran yet. */
   get syncControl(): SyncControl | null {
     return this.#syncControl;
   }
@@ -129,7 +129,7 @@ export class Subtask {
     run.isStopAsked = true;
     const unit = this.#unit;
     // A unit that is still being opened has nothing to finish.
-    if (unit === null) run.controller.abort(new DOMException("the subtask is told to stop", "AbortError"));
+    if (unit === null) run.controller.abort(new DOMException("the subtask is asked to stop", "AbortError"));
     else await unit.stop(this.#waitOnStopMs);
     await run.ended;
   }

@@ -36,7 +36,7 @@ export interface BinlogStreamOptions {
   readonly retryCountMax?: number;
   readonly eventBytesMax?: number;
   readonly signal?: AbortSignal;
-  /** Told each time a connection is made again, with what broke the one before. */
+  /** Called each time a connection is made again, with what broke the one before. */
   readonly onReconnect?: (error: Error, from: Position) => void;
 }
 
@@ -158,7 +158,7 @@ class Progress {
     }
     if (event.kind === "gtid" && event.gtid !== this.#gtid) {
       throw new MalformedBinlogError(
-        `after connecting again the source goes on with transaction ${event.gtid}, in the middle of ${this.#gtid}`,
+        `after connecting again the source continues with transaction ${event.gtid}, in the middle of ${this.#gtid}`,
       );
     }
     this.#toSkip--;

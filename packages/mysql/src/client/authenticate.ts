@@ -111,7 +111,7 @@ function detach(connection: Internals, stream: Duplex, socket: Duplex): void {
   stream.pause(); // what arrives before the next owner listens must wait in the stream
   for (const each of new Set([stream, socket])) {
     for (const event of ["end", "close", "error"]) each.removeAllListeners(event);
-    each.on("error", () => {}); // the owner's own listener tells; a destroyed socket's late error must not end the process
+    each.on("error", () => {}); // the owner's own listener reports it; a destroyed socket's late error must not end the process
   }
   stream.removeAllListeners("data");
   connection.removeAllListeners();

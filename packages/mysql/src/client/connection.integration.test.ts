@@ -61,7 +61,7 @@ describe.each(families)("connections to %s", (family, start) => {
     expect(await server.sql("SELECT u, CONVERT(g USING utf8mb4) g, l FROM d.bytes")).toEqual([{ u: "é😀'\\", g: "啊乗", l: "é€'" }]);
   });
 
-  test("statements in one round trip: all run, the first error is told with its place", async () => {
+  test("statements in one round trip: all run, the first error is reported with its place", async () => {
     await using connection = await openConnection(world, endpoint, { mode: "text" });
     const results = await connection.executeAll([
       "CREATE TABLE d.pipe (a INT PRIMARY KEY AUTO_INCREMENT)",

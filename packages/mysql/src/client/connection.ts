@@ -102,7 +102,7 @@ export async function openConnection(world: World, endpoint: MysqlEndpoint, opti
   return connection;
 }
 
-/** For the parts of this package that go on with the socket themselves. */
+/** For the parts of this package that continue with the socket themselves. */
 export async function openSocketConnection(world: World, endpoint: MysqlEndpoint, options: ConnectionOptions): Promise<SocketConnection> {
   const { socket, id, serverVersion } = await authenticate(world, endpoint, options.signal);
   const connection = new SocketConnection(new ServerSocket(world, socket, endpoint), endpoint, options.mode, id, serverVersion);
@@ -198,7 +198,7 @@ export class SocketConnection implements Connection {
     let columns: readonly ResultColumn[] = [];
     let bytes: Buffer | undefined;
     let count = 0;
-    // Grown once and copied out: arrays that grow anew for each batch are most of what the collector would have to do.
+    // Grown once and copied out: arrays that grow again for each batch are most of what the collector would have to do.
     const starts: number[] = [];
     const ends: number[] = [];
     let isComplete = false;
@@ -218,7 +218,7 @@ export class SocketConnection implements Connection {
           () => {
             if (--waitingCount === 0) this.socket.resume();
           },
-          () => {}, // the channel failed: whoever pulls hears of it
+          () => {}, // the channel failed: the reader gets the error
         );
     };
     const done = this.#run(sql, options.signal, {
@@ -379,7 +379,7 @@ export class SocketConnection implements Connection {
   }
 }
 
-/** Batches that wait for the one who pulls: a chunk of the socket, 64 KiB, and the row that goes on in the next one, by turns. */
+/** Batches that wait for the one who pulls: a chunk of the socket, 64 KiB, and the row that continues in the next one, by turns. */
 const batchesAheadMax = 8;
 
 /** Memory that a prepared statement keeps for its next executions, so many at once and each of at most so many bytes. */

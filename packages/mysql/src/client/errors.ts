@@ -1,6 +1,6 @@
 /** What can go wrong with a connection. Units turn these into coded errors; match on `errno` and `code`. */
 
-/** The server refused a statement. The text is that of the server, in the form that the field's drivers print. */
+/** The server refused a statement. The text is that of the server, in the form that standard drivers print. */
 export class MysqlServerError extends Error {
   readonly errno: number;
   /** Five characters; empty when the server sent none. */

@@ -1,12 +1,12 @@
 /**
  * Packets of the MySQL protocol from a stream of chunks.
  *
- *   ┌ length u24 ┬ sequence u8 ┬ payload … ┐   a payload of 2^24-1 bytes goes on in the next packet
+ *   ┌ length u24 ┬ sequence u8 ┬ payload … ┐   a payload of 2^24-1 bytes continues in the next packet
  *
  * Payloads are handed over as (bytes, start, end) inside the chunk that they came in: no copy unless a packet crosses chunks.
  */
 
-/** A payload of this length or longer goes on in the next packet. */
+/** A payload of this length or longer continues in the next packet. */
 export const partBytesMax = 0xff_ffff;
 
 /** `sequence` is that of the payload's last part. */
@@ -27,7 +27,7 @@ export class PacketFramer {
   #waitingBytes = 0;
   /** Bytes to have before it is worth looking again. */
   #wanted = 4;
-  /** Parts of a payload that goes on in further packets. */
+  /** Parts of a payload that continues in further packets. */
   #parts: Buffer[] = [];
   #partsBytes = 0;
   #partsSequence = 0;

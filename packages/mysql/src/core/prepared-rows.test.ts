@@ -65,7 +65,7 @@ test.each([0, 250, 251, 65_535, 65_536, 70_000])("a value of %i bytes between tw
   expect(framed.readUIntLE(0, 3)).toBe(framed.length - 4);
 });
 
-test("more than fits one packet goes on in the next", () => {
+test("more than fits one packet continues in the next", () => {
   const rows = span([["v".repeat(0x100_0000)]]);
   const framed = frameExecute(1, 1, [rows], false, reserve);
   expect([framed.readUIntLE(0, 3), framed[3], framed.readUIntLE(4 + 0xff_ffff, 3), framed[4 + 0xff_ffff + 3]]).toEqual([

@@ -177,7 +177,7 @@ describe.each(families)("%s", (flavor) => {
       if (run.version < Number(found[2] ?? 0)) continue; // an older one means something else by it
       const sql = found[4] as string;
       const accepted = await step(run, sql);
-      // What came with a later version is refused, and what that refuses may be taken: both sides go on alike.
+      // What came with a later version is refused, and what that refuses may be taken: both sides continue alike.
       if (!isOlder(run)) expect(accepted, `${sql}: ${accepted ? "taken" : lastRefusal}`).toBe(found[3] === "");
       if (!accepted) continue;
       await compare(run, sql);

@@ -67,7 +67,7 @@ describe("the copy", () => {
       { tables: plain },
       ["lack of PROCESS global (*.*) privilege; "],
     ],
-    ["MariaDB tells the positions of snapshots", "SELECT", { flavor: "mariadb", tables: keyless }, []],
+    ["MariaDB reports the positions of snapshots", "SELECT", { flavor: "mariadb", tables: keyless }, []],
     ["a table without a key", "SELECT, PROCESS", { tables: keyless }, reload],
     ["a table that another one's changes are carried into", "SELECT, PROCESS", { tables: cascading }, reload],
     ["carried changes are in the log", "SELECT, PROCESS", { tables: cascading, logsCascades: true }, []],
@@ -97,7 +97,7 @@ describe("structures", () => {
     ]);
   });
 
-  test("charsets that the target does not know are told", () => {
+  test("charsets that the target does not know are reported", () => {
     const gb = table("CREATE TABLE t (a varchar(9) NOT NULL PRIMARY KEY) DEFAULT CHARSET=gb18030");
     expect(tableProblems(gb, new Set(["utf8mb4"]))[0]?.short_error).toContain("gb18030");
     expect(tableProblems(gb, new Set(["gb18030"]))).toEqual([]);

@@ -24,13 +24,13 @@ export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascad
     lacking.push(`lack of SELECT privilege: {${listed(unreadable.map((one) => quoteTable(one.schema, one.table)))}}; `);
 
   const mayFlush = grants.has("RELOAD") || grants.has("FLUSH_TABLES");
-  // MySQL does not tell the position of a snapshot: what is about to commit has to be seen, or held.
+  // MySQL does not report the position of a snapshot: what is about to commit has to be seen, or held.
   if (flavor === "mysql" && !mayFlush && !grants.has("PROCESS")) lacking.push("lack of PROCESS global (*.*) privilege; ");
   if (consistency === "none") return lacking;
 
   const ofOneMoment = consistency === null ? tables.filter(({ definition }) => needsSnapshot(definition, logsCascades)) : tables;
   const schemas = [...new Set(ofOneMoment.map(({ schema }) => schema))].filter((schema) => !grants.has("LOCK TABLES", schema));
-  // MariaDB tells the positions of snapshots, and can do without a lock.
+  // MariaDB reports the positions of snapshots, and can do without a lock.
   const doesWithoutLock = flavor === "mariadb" && (consistency === null || consistency === "auto");
   if (consistency === "lock") {
     if (schemas.length > 0) lacking.push(`lack of LOCK TABLES privilege: {${listed(schemas.map((schema) => `\`${schema}\`.*`))}}; `);

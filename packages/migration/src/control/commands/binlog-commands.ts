@@ -72,7 +72,7 @@ export function statements(args: readonly string[]): string[] {
 
 const tableFlags: readonly Flag[] = [
   { name: "flush", kind: "bool", fallback: "true", about: "keep the structure in the checkpoint at once" },
-  { name: "sync", kind: "bool", fallback: "true", about: "tell the master of it (optimistic sharding only)" },
+  { name: "sync", kind: "bool", fallback: "true", about: "notify the master (optimistic sharding only)" },
 ];
 
 export const binlogSchema: Command = {

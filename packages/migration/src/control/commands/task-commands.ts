@@ -120,7 +120,7 @@ export const queryStatus: Command = {
   about: "Queries task status",
   flags: [
     { name: "more", kind: "bool", about: "show every subtask, not only the tasks" },
-    { name: "why", kind: "bool", about: "tell in words what each subtask does or waits for, and the next command" },
+    { name: "why", kind: "bool", about: "explain what each subtask does or waits for, and the next command" },
   ],
   run: async (context) => {
     if (context.args.length > 1) wrongUse();

@@ -48,7 +48,7 @@ function isOrdered({ type: { name } }: ColumnDefinition): boolean {
   return isDigits(name) || isAsciiText(name) || /^(?:var)?(?:char|binary)$/.test(name);
 }
 
-/** The primary key, else the first unique key without NULL; null when there is none: rows cannot be told apart. */
+/** The primary key, else the first unique key without NULL; null when there is none: rows cannot be determined apart. */
 export function chunkKey(table: TableDefinition): ChunkKey | null {
   const column = (name: string | null) => table.columns.find((one) => one.name.toLowerCase() === name?.toLowerCase());
   const isUsable = (index: IndexDefinition) =>

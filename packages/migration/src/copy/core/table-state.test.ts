@@ -22,7 +22,7 @@ test("a table whose structure changed waits for the chunks under way and begins 
   const broken = after(...twoUnderWay, "break");
   expect(broken).toEqual({ kind: "broken", running: 1 });
   expect(() => nextState(broken, { kind: "end" })).toThrow("has no end");
-  // The one that was cutting meanwhile goes on with its chunk.
+  // The one that was cutting meanwhile continues with its chunk.
   expect(after(...twoUnderWay, "break", allCut, "chunkDone", "end", "again")).toEqual({ kind: "waiting" });
 });
 

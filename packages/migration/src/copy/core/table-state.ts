@@ -94,7 +94,7 @@ export function nextState(state: TableState, event: TableEvent): TableState {
   throw new Error(`a table that is ${state.kind} has no ${event.kind}`);
 }
 
-/** Nothing is left to cut and nothing is under way, or it cannot go on. */
+/** Nothing is left to cut and nothing is under way, or it cannot continue. */
 function isCopied(state: TableState): boolean {
   return (state.kind === "broken" || (state.kind === "chunks" && state.left.length === 0)) && state.running === 0;
 }

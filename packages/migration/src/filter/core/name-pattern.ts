@@ -56,7 +56,7 @@ function wildcardSource(text: string): string {
   return source;
 }
 
-/** A user's regular expression: in RE2's syntax, as in the original, and in time linear to what it looks at. */
+/** A user's regular expression: in RE2's syntax, as in TiDB DM, and in time linear to what it looks at. */
 export interface SafeRegExp {
   readonly groupCount: number;
   test(text: string): boolean;

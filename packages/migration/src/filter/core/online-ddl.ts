@@ -119,7 +119,7 @@ export class OnlineDdl {
   isToolTable(schema: string, table: string): boolean {
     const record = this.#records.get(keyOf(schema, table));
     if (record !== undefined) return !record.isGuess;
-    // Older releases kept a record of the shadow alone; gh-ost's changelog goes on getting rows.
+    // Older releases kept a record of the shadow alone; gh-ost's changelog keeps getting rows.
     const { kind, realTable } = this.#tables.classify(table);
     return kind === "trash" && table.endsWith("_ghc") && this.#hasShadow(schema, realTable);
   }

@@ -62,7 +62,7 @@ export function operateSourceCommands(context: ServiceContext, questions: Worker
       })
       .toSorted((a, b) => Number(a.worker !== "") - Number(b.worker !== ""));
 
-  /** A source that is not enabled runs no tasks: those that run are paused, and go on when it is enabled. */
+  /** A source that is not enabled runs no tasks: those that run are paused, and continue when it is enabled. */
   const setEnabled = async (leader: Leader, source: string, isEnabled: boolean, signal: AbortSignal): Promise<CommonWorkerResponse[]> => {
     const toml = leader.state.sources.get(source);
     if (toml === undefined) throw dmErrors.sourceMissing([source]);

@@ -37,7 +37,7 @@ const addTask = (task: string, ...sources: string[]): SchedulerEvent => ({
   cliArgs: null,
 });
 
-test("a value that cannot be read costs its own task its stage, and is told", () => {
+test("a value that cannot be read costs its own task its stage, and is reported", () => {
   const stage = '{"expect":2,"source":"s","task":"a"}';
   const unreadable: string[] = [];
   const state = stateFrom(
@@ -122,7 +122,7 @@ describe("scheduler", () => {
     expect(codeOf(() => step(two, { kind: "transfer", source: "s1", worker: "w2" }))).toBe(46006);
   });
 
-  test("values in the store are the field's", () => {
+  test("values in the store are TiDB DM's", () => {
     const store = new Map<string, string>();
     let state = emptyState;
     for (const event of [...online("w1"), addSource("src-1"), addTask("bench", "src-1")]) {

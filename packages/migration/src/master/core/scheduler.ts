@@ -33,7 +33,7 @@ export interface SchedulerState {
   readonly subtasks: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** Source → task → expected stage. */
   readonly stages: ReadonlyMap<string, ReadonlyMap<string, Stage>>;
-  /** Source → task → the worker that holds its dump files: that copy cannot go on elsewhere. */
+  /** Source → task → the worker that holds its dump files: that copy cannot continue elsewhere. */
   readonly loadTasks: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
@@ -101,7 +101,7 @@ export const statePrefixes = [
 
 /**
  * The state that the store holds. Keepalive keys are not taken for being online: the caller probes first. Bounds of unknown workers and
- * sources are left out here; `repair` deletes their keys. A value that nobody can read is left out, too, and told: a cluster without a
+ * sources are left out here; `repair` deletes their keys. A value that nobody can read is left out, too, and reported: a cluster without a
  * leader would be worse than one without that task.
  */
 export function stateFrom(

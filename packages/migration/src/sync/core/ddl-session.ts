@@ -26,7 +26,7 @@ export interface SessionOptions {
   readonly lacksParent: boolean;
 }
 
-/** What both families know, and what changes the meaning of a statement that was written anew; quoting is the printer's. */
+/** What both families know, and what changes the meaning of a statement that was written again; quoting is the printer's. */
 const portableModes: ReadonlySet<string> = new Set([
   "ALLOW_INVALID_DATES",
   "ERROR_FOR_DIVISION_BY_ZERO",

@@ -21,7 +21,7 @@ export interface StructureCandidates {
   readonly target: TableDefinition | null;
 }
 
-/** Null: none fits, or it cannot be told which of two that do. */
+/** Null: none fits, or it cannot be determined which of two that do. */
 export function firstStructure({ map, loggedSeconds, present, target }: StructureCandidates): TableDefinition | null {
   const fitting = target !== null && fitsLog(map, target) ? target : null;
   if (present === null) return fitting === null ? null : withSourceCharsets(fitting, null);

@@ -66,7 +66,7 @@ export class NetChanges {
   readonly #tables = new Map<string, { entries: Map<string | number, Entry>; isSafe: boolean }>();
   readonly #serial: SerialChange[] = [];
   readonly #counted = new Map<TablePlan, Counted>();
-  /** Of every plan: one that was made anew for the same rows counts on with the first one's. */
+  /** Of every plan: one that was made again for the same rows counts on with the first one's. */
   readonly #countedOf = new Map<TablePlan, Counted>();
   #lastTarget = "";
   #lastTable: { entries: Map<string | number, Entry>; isSafe: boolean } | undefined;

@@ -1,4 +1,4 @@
-/** What an operator told to do with the statement at a position: `binlog skip | replace | inject | revert | list`. */
+/** What an operator chose to do with the statement at a position: `binlog skip | replace | inject | revert | list`. */
 import { formatPosition, type Position, parsePosition } from "@skein/mysql";
 
 export type OperatorKind = "skip" | "replace" | "inject";

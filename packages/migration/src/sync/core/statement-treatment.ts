@@ -1,5 +1,5 @@
 /**
- * What replication does with each statement that a log can hold. Nothing is passed over that is not in this list, with the reason;
+ * What replication does with each statement that a log can hold. Nothing is skipped that is not in this list, with the reason;
  * what is neither here nor followed stops the task (36067).
  */
 import type { StatementOutline } from "@skein/mysql";
@@ -7,7 +7,7 @@ import type { StatementOutline } from "@skein/mysql";
 export type Treatment =
   /** It changes tables, schemas or sequences, and does the same in the target. */
   | { readonly kind: "follow" }
-  | { readonly kind: "passOver"; readonly why: string }
+  | { readonly kind: "ignore"; readonly why: string }
   /** Rows as text: what it did cannot be repeated exactly (36014). */
   | { readonly kind: "refuse" }
   | { readonly kind: "unknown" };
@@ -30,13 +30,13 @@ const followed = new Set([
 ]);
 
 const session = "it concerns its session alone";
-const accounts = "accounts and privileges are the target's own affair";
+const accounts = "accounts and privileges are managed separately in the target";
 const programs = "triggers and routines have done their work in the source: their changes come as rows";
 const noChange = "it changes no structure and no row";
 const server = "it concerns the source's server";
 
 /** By what the statement is, or by its first word. */
-const passedOver: Readonly<Record<string, string>> = {
+const ignored: Readonly<Record<string, string>> = {
   view: "views are not migrated: create them in the target when the application moves",
   trigger: programs,
   procedure: programs,
@@ -86,11 +86,11 @@ const passedOver: Readonly<Record<string, string>> = {
 const rowStatements = new Set(["insert", "update", "delete", "replace", "load", "with", "select", "do"]);
 
 export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what" | "isTemporary">): Treatment {
-  if (isTemporary) return { kind: "passOver", why: "temporary tables are their session's alone" };
+  if (isTemporary) return { kind: "ignore", why: "temporary tables are private to their session" };
   if (followed.has(what)) return { kind: "follow" };
   if (rowStatements.has(what)) return { kind: "refuse" };
-  const why = passedOver[what] ?? passedOver[what.replace(/^(?:create|alter|drop|rename) /, "")];
-  return why === undefined ? { kind: "unknown" } : { kind: "passOver", why };
+  const why = ignored[what] ?? ignored[what.replace(/^(?:create|alter|drop|rename) /, "")];
+  return why === undefined ? { kind: "unknown" } : { kind: "ignore", why };
 }
 
 const qualifiedTable = /\b(?:INSERT|REPLACE|UPDATE|IGNORE|INTO|FROM|JOIN|TABLE|SELECT)\s+(`[^`]+`|[^\s.`'(]+)\.(`[^`]+`|[^\s(,]+)/gi;

@@ -66,7 +66,7 @@ export interface TablePlan {
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
   readonly plainInserts: boolean;
   /**
-   * A unique key of the target takes rows for the same which the source tells apart: never REPLACE, so that the server refuses the
+   * A unique key of the target treats rows as duplicates that differ in the source: never REPLACE, so that the server refuses the
    * second one. Rows are found by the bytes of their key.
    */
   readonly hasStricterKey: boolean;

@@ -87,7 +87,7 @@ describe("the way of a statement", () => {
     ["rename table stage.item to item", "refuse"],
     ["rename table log to archive.log_2025, stage.fresh to log", "refuse"],
     ["alter table t exchange partition p with table stage.u", "refuse"],
-    // What two tables that look the same hold cannot be told after a crash; single renames can.
+    // What two tables that look the same hold cannot be determined after a crash; single renames can.
     ["rename table a to x, b to a, x to b", "rebuilt"],
     ["rename table log1 to log2, log to log1", "asWritten"],
   ])("%s: %s", (sql, kind) => {
@@ -117,12 +117,12 @@ test("values that each server makes up for itself", () => {
 });
 
 test.each([
-  ["create temporary table t (a int)", "passOver"],
-  ["create definer = root@localhost trigger g after insert on t for each row insert into u values (1)", "passOver"],
-  ["grant select on *.* to a", "passOver"],
-  ["set password for a = 'x'", "passOver"],
-  ["drop view v", "passOver"],
-  ["analyze table t", "passOver"],
+  ["create temporary table t (a int)", "ignore"],
+  ["create definer = root@localhost trigger g after insert on t for each row insert into u values (1)", "ignore"],
+  ["grant select on *.* to a", "ignore"],
+  ["set password for a = 'x'", "ignore"],
+  ["drop view v", "ignore"],
+  ["analyze table t", "ignore"],
   ["insert into t values (1)", "refuse"],
   ["create sequence s", "follow"],
   ["frobnicate t", "unknown"],

@@ -55,7 +55,7 @@ export function classifyTargetErrno(errno: number): TargetErrorKind {
   return goodbyes.has(errno) ? "lost" : "fatal";
 }
 
-/** A DDL that meets one of these has been run before; going on is right. */
+/** A DDL that meets one of these has been run before; continuing is right. */
 const ignorableDdl: ReadonlySet<number> = new Set([1007, 1008, 1050, 1051, 1054, 1060, 1061, 1068, 1091, 1176, 1507, 1517]);
 
 export function isIgnorableDdlErrno(errno: number): boolean {

@@ -45,7 +45,7 @@ test.each([
   ["DATETIME(6)", "DATETIME", "2024-01-01 10:00:00.000000", "2024-01-01 10:00:00.700000"],
   ["DATETIME", "DATE", "2024-01-01 00:00:00", "2024-01-01 10:00:00"],
   ["DOUBLE", "FLOAT", 0.5, 1.23456789012],
-])("what %s holds and %s would cut is told", (source, target, kept, changed) => {
+])("what %s holds and %s would cut is reported", (source, target, kept, changed) => {
   const changes = changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${target}`).columns[0] as ColumnDefinition);
   expect([null, kept, changed].map((value) => changes?.(value))).toEqual([false, false, true]);
   expect(changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${source}`).columns[0] as ColumnDefinition)).toBeNull();

@@ -20,7 +20,7 @@ test.each<[string, Partial<StreamIdFacts>, number]>([
   ["I3: a task keeps its id while the source still lists its last stream", { own: 7, configured: 101, listed: new Set([7]) }, 7],
   ["I2: but not when a replica has come with it", { own: 7, strangers: new Set([7]) }, drawn],
   ["I1: nor when another task has it", { own: 7, others: new Set([7]) }, drawn],
-  ["the search goes on at the range's beginning", { draw: 0.999_999_9, strangers: new Set([last]) }, streamIds.first],
+  ["the search continues at the range's beginning", { draw: 0.999_999_9, strangers: new Set([last]) }, streamIds.first],
 ])("%s", (_what, facts, expected) => {
   expect(chooseStreamId({ ...none, ...facts })).toBe(expected);
 });

@@ -32,7 +32,7 @@ function decoder(offset = 4, fromFile = false) {
 }
 
 describe("offsets", () => {
-  test("go on over 4 GiB, where the log's own offsets begin anew", () => {
+  test("continue over 4 GiB, where the log's own offsets start over", () => {
     const start = 2 ** 32 - 40;
     const stream = decoder(start);
     let offset = start;
@@ -125,7 +125,7 @@ describe("what cannot be", () => {
     expect(() => decoder().decode(bytes)).toThrow(message);
   });
 
-  test("events that are marked as ignorable are passed over", () => {
+  test("events that are marked as ignorable are skipped", () => {
     expect(decoder().decode(event(99, Buffer.alloc(4), 27, { flags: 0x80 }))).toMatchObject({ kind: "other", type: 99 });
   });
 

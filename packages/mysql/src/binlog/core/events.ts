@@ -12,7 +12,7 @@ export interface EventFacts {
   /** Offset of the event's first byte; inside a compressed transaction: that of the whole. */
   readonly startOffset: number;
   /**
-   * After this event. Its GTID set holds the transactions that are complete by then. To go on from here is possible when
+   * After this event. Its GTID set holds the transactions that are complete by then. To resume from here is possible when
    * `endsTransaction` is true or the event stands between transactions.
    */
   readonly end: Position;

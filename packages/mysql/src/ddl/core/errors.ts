@@ -10,7 +10,7 @@ export const ddlErrors = {
     level: "high",
     message: (sql: string) => `parse DDL: ${sql}`,
     workaround:
-      "Check that the source ran this statement as shown. `dmctl binlog skip` passes over it, `dmctl binlog replace` runs another in its place, and a binlog event filter ignores statements like it.",
+      "Check that the source ran this statement as shown. `dmctl binlog skip` skips it, `dmctl binlog replace` runs another in its place, and a binlog event filter ignores statements like it.",
   }),
   /** The statement does not fit the structures that were tracked so far. */
   track: define({
@@ -28,7 +28,7 @@ export const ddlErrors = {
     class: "schema-tracker",
     scope: "downstream",
     level: "high",
-    message: (dialect: string, what: string) => `the target (${dialect}) has no equal of ${what}`,
+    message: (dialect: string, what: string) => `the target (${dialect}) has no equivalent of ${what}`,
     workaround: "Create the table in the target yourself in a form that fits, or leave it out with the block-allow-list.",
   }),
 };

@@ -103,7 +103,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     return end + 2;
   }
 
-  /** At `/*!` or `/*M!`: enters it when the server would, else passes over it. */
+  /** At `/*!` or `/*M!`: enters it when the server would, else skips it. */
   function versionedComment(from: number, digitsFrom: number): void {
     let digitsEnd = digitsFrom;
     while (digitsEnd - digitsFrom < 6 && isDigitCode(code(digitsEnd))) digitsEnd += 1;
@@ -116,7 +116,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
       at = digits >= 5 ? digitsEnd : digitsFrom;
       return;
     }
-    // A comment inside a passed-over one is passed over too.
+    // A comment inside a skipped one is skipped too.
     let depth = 1;
     let offset = digitsEnd;
     let close = -1;

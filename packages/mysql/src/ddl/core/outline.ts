@@ -97,7 +97,7 @@ export function outlineStatement(text: string, options: SqlDialectOptions): Stat
   return tokens.length === 0 ? null : new Outliner(text, tokens).outline();
 }
 
-/** Whether ALTER DATABASE goes on with an option, and names no schema: `COMMENT 'x'`, but not `comment COMMENT 'x'`. */
+/** Whether ALTER DATABASE continues with an option, and names no schema: `COMMENT 'x'`, but not `comment COMMENT 'x'`. */
 export function isSchemaOption(keyword: string, next: string): boolean {
   if (/^(?:DEFAULT|CHARACTER|COLLATE|READ)$/.test(keyword)) return true;
   return /^(?:CHARSET|ENCRYPTION|COMMENT)$/.test(keyword) && !/^(?:DEFAULT|CHARACTER|CHARSET|COLLATE|ENCRYPTION|COMMENT|READ)$/.test(next);

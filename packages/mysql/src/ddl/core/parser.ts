@@ -1,6 +1,6 @@
 /**
  * SQL text → statements. Table-level DDL is parsed in full; all else that the servers know is recognised by its kind; what is
- * neither is refused with its place in the text (36067), never passed over.
+ * neither is refused with its place in the text (36067), never skipped.
  */
 import type { DatabaseOptions, DdlStatement, OtherStatement, TableName } from "./ast.ts";
 import type { SqlDialectOptions } from "./lexer.ts";
@@ -130,7 +130,7 @@ const otherStatements: Record<string, Group | Record<string, Group>> = {
   REVOKE: "user",
 };
 
-/** Objects of CREATE, ALTER and DROP that are no tables; words before them (DEFINER, OR REPLACE …) are passed over. */
+/** Objects of CREATE, ALTER and DROP that are no tables; words before them (DEFINER, OR REPLACE …) are skipped. */
 const otherObjects: Record<string, Group> = {
   VIEW: "view",
   TRIGGER: "trigger",
