@@ -8,12 +8,9 @@
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { createLogger, nodeClock, nodeWorld, type World } from "@skein/base";
+import { createLogger, nodeClock, nodeWorld } from "@skein/base";
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
-import { createSyncUnit, endpointOf } from "@skein/migration";
-import { comparePositions, currentPosition, openConnection, type Position, parsePosition } from "@skein/mysql";
 import { type DatabaseServer, makePrivateFolder, memoryOf, startMariadb } from "@skein/servers";
-import { plainStart, testSubtask } from "../packages/migration/src/testing/subtask.ts";
 import { type Backlog, catchUp, checkEqual, positionOf } from "./support/catch-up.ts";
 import { applyThreads, copyDataFolder, durableSettings, onTarget, pointReplica, replicaMustRun } from "./support/replica.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";

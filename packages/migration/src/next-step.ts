@@ -4,7 +4,8 @@ import { MysqlConnectionError, MysqlServerError } from "@skein/mysql";
 import { dmErrors } from "./errors.ts";
 
 const makeRoom = "Please make room on the server's disk or raise its size limit; the task continues by itself or by `resume-task`.";
-const grant = "Please grant the account the privilege that the server names, then `resume-task`. `check-task` lists the missing privileges.";
+const grant =
+  "Please grant the account the privilege that the server names, then `resume-task`. `check-task` lists the missing privileges.";
 const login =
   "Please check the user and password at the server, then `resume-task`. To change them in the configuration: `stop-task`, `operate-source stop` and `create` if it is the source's, then `start-task`, which continues from the checkpoint.";
 const startAgain =

@@ -1,5 +1,5 @@
 /** source.yaml: one upstream server. Unknown keys are refused with 20003. */
-import { Secret, type TlsFiles } from "@skein/base";
+import { Secret } from "@skein/base";
 import type { CheckerConfig, DbConfig, EventFilterRule } from "./subtask-config.ts";
 
 export interface SourceConfig {

@@ -277,7 +277,10 @@ describe.each([
     // As a worker leaves it that ended while the table was copied; since then it has changed.
     await target.sql("UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't' AND id = 'src-1'");
     await source.sql("ALTER TABLE d.t ADD COLUMN w INT");
-    await expect(copy(config)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("cannot be distinguished from those") });
+    await expect(copy(config)).rejects.toMatchObject({
+      code: 34019,
+      rawCause: expect.stringContaining("cannot be distinguished from those"),
+    });
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", v: "1" }]);
   });
 

@@ -5,7 +5,6 @@ import {
   type Connection,
   currentPosition,
   MysqlConnectionError,
-  type MysqlEndpoint,
   MysqlServerError,
   mariadbGtidsAtEnd,
   mariadbGtidsByReading,

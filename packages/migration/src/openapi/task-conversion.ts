@@ -13,8 +13,8 @@ import { taskToShape, taskToYaml } from "../config/task-yaml.ts";
 import { dumperKeys, loaderKeys, syncerKeys } from "../config/unit-keys.ts";
 import { loaderOf } from "../config/units.ts";
 import { changeKeys, showKeys } from "./api-keys.ts";
-import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
-import { type ApiSecurity, hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
+import type { ApiTask } from "./api-task.ts";
+import { hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
 import { apiFilterOf, changeRules, rulesOf } from "./table-rules.ts";
 
 /**

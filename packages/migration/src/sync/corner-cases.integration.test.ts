@@ -44,7 +44,11 @@ async function prepare(source: DatabaseServer, target: DatabaseServer, { prepare
 
 async function catchUp(config: SubtaskConfig): Promise<void> {
   const running = start(config);
-  await synced(running, config).finally(running.kill);
+  try {
+    await synced(running, config);
+  } finally {
+    await running.kill();
+  }
 }
 
 async function check(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
@@ -209,9 +213,11 @@ describe.each([")", ", KEY (n))", ") ENGINE=MyISAM"])("equal rows in a table wit
 test("global settings of the servers change nothing", async () => {
   const setAll = (settings: string) => Promise.all([mariadb, other].map((server) => server.sql(`SET GLOBAL ${settings}`)));
   await setAll("sql_select_limit = 1, sql_mode = 'ANSI', completion_type = 'RELEASE'");
-  await prepare(mariadb, other, { copied: twoRows, logged: "ALTER TABLE t ADD b INT; UPDATE t SET b = 1" })
-    .then(catchUp)
-    .finally(() => setAll("sql_select_limit = DEFAULT, sql_mode = DEFAULT, completion_type = DEFAULT"));
+  try {
+    await catchUp(await prepare(mariadb, other, { copied: twoRows, logged: "ALTER TABLE t ADD b INT; UPDATE t SET b = 1" }));
+  } finally {
+    await setAll("sql_select_limit = DEFAULT, sql_mode = DEFAULT, completion_type = DEFAULT");
+  }
   expect(await expectEqual(mariadb, other, "d")).toBe(2);
 });
 

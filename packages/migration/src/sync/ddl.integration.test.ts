@@ -420,7 +420,9 @@ test("between families: character sets of schemas, fractions of seconds, and wha
     await source.sql(
       "CREATE TABLE s.n (id INT PRIMARY KEY, v VARCHAR(9)); INSERT INTO s.n VALUES (1, '12.5'); SET sql_mode = ''; ALTER TABLE s.n MODIFY v INT",
     );
-    expect(String((await running.ended).error)).toContain("texts of v that are not whole numbers would be converted differently than in the source");
+    expect(String((await running.ended).error)).toContain(
+      "texts of v that are not whole numbers would be converted differently than in the source",
+    );
     running = start(config);
     expect((await running.ended).error).toMatchObject({ code: 36061 });
   } finally {

@@ -289,7 +289,8 @@ export class DdlHandler {
     await this.#options.beforeExecute();
     await this.#refuseOwnValues(outline, names, signal);
     const before = await this.#readBack.before(names, signal);
-    const checkSurvivors = await watchDroppedRows(this.#options, event.sql, [...before.values()][0]?.tracked, signal);
+    const tracked = [...before.values()][0]?.tracked;
+    const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const session = writtenSession(event, {
       defaults: await this.#defaults(signal),
@@ -333,10 +334,11 @@ export class DdlHandler {
     }
     await checkSurvivors?.();
     const [place] = names;
-    if (place !== undefined && numbersRows(outline, before.get(keyOf(place.schema, place.name))?.tracked)) {
+    if (place !== undefined && numbersRows(outline, tracked)) {
       const to = route(place.schema, place.name);
       const definition = await tables.targetDefinition(to.schema, to.name, signal);
-      if (definition !== null) await checkNumbers(await this.#options.source(), target, { source: place, target: definition }, signal);
+      if (definition !== null)
+        await checkNumbers(await this.#options.source(), target, { source: place, before: tracked, target: definition }, signal);
     }
     if (names.length === 0) await this.#charsets.note(schemaOf, outline.ifExists ? null : router.routeSchema(schemaOf), signal);
     const changes = await this.#readBack.after(

@@ -329,7 +329,7 @@ export class RebuiltDdl {
     if (!numbersRows({ what: "alter table", saysAutoIncrement }, before)) return;
     const to = router.route(place.schema, place.name);
     const definition = await tables.targetDefinition(to.schema, to.table, signal);
-    if (definition !== null) await checkNumbers(await source(), target, { source: place, target: definition }, signal);
+    if (definition !== null) await checkNumbers(await source(), target, { source: place, before, target: definition }, signal);
   }
 
   async #isThere(schema: string, name: string, signal: AbortSignal): Promise<boolean> {

@@ -16,11 +16,13 @@ export function numbersRows(
 }
 
 /** Whether two servers may store the table's rows in different orders. */
-export function lacksOrder(before: TableDefinition): boolean {
-  if (!/^innodb$/i.test(before.engine ?? "innodb")) return true;
+export function lacksOrder(table: TableDefinition): boolean {
+  return !/^innodb$/i.test(table.engine ?? "innodb") || !hasKey(table);
+}
+
+function hasKey(before: TableDefinition): boolean {
   const isNullable = (name: string | null) => before.columns.find((column) => column.name === name)?.nullable ?? true;
-  // By such a key the rows are in the same order everywhere.
-  return !before.indexes.some(
+  return before.indexes.some(
     ({ kind, parts }) => kind === "primary" || (kind === "unique" && !parts.some(({ column }) => isNullable(column))),
   );
 }
@@ -35,12 +37,15 @@ const comparedRowsMax = 1_000_000;
 export async function checkNumbers(
   source: Connection,
   target: Target,
-  table: { readonly source: PlaceName; readonly target: TableDefinition },
+  table: { readonly source: PlaceName; readonly before: TableDefinition | undefined; readonly target: TableDefinition },
   signal: AbortSignal,
 ): Promise<void> {
   const { columns } = table.target;
   const number = columns.find(({ autoIncrement }) => autoIncrement);
   if (number === undefined) return;
+  const hadKey = table.before !== undefined && hasKey(table.before);
+  // A key column that only becomes AUTO_INCREMENT keeps its values.
+  if (hadKey && table.before.columns.some((column) => column.name === number.name)) return;
   const { schema, name } = table.source;
   const place = quoteTable(table.target.schema, table.target.name);
   const id = quoteIdentifier(number.name);
@@ -60,7 +65,7 @@ export async function checkNumbers(
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} had no key that orders them, and may have got other numbers than in the source; give each row its number by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} ${hadKey ? "are not stored in key order" : "had no key"}, and may have got other numbers than in the source; give each row its number by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }

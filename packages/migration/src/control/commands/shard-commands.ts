@@ -38,7 +38,9 @@ export const shardDdlLock: Command = {
   usage: "shard-ddl-lock [task]",
   about: "maintain or show shard-ddl locks information",
   run: showLocks,
-  subcommands: [{ usage: "unlock <lock-id>", about: "let a source continue that waits for a DDL of others", flags: unlockFlags, run: unlock }],
+  subcommands: [
+    { usage: "unlock <lock-id>", about: "let a source continue that waits for a DDL of others", flags: unlockFlags, run: unlock },
+  ],
 };
 
 /** The old forms of `shard-ddl-lock`. */

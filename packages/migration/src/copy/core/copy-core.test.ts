@@ -85,23 +85,25 @@ describe("rows into statements", () => {
 });
 
 describe("columns", () => {
-  test("generated ones are left out, floats are read as doubles, other charsets are named", () => {
+  test("generated ones are left out unless the target stores them, floats are read as doubles, other charsets are named", () => {
     const source = table(
       "`a` int(11), `b` float, `c` varchar(9) CHARACTER SET latin1, `d` int(11) GENERATED ALWAYS AS (`a` + 1) STORED, `e` bit(9)",
     );
     const there = table("`a` int(11), `b` float, `c` varchar(9) CHARACTER SET utf8mb4, `d` int(11), `e` bit(9), `x` text");
     expect(copyColumns(source, there, ["x"])).toEqual({
-      select: "`a`, `b` + 0e0, `c`, `e`",
-      insert: "`a`,`b`,`c`,`e`,`x`",
+      select: "`a`, `b` + 0e0, `c`, `d`, `e`",
+      insert: "`a`,`b`,`c`,`d`,`e`,`x`",
       encoded: [
         { kind: "plain", introducer: "" },
         { kind: "quoted", introducer: "" },
         { kind: "escaped", introducer: "_latin1" },
+        { kind: "plain", introducer: "" },
         { kind: "hex", introducer: "" },
       ],
       isPlain: false,
       isBytes: false,
     });
+    expect(copyColumns(source, source, [])).toMatchObject({ insert: "`a`,`b`,`c`,`e`" });
     expect(copyColumns(source, table("`a` int(11)"), [])).toEqual({ missing: ["b", "c", "e"] });
   });
 });
