@@ -30,7 +30,7 @@ import { PreparedStatements } from "./prepared-writer.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
 import { listTables, lowWatermark } from "./source.ts";
 import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
-import { targetName } from "./structures.ts";
+import { linkForeignKeys, targetName } from "./structures.ts";
 import { createEmptySchemas } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 
@@ -202,8 +202,12 @@ class CopyUnit implements Unit {
     for (;;) {
       await this.#register(run, control, asked, signal);
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
-      if (end !== null && this.#tables.every(({ state }) => state.kind === "finished"))
+      if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {
+        for (const { row, route } of this.#tables) {
+          if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
+        }
         return await saveWhole(run, this.#begin ?? end, end);
+      }
       this.#hasStarted = true;
       this.#note();
       await this.#copyTables(run, snapshots, asked.consistency, threads, signal);

@@ -10,6 +10,7 @@ import {
   mapCollation,
   parseCreateTable,
   quoteIdentifier,
+  quoteText,
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
@@ -221,6 +222,17 @@ export async function finishTargetTable(
   if (hasNumbers && nextNumberOf(found.create) < options.nextNumber) {
     await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${options.nextNumber}`, { signal });
   }
+}
+
+/**
+ * Early releases of MySQL 8.0 do not cascade into a table that was created before its parent, until that table is altered. Call it
+ * when all tables exist.
+ */
+export async function linkForeignKeys(target: Target, source: TableDefinition, route: Route, signal: AbortSignal): Promise<void> {
+  if (source.foreignKeys.length === 0 || dialectOf(target) !== "mysql" || !target.serverVersion.startsWith("8.0.")) return;
+  const found = await readTargetTable(target, route, signal);
+  if (found !== null)
+    await target.ddl(`ALTER TABLE ${targetName(route)} COMMENT ${bytesOf(quoteText(found.definition.comment ?? ""))}`, { signal });
 }
 
 function withRoutedKeys(table: TableDefinition, router: Router): TableDefinition {

@@ -188,6 +188,11 @@ test("to MySQL: long texts stay unique", async () => {
   await expect(mysql.sql("INSERT INTO d.t (v) VALUES ('A ')")).rejects.toMatchObject({ errno: 1062 });
 });
 
+test("to MySQL 8.0: a delete cascades into a table that was copied before its parent", async () => {
+  await using target = await startMysql(world, { release: "mysql-8" });
+  await check(mariadb, target, { copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1)`, logged: "DELETE FROM p WHERE id = 1" });
+});
+
 test("from MySQL: CREATE TABLE IF NOT EXISTS of a table that exists", () =>
   check(mysql, other, {
     copied: "CREATE TABLE t (a INT, b INT)",
