@@ -27,10 +27,11 @@ const stagesOf = async (cluster: RegionCluster) => {
   return Array.isArray(stages) ? stages.map(({ info }: { info: string }) => info) : [];
 };
 
-async function unsafe(cluster: RegionCluster, line: string): Promise<string> {
-  const args = ["-u", cluster.pdEndpoints.join(), "unsafe", "remove-failed-stores", ...line.split(" ")];
-  return (await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), args)).stdout;
+async function pdCtl(cluster: RegionCluster, ...args: string[]): Promise<string> {
+  return (await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), ["-u", cluster.pdEndpoints.join(), ...args])).stdout;
 }
+
+const unsafe = (cluster: RegionCluster, line: string) => pdCtl(cluster, "unsafe", "remove-failed-stores", ...line.split(" "));
 
 /** In the order of the processes. */
 async function storeIdsOf({ cluster, client }: OpenCluster): Promise<number[]> {
@@ -86,7 +87,7 @@ async function arrange({ cluster, client }: OpenCluster, ids: readonly number[])
 }
 
 async function saveRules(cluster: RegionCluster, rules: readonly object[]): Promise<void> {
-  expect(await cluster.post(`${api}/stores/limit`, { rate: 6000 })).toHaveProperty("status", 200);
+  expect(await pdCtl(cluster, "store", "limit", "all", "200")).toContain("Success!");
   expect(await cluster.post(`${api}/config/placement-rule`, [{ group_id: "pd", rules }])).toMatchObject({ status: 200 });
 }
 
@@ -110,6 +111,8 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
   await Promise.all([...frozen.map((store) => store.kill("SIGSTOP")), killed.kill("SIGKILL")]);
   await untilDisconnected(cluster, ids.slice(2));
 
+  const listed = await pdCtl(cluster, "store", "--jq", '.stores[].store | select(.state_name != "Up") | {id, address, state_name}');
+  expect(listed.match(/"Disconnected"/g)).toHaveLength(3);
   const plan = await unsafe(cluster, `${failed} --dry-run`);
   expect(plan).toMatch(new RegExp(`MAY LOSE WRITES \\["62", "63"\\)\n.* the voter on store ${ids[0]} .*; 0 entries behind`));
   expect(plan).toMatch(new RegExp(`MAY LOSE WRITES \\["64", ""\\)\n.* the learner on store ${ids[1]} `));
@@ -153,6 +156,7 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
       ]);
   }, patience);
   for (const key of keys) expect(await raw.get(key)).toEqual(bytes("after"));
+  expect(await pdCtl(cluster, "store", "remove-tombstone")).toContain("Success!");
 });
 
 test.concurrent("the survivor missed splits, and others are in flight with merges when two of three stores die", async () => {

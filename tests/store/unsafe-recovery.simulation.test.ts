@@ -250,3 +250,16 @@ test("a peer whose removal the survivor missed is removed again", async () => {
   expect(await recover(setting, failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
   await check(setting, [], before);
 });
+
+test("the placement driver forgets splits that only the failed stores had", async () => {
+  const setting = await twoRegions();
+  const { cluster, driver, leader, survivor, id } = setting;
+  const before = await versionsOn(cluster);
+  for (const { storeId } of cluster.machines) cluster.messages.cut(survivor.storeId, storeId);
+  await cluster.sim.complete(leader.split(id, [rowOf("k060"), rowOf("k070")]));
+  await cluster.until("the new regions have reported", () => driver.pd.cluster.regionCount === 4);
+  const manifest = await recover(setting, fail(setting, cluster.machines.slice(0, 2), "crash"));
+  expect(manifest).toMatchObject([{ missing_entries: 0 }, { region_id: id, missing_entries: expect.toSatisfy((count) => count > 0) }]);
+  await check(setting, [], before);
+  expect(driver.pd.cluster.regionCount).toBe(2);
+});

@@ -7,7 +7,7 @@ import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import { idList } from "./core/losses.ts";
 import type { StoreReport } from "./core/survey.ts";
-import { reportOf } from "./messages.ts";
+import { partOf, type ReportPart, reportOf } from "./messages.ts";
 
 type Plan = Input<pdpb.RecoveryPlan>;
 
@@ -16,6 +16,7 @@ interface OpenRound {
   readonly planOf: (storeId: StoreId) => Plan;
   readonly dispatched: Set<StoreId>;
   readonly reports: Map<StoreId, StoreReport>;
+  readonly parts: Map<StoreId, ReportPart[]>;
   readonly complete: () => void;
 }
 
@@ -57,7 +58,7 @@ export class Exchange {
     // An id is unique across runs and leaders, so a late report is never taken for a current one.
     const step = await this.#pd.ids.alloc();
     signal.throwIfAborted();
-    this.#round = { step, planOf, dispatched: new Set(), reports, complete: resolve };
+    this.#round = { step, planOf, dispatched: new Set(), reports, parts: new Map(), complete: resolve };
     await unlessAborted(promise, signal);
     this.#round = null;
     return reports;
@@ -69,9 +70,9 @@ export class Exchange {
     if (store === undefined) return null;
     const round = this.#round;
     if (round === null) return { step: 0 };
-    if (report?.step === round.step) round.reports.set(storeId, reportOf(store, report));
+    if (report?.step === round.step) takePart(round, store, report);
     if (this.awaited.length === 0) round.complete();
-    if (round.reports.has(storeId)) return { step: 0 };
+    if (round.reports.has(storeId) || report?.has_more === true) return { step: 0 };
     round.dispatched.add(storeId);
     return { ...round.planOf(storeId), step: round.step };
   }
@@ -98,4 +99,13 @@ export class Exchange {
       ? `${name} is disconnected. Start it; if it is lost too, abort any running recovery and add it to the failed stores.`
       : `${name} has not reported. Check its log, and that it runs the same release as the placement driver.`;
   }
+}
+
+/** A report with a part missing never counts: its regions would look lost. */
+function takePart(round: OpenRound, store: StoreMeta, report: pdpb.StoreReport): void {
+  const earlier = round.parts.get(store.id) ?? [];
+  if (report.part > earlier.length) return;
+  const parts = [...earlier.slice(0, report.part), partOf(store.id, report)];
+  round.parts.set(store.id, report.has_more ? parts : []);
+  if (!report.has_more) round.reports.set(store.id, reportOf(store, parts));
 }

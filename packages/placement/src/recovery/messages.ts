@@ -12,12 +12,21 @@ export const isTiFlash = (store: StoreMeta): boolean => labelOf(store, "engine")
 
 const hexOf = (key: Uint8Array) => Buffer.from(key).toString("hex").toUpperCase();
 
-export function reportOf(store: StoreMeta, report: pdpb.StoreReport): StoreReport {
+export interface ReportPart {
+  readonly replicas: readonly Replica[];
+  readonly retired: readonly pdpb.RetiredPeer[];
+}
+
+export function partOf(storeId: StoreId, report: pdpb.StoreReport): ReportPart {
+  return { replicas: report.peer_reports.flatMap((peer) => replicaOf(storeId, peer) ?? []), retired: report.retired_peers };
+}
+
+export function reportOf(store: StoreMeta, parts: readonly ReportPart[]): StoreReport {
   return {
     storeId: store.id,
     isTiFlash: isTiFlash(store),
-    replicas: report.peer_reports.flatMap((peer) => replicaOf(store.id, peer) ?? []),
-    retired: new Map(report.retired_peers.map(({ region_id, peer_id }) => [region_id, peer_id])),
+    replicas: parts.flatMap(({ replicas }) => replicas),
+    retired: new Map(parts.flatMap(({ retired }) => retired).map(({ region_id, peer_id }) => [region_id, peer_id])),
   };
 }
 

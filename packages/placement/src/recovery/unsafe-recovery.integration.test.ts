@@ -155,6 +155,21 @@ test("an abort and a manifest of several pages survive a restart", async () => {
   expect((await show())[2]?.actions?.["store 1"]).toHaveLength(8_000);
 });
 
+test("a report in parts counts only when it is whole, and a repeated part counts once", async () => {
+  const dryRun = http("POST", "/plan", { stores });
+  const { step } = await planFor(1);
+  await client.storeHeartbeat({ stats: { store_id: 2 }, store_report: { step } });
+  const borders = ["", "b", "c", ""];
+  for (const part of [0, 2, 0, 1, 1, 2]) {
+    const region = regionMessage(testRegion(10 + part, borders[part] ?? "", borders[part + 1] ?? "", [1]));
+    await client.storeHeartbeat({
+      stats: { store_id: 1 },
+      store_report: { step, part, has_more: part < 2, peer_reports: [{ region_state: { region } }] },
+    });
+  }
+  expect(await dryRun).toMatchObject({ healthy_regions: 3, ranges: [] });
+});
+
 test("auto-detect gives up stores that the placement driver does not know", async () => {
   for (const id of stores) await pd.http("DELETE", `/store/${id}?force=true`);
   await http("POST", "", { "auto-detect": true });

@@ -727,12 +727,17 @@ export type StoreReport = {
   readonly peer_reports: readonly PeerReport[];
   readonly step: number;
   readonly retired_peers: readonly RetiredPeer[];
+  /** A long report comes in parts, numbered from 0. */
+  readonly part: number;
+  readonly has_more: boolean;
 };
 export const StoreReport = message<StoreReport>("pdpb.StoreReport", {
   peer_reports: many(embed(1, PeerReport)),
   step: u64(2),
   // Fields from 7201 on are Skein extensions.
   retired_peers: many(embed(7201, RetiredPeer)),
+  part: u64(7202),
+  has_more: bool(7203),
 });
 
 export type StoreHeartbeatRequest = {

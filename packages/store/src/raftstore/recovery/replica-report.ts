@@ -9,7 +9,11 @@ import type { Runtime } from "../state/runtime.ts";
 import { awaitReplicas } from "./await-replicas.ts";
 import { isForcedLeader } from "./forced-leaders.ts";
 
-export async function replicaReport(runtime: Runtime, { peers }: Replicas): Promise<Input<pdpb.StoreReport>> {
+/** Small messages keep the placement driver responsive and its memory low. */
+const peersPerPart = 512;
+
+/** In parts, which all describe the same moment. */
+export async function replicaReport(runtime: Runtime, { peers }: Replicas): Promise<Input<pdpb.StoreReport>[]> {
   // Committed splits, merges and membership changes must show. Later commits are not awaited: healthy regions never stop.
   const committed = new Map([...peers.values()].map((peer) => [peer, peer.raft.committed]));
   await awaitReplicas(runtime, committed.keys(), (peer) => !peer.isInstalling && peer.applied >= (committed.get(peer) ?? 0));
@@ -19,7 +23,12 @@ export async function replicaReport(runtime: Runtime, { peers }: Replicas): Prom
       const { kind, region, peerId } = decodeRegionState(value);
       if (kind === "tombstone") retired.push({ region_id: region.id, peer_id: peerId });
     }
-  return { retired_peers: retired, peer_reports: [...peers.values()].filter((peer) => peer.isInitialized).map(peerReport) };
+  const reports = [...peers.values()].filter((peer) => peer.isInitialized).map(peerReport);
+  const count = Math.ceil(Math.max(1, reports.length, retired.length) / peersPerPart);
+  return Array.from({ length: count }, (_, part) => {
+    const [from, to] = [part * peersPerPart, (part + 1) * peersPerPart];
+    return { part, has_more: part < count - 1, peer_reports: reports.slice(from, to), retired_peers: retired.slice(from, to) };
+  });
 }
 
 function peerReport(peer: Peer): Input<pdpb.PeerReport> {

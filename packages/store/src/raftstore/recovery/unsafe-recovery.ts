@@ -50,7 +50,8 @@ export class UnsafeRecovery {
         plan = await this.#send({});
       } else {
         await this.#carryOut(plan);
-        plan = await this.#send({ ...(await replicaReport(runtime, replicas)), step: plan.step });
+        const step: number = plan.step;
+        for (const part of await replicaReport(runtime, replicas)) if (plan !== null) plan = await this.#send({ ...part, step });
       }
     }
     runtime.guard(() => forcedLeaders.exitAll());
