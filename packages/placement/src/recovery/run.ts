@@ -5,6 +5,7 @@
  *        timeout, abort, a failed store's heartbeat ─▶ exit force leader ─▶ failed
  */
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { RegionId, RegionMeta, StoreId } from "../core/model.ts";
 import { detailOf, pdErrors } from "../errors.ts";
 import type { PdServices } from "../server/services.ts";
@@ -38,6 +39,7 @@ export class Run {
   #record: RunRecord;
   #stage: Stage = "collect report";
   #plans: ReadonlyMap<StoreId, StorePlan> = new Map();
+  #gaps: Survey["gaps"] = [];
   #withoutQuorum: readonly RegionId[] = [];
 
   constructor(pd: PdServices, journal: Journal, record: RunRecord) {
@@ -95,6 +97,14 @@ export class Run {
     // Even with nothing to repair, one more round must make the survivors shut out the failed stores.
     const areShutOut = failed.size === this.#journal.removedStores.length;
     const round = nextRound(survey, this.#stage) ?? (areShutOut ? null : collectAgain);
+    // Stores report at different moments, so a region that moved between two of them looks lost for one round.
+    const areGapsConfirmed = isDeepStrictEqual(survey.gaps, this.#gaps);
+    this.#gaps = survey.gaps;
+    if (round?.stage === "create empty region" && !areGapsConfirmed) {
+      this.#stage = "collect report";
+      this.#plans = new Map();
+      return true;
+    }
     const broken = survey.regions.filter(({ hasQuorum }) => !hasQuorum);
     this.#withoutQuorum = broken.slice(0, namedRegionsMax).map(({ best }) => best.regionId);
     const losses: Loss[] = broken

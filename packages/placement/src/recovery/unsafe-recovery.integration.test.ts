@@ -113,6 +113,7 @@ test("a plan's hash survives new log entries but not new decisions, and limits w
   expect(await withRound(`/plan/${hash}`, [])).toContain("ErrPlanChanged");
   expect(await withRound(`/plan/${hash}`, [broken], { lastIndex: 50 })).toBe("Request has been accepted.");
   await round([]);
+  await round([]);
   await untilStatus({ state: "failed", error: expect.stringContaining(`would lose more than plan ${hash} allows`) });
   expect(await stateOf(4)).toBe("up");
 });
@@ -168,6 +169,15 @@ test("a report in parts counts only when it is whole, and a repeated part counts
     });
   }
   expect(await dryRun).toMatchObject({ healthy_regions: 3, ranges: [] });
+});
+
+test("a region that is missing from one round of reports is not replaced", async () => {
+  await http("POST", "", { stores });
+  await round([]);
+  expect(await round([repaired])).toMatchObject({ creates: [] });
+  await round([repaired]);
+  await untilStatus({ state: "finished" });
+  expect(await http("GET", "/history/1")).toMatchObject({ ranges: [] });
 });
 
 test("auto-detect gives up stores that the placement driver does not know", async () => {
