@@ -29,7 +29,7 @@ export const benchmark: Benchmark = {
         stores,
         replicas,
         "bytes of a key": keyBytes,
-        "the original, 100 000 regions": "44 600/s new, 51 100 – 62 200/s later, 920 MB, restart 4.5 s",
+        "PD, 100 000 regions": "44 600/s new, 51 100 – 62 200/s later, 920 MB, restart 4.5 s",
       },
       cases: [caseOf(100_000, 250), caseOf(1_000_000, 1200)],
       [Symbol.asyncDispose]: async () => context.signal.throwIfAborted(),

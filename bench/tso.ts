@@ -7,7 +7,7 @@
  *   100 clients    with a connection and 10 callers each: the same with all that a client does, and 100 sockets
  *   one caller     a request for each timestamp, one after the other
  *
- * The limits are what the original gave on a machine of this kind, with clients and server on the same two cores. Other work kept
+ * The limits are what PD achieved on a machine of this kind, with clients and server on the same two cores. Other work kept
  * those cores awake (a load of 5 to 17), so one caller is measured with cores that are kept awake as well. On a machine on which
  * nothing else runs it depends on how fast a core wakes up: that case stands beside a bare exchange of ten bytes over TCP.
  */
@@ -50,7 +50,7 @@ export const benchmark: Benchmark = {
     return {
       facts: {
         seconds: seconds * context.scale,
-        "the original, one stream / 100 streams / one caller, /s": "507 000 / 419 000 / 18 900",
+        "PD, one stream / 100 streams / one caller, /s": "507 000 / 419 000 / 18 900",
       },
       cases: [
         one("1000 callers", clients(1, 1000), 507_000),

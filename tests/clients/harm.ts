@@ -22,7 +22,7 @@ export interface HarmOptions {
   readonly splitKeys: readonly string[];
 }
 
-/** Goes on until the signal; then everything runs again. */
+/** Runs until the signal; then everything runs again. */
 export async function harm(world: World, cluster: RegionCluster, random: Random, options: HarmOptions, signal: AbortSignal): Promise<Harm> {
   await using client = createKvClient(world, { endpoints: cluster.pdEndpoints });
   const done = { splits: 0, transfers: 0, kills: 0 };

@@ -332,7 +332,7 @@ describe("requests", () => {
     }
   });
 
-  test("T14: fields of a context that are not known are passed over, and so is a cluster id", async () => {
+  test("T14: fields of a context that are not known are ignored, and so is a cluster id", async () => {
     const { region } = await locate(encodeKey(bytes("t14")));
     const known = kvrpcpb.Context.encode(contextOf(region));
     // trace_context (a message at 16), cluster_id (100), and a field that nobody has

@@ -70,6 +70,8 @@ test("docs/errors.md matches the definitions in the code (UPDATE=1 writes it)", 
     text
       .replaceAll(/\s+/g, " ")
       .replaceAll(/[|[\]]/g, "\\$&")
+      // Outside code spans, Markdown would take <table> for HTML and hide it.
+      .replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length > 1 ? found : `\\${found}`))
       .trim();
   const all = [...(await definitions()).values()].flatMap((same) => [...same]).toSorted((a, b) => a.code - b.code);
   const text = [

@@ -1,4 +1,4 @@
-/** A store whose disk is full refuses writes by a coded error, loses nothing, and goes on when there is room again. */
+/** A store whose disk is full refuses writes by a coded error, loses nothing, and resumes when there is room again. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -153,7 +153,7 @@ test("answers that nobody reads: scans of a store, ranges and watches of metadat
 
 // ── fields of later versions ──────────────────────────────────────────────────────────────────────────────────────────
 
-test("fields that nobody knows are passed over, whatever their type and size", async () => {
+test("unknown fields are ignored, whatever their type and size", async () => {
   // field 1500: a number, 64 bits, bytes, 32 bits
   const unknown = Buffer.concat([
     Buffer.from([0xe0, 0x5d, 0xff, 0xff, 0x03]),

@@ -49,7 +49,7 @@ export type NemesisAction =
 const secondMs = 1_000;
 const clockJumpsMs = [-3_600, -60, -2, 2, 60, 3_600].map((seconds) => seconds * secondMs);
 
-/** Goes on until the signal; gives what was done, in order. */
+/** Runs until the signal; gives what was done, in order. */
 export async function nemesis(
   world: World,
   cluster: RegionCluster,

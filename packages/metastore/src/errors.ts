@@ -80,7 +80,7 @@ export const metastoreErrors = {
   memberFailed: define({
     ...metastore,
     code: 61015,
-    message: (why: string) => `the etcd member does not run: ${why}`,
+    message: (why: string) => `the etcd member is not running: ${why}`,
     workaround: "Please read etcd.log in the data-dir.",
   }),
   notLeader: define({
@@ -88,5 +88,13 @@ export const metastoreErrors = {
     code: 61016,
     level: "medium",
     message: (prefix: string) => `the election at ${prefix} was lost: this campaign's key is gone`,
+  }),
+  folderFailed: define({
+    code: 61017,
+    class: "metastore",
+    scope: "internal",
+    level: "high",
+    message: (path: string) => `cannot create the data folder ${path}`,
+    workaround: "Set `data-dir` to a folder that this user can write to.",
   }),
 };

@@ -22,7 +22,7 @@ const pd = <const Args extends readonly unknown[]>(
 const watch = "Please look at `pd-ctl member`: requests go to the leader.";
 
 export const pdErrors = {
-  notLeader: pd(63001, () => "this placement driver does not lead", watch),
+  notLeader: pd(63001, () => "this placement driver is not the leader", watch),
   notBootstrapped: pd(
     63002,
     () => "[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first",
@@ -61,7 +61,7 @@ export const pdErrors = {
   storeVersion: pd(
     63015,
     (needed: string, got: string) => `version should compatible with version  ${needed}, got ${got}`,
-    "Please start a store of a version that is not older.",
+    "Upgrade the store to at least the cluster's version.",
   ),
   labelMissing: pd(
     63016,
@@ -119,10 +119,10 @@ export const pdErrors = {
   notServed: pd(63034, (what: string) => `${what} is not served by this placement driver`),
   tooManyLabels: pd(
     63035,
-    (count: number, most: number) => `a store has ${count} labels, the most is ${most}`,
+    (count: number, most: number) => `a store has ${count} labels, the limit is ${most}`,
     "Please keep the labels that rules and location labels name.",
   ),
-  externalTimestamp: pd(63037, (why: string) => `the external timestamp ${why}`, "Please take one between the last one and now."),
+  externalTimestamp: pd(63037, (why: string) => `the external timestamp ${why}`, "Choose a timestamp between the previous one and now."),
   metricStorage: pd(
     63038,
     (url: string, why: string) => `the metric storage ${url} cannot be asked: ${why}`,

@@ -74,6 +74,6 @@ export const rpcErrors = {
     scope: "internal",
     level: "medium",
     message: (why: string) => `malformed message: ${why}`,
-    workaround: "Please check that the other side is of a version that speaks this protocol.",
+    workaround: "Please check that the other side runs a compatible version.",
   }),
 };

@@ -20,7 +20,7 @@ export const storeErrors = {
   damagedRecord: txn(
     72201,
     (family: string, why: string) => `a record of the family ${family} cannot be read: ${why}`,
-    "Check the disk, and let the replica be made again from its peers: `pd-ctl operator add remove-peer <region> <store>`.",
+    "Check the disk, and rebuild the replica from its peers: `pd-ctl operator add remove-peer <region> <store>`.",
   ),
   badConfig: server(
     72301,
@@ -36,24 +36,24 @@ export const storeErrors = {
   /** Of another program, or of upstream TiKV: opening it would damage it. */
   foreignDataDir: server(
     72303,
-    (path: string, found: string) => `the folder ${path} is not of this store: it holds ${found}`,
+    (path: string, found: string) => `the folder ${path} does not belong to this store: it holds ${found}`,
     "Use an empty folder. Data folders of upstream TiKV cannot be opened; copy their data through a client.",
   ),
   newerDataDir: server(
     72304,
-    (path: string, format: number, known: number) => `the data folder ${path} is of format ${format}, this version reads up to ${known}`,
+    (path: string, format: number, known: number) => `the data folder ${path} has format ${format}, this version reads up to ${known}`,
     "Start the version that wrote it, or a newer one.",
   ),
   ttlChanged: server(
     72305,
     (path: string, now: string) => `the data folder ${path} was made with storage.enable-ttl = ${now}`,
-    "Set storage.enable-ttl as it was: values are kept in another form with it.",
+    "Restore the previous value of storage.enable-ttl: it determines how values are stored.",
   ),
   /** A warning: most likely a slip of the pen. */
   unknownOption: server(
     72307,
     (file: string, key: string) => `${file}: unknown configuration option ${key}`,
-    "Check how it is written: `tikv-server --print-sample-config` shows all that are known.",
+    "Check the spelling: `tikv-server --print-sample-config` lists the options.",
   ),
   /** A warning. These upstream TiKV options configure parts that work differently here. */
   idleOptions: server(
@@ -66,7 +66,7 @@ export const storeErrors = {
     72309,
     (file: string, offset: number, canMend: boolean) =>
       `the store's data is damaged in ${file} at offset ${offset}${canMend ? "" : ", where it keeps what holds for all of it"}`,
-    "Check the disk. Start the store with `storage.repair-damaged-data = true`: it gives up the replicas that the damage may touch, and their regions' leaders replace them. When it says that this cannot be done, remove the store (`pd-ctl store delete <id>`) and start it with an empty data folder.",
+    "Check the disk. Start the store with `storage.repair-damaged-data = true`: it gives up the replicas that the damage may affect, and their regions' leaders replace them. When it says that this cannot be done, remove the store (`pd-ctl store delete <id>`) and start it with an empty data folder.",
   ),
   badDataDir: server(
     72306,

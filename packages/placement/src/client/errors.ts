@@ -25,7 +25,7 @@ export const pdClientErrors = {
     scope: "internal",
     level: "medium",
     message: (what: string, type: string, text: string) => `the placement driver refused ${what}: ${type} ${text}`,
-    workaround: "Please read the reason; the placement driver's log has more of it.",
+    workaround: "See the placement driver's log for details.",
   }),
   notBootstrapped: define({
     code: 71904,
@@ -49,7 +49,7 @@ export const pdClientErrors = {
     scope: "internal",
     level: "high",
     message: (got: bigint, before: bigint) => `the placement driver gave timestamp ${got} after ${before}`,
-    workaround: "Please stop writing transactions and check whether the placement driver's data was put back to an older state.",
+    workaround: "Please stop writing transactions and check whether the placement driver's data was restored from a backup.",
   }),
   noEndpoints: define({
     code: 71907,

@@ -27,7 +27,7 @@ import { labelCommand, storeCommand, storesCommand } from "./commands/store.ts";
 
 export const rootCommand: Command = {
   usage: "pd-ctl",
-  about: "Console of the placement driver: looks at a cluster and changes it",
+  about: "Inspect and manage a cluster through its placement driver",
   examples: ["pd-ctl -u http://127.0.0.1:2379 store", "pd-ctl -i", "echo 'member' | pd-ctl"],
   persistentFlags: [
     { name: "pd", short: "u", kind: "string", about: "address of pd", fallback: "http://127.0.0.1:2379" },
@@ -37,7 +37,7 @@ export const rootCommand: Command = {
   ],
   flags: [
     { name: "interact", short: "i", kind: "bool", about: "read commands from a prompt" },
-    { name: "detach", short: "d", kind: "bool", about: "run one command (always so; kept for old scripts)", fallback: "true" },
+    { name: "detach", short: "d", kind: "bool", about: "run one command (accepted for compatibility)", fallback: "true" },
     { name: "version", short: "V", kind: "bool", about: "print the version and exit" },
   ],
   run: async (context) => context.usage(),

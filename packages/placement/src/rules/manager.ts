@@ -289,7 +289,7 @@ class StoredRules implements RuleManager {
   }
 
   #running(): PdServices {
-    if (this.#services === null) throw refusal(500, "this placement driver does not lead");
+    if (this.#services === null) throw refusal(500, "this placement driver is not the leader");
     return this.#services;
   }
 

@@ -163,7 +163,7 @@ describe("damage", () => {
     });
   });
 
-  test("salvaged, it names the regions that the damage may touch, by the frame's head", async () => {
+  test("salvaged, it names the regions that the damage may affect, by the frame's head", async () => {
     const { sim, offsets } = await filled(2);
     sim.node("store").disk.corrupt("/raft/0000000001.rlog", (offsets[2] as number) + 30);
     const store = await sim.complete(openRaftLog(sim.world("store"), { ...options, salvage: true }));

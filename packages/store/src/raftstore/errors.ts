@@ -16,7 +16,7 @@ export const raftstoreErrors = {
   raftLogDamaged: raftstore(
     72101,
     (file: string, offset: number) => `the Raft log is damaged in ${file} at offset ${offset}`,
-    "Check the disk. Start the store with `raftstore.repair-damaged-log = true`: it gives up the replicas that the damage may touch, and their regions' leaders replace them.",
+    "Check the disk. Start the store with `raftstore.repair-damaged-log = true`: it gives up the replicas that the damage may affect, and their regions' leaders replace them.",
   ),
   /** A write or sync of the log or the engine failed: what the kernel still holds is unknown, so the store stops. */
   raftLogFailed: raftstore(
@@ -31,15 +31,15 @@ export const raftstoreErrors = {
   ),
   foreignStore: raftstore(
     72104,
-    (storeId: number, address: string) => `the data folder is of store ${storeId}, and that store runs at ${address}`,
+    (storeId: number, address: string) => `the data folder belongs to store ${storeId}, and that store runs at ${address}`,
     "Give each store a data folder of its own: a copy of another one's must never be started. To move a store, stop it first.",
   ),
   dataWithoutIdent: raftstore(
     72105,
-    () => "the data folder holds data but does not say whose store it is",
+    () => "the data folder contains data but no store id",
     "Give the store an empty data folder, or restore the one it had.",
   ),
-  snapshotDamaged: raftstore(72106, (region: number) => `a received snapshot of region ${region} is not whole`),
+  snapshotDamaged: raftstore(72106, (region: number) => `a received snapshot of region ${region} is incomplete`),
   replicasDiffer: raftstore(
     72107,
     (region: number, index: number) => `replicas of region ${region} differ at index ${index}`,
@@ -47,19 +47,19 @@ export const raftstoreErrors = {
   ),
   regionMissing: raftstore(
     72109,
-    (source: number, target: number) => `region ${source} is missing on this store, and region ${target} is to take it in`,
+    (source: number, target: number) => `region ${source} is missing on this store, and region ${target} needs it for a merge`,
     "Remove this store from the cluster and start it again with an empty data folder.",
   ),
   /** The placement driver has recorded a later age of the folder than it has (`folder-age.ts`). */
   olderFolder: raftstore(
     72110,
-    (storeId: number) => `the data folder is an older copy: store ${storeId} ran on after it was made`,
-    "Start the store with the folder that it had last. If that is lost, remove the store from the cluster, and start a new one with an empty folder. Only where all stores were taken back to the same moment: start each with `storage.accept-older-data = true`.",
+    (storeId: number) => `the data folder is an older copy: store ${storeId} kept running after it was made`,
+    "Start the store with its latest folder. If that is lost, remove the store from the cluster, and start a new one with an empty folder. Only if all stores were restored to the same moment, start each with `storage.accept-older-data = true`.",
   ),
   /** The engine has applied what the log does not have: they were copied at different moments. */
   folderInParts: raftstore(
     72111,
-    (region: number) => `the data folder is no whole copy: the log of region ${region} ends before what is applied`,
+    (region: number) => `the data folder is an incomplete copy: the log of region ${region} ends before the last applied entry`,
     "Copy a folder only while its store is stopped, or as one snapshot of its file system. Start the store with the folder that it had, or remove it from the cluster and start a new one with an empty folder.",
   ),
   storeTombstone: raftstore(

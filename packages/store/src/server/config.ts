@@ -56,7 +56,7 @@ const options = {
   labels: { type: "string", multiple: true },
 } as const;
 
-export const helpText = `tikv-server: a store of regions
+export const helpText = `tikv-server: stores and replicates key-value data
 
 Usage:
   tikv-server [flags]

@@ -49,8 +49,8 @@ describe("put", () => {
     expect(() => putStore([], meta(1), { ...strict, locationLabels: [] })).toThrow("store label key: zone ");
     expect(mergeLabels([{ key: "Zone", value: "a" }], [{ key: "zone", value: "b" }])).toEqual([{ key: "zone", value: "b" }]);
     const many = Array.from({ length: 100_000 }, (_, i) => ({ key: `k${i}`, value: "v" }));
-    expect(() => putStore([meta(1)], meta(1, { labels: many }), rules)).toThrow("a store has 100000 labels, the most is 256");
-    expect(() => checkLabelForm(many)).toThrow("the most is 256");
+    expect(() => putStore([meta(1)], meta(1, { labels: many }), rules)).toThrow("a store has 100000 labels, the limit is 256");
+    expect(() => checkLabelForm(many)).toThrow("the limit is 256");
     expect(() => checkLabelForm([{ key: "bad!key", value: "v" }])).toThrow('bad!key does not match format "^[$]?');
   });
 });

@@ -21,7 +21,7 @@ export const clusterCommand: Command = {
 
 export const healthCommand: Command = {
   usage: "health",
-  about: "show which placement drivers answer",
+  about: "show the health of each placement driver",
   run: (context) => context.get("health"),
 };
 
@@ -42,7 +42,7 @@ const showMembers = (context: CommandContext) => getOr(context, "members", "get 
 
 export const memberCommand: Command = {
   usage: "member [leader|delete|leader_priority]",
-  about: "show the placement drivers, move the lead between them, remove one",
+  about: "list or remove placement drivers, or transfer leadership",
   examples: ["pd-ctl member", "pd-ctl member leader transfer pd-2", "pd-ctl member delete name pd-3"],
   run: (context) =>
     context.args.length <= 1 && (context.args[0] ?? "show") === "show" ? showMembers(context) : Promise.resolve(context.usage()),
@@ -51,15 +51,15 @@ export const memberCommand: Command = {
       usage: "leader",
       about: "leader commands",
       subcommands: [
-        { usage: "show", about: "show which one leads", run: (context) => getOr(context, "leader", "get the leader of pd members") },
+        { usage: "show", about: "show the leader", run: (context) => getOr(context, "leader", "get the leader of pd members") },
         {
           usage: "resign",
-          about: "let another one lead",
+          about: "make the leader resign",
           run: (context) => change(context, "POST", "leader/resign", "Failed to resign: "),
         },
         {
           usage: "transfer <member_name>",
-          about: "let this one lead",
+          about: "transfer leadership to a member",
           run: arg((context, name) =>
             change(context, "POST", `leader/transfer/${encodeURIComponent(name)}`, "Failed to transfer leadership: "),
           ),
@@ -94,7 +94,7 @@ export const memberCommand: Command = {
 
 export const hotCommand: Command = {
   usage: "hot",
-  about: "show which regions and stores bear the load",
+  about: "show the busiest regions and stores",
   subcommands: [
     ...(["read", "write"] as const).map(
       (kind): Command => ({
@@ -113,12 +113,12 @@ export const hotCommand: Command = {
     ),
     {
       usage: "store",
-      about: "show what each store reads and writes a second",
+      about: "show each store's read and write rates",
       run: (context) => getOr(context, "hotspot/stores", "get store hotspot"),
     },
     {
       usage: "history <start_time> <end_time> [<key> <value>]",
-      about: "show which regions were hot in a time, in milliseconds of unix time",
+      about: "show the hot regions between two Unix times in milliseconds",
       run: hotHistory,
     },
     {
@@ -147,7 +147,7 @@ export const pingCommand: Command = {
 
 export const tsoCommand: Command = {
   usage: "tso <timestamp>",
-  about: "show what time a timestamp of the oracle stands for",
+  about: "convert a timestamp to a date and time",
   run: async (context) => {
     if (context.args.length !== 1) return context.print("Usage: tso <timestamp>");
     const text = context.args[0] as string;
@@ -165,7 +165,7 @@ export const tsoCommand: Command = {
 
 export const minResolvedCommand: Command = {
   usage: "min-resolved-ts",
-  about: "show up to when all writes are resolved; of single stores when their ids are given",
+  about: "show the minimum resolved timestamp of the cluster, or of the given stores",
   run: async (context) => {
     const ids = context.args.flatMap((word) => word.split(","));
     if (ids.some((id) => !wholeNumber.test(id))) return context.print("store ids should be numbers, with commas between");
@@ -175,19 +175,19 @@ export const minResolvedCommand: Command = {
 
 export const gcStateCommand: Command = {
   usage: "gc-state",
-  about: "show up to when old versions may be collected",
+  about: "show the garbage collection safe point",
   isHidden: true,
   run: (context) => getOr(context, "gc/safepoint", "get the state of GC"),
 };
 
 export const safePointCommand: Command = {
   usage: "service-gc-safepoint",
-  about: "show up to when old versions may be collected, and who holds them back",
+  about: "show each service's garbage collection safe point",
   run: (context) => getOr(context, "gc/safepoint", "get service GC safepoint"),
   subcommands: [
     {
       usage: "delete <service_id>",
-      about: "let go what a service holds back",
+      about: "delete a service's safe point",
       isHidden: true,
       run: arg(async (context, id) => {
         const answer = await context.request("DELETE", `gc/safepoint/${encodeURIComponent(id)}`);
@@ -199,7 +199,7 @@ export const safePointCommand: Command = {
 
 export const logCommand: Command = {
   usage: "log [fatal|error|warn|info|debug] [addr]",
-  about: "set from which level on the placement driver logs",
+  about: "set the placement driver's log level",
   run: async (context) => {
     const { args } = context;
     if (args.length < 1 || args.length > 2) return context.usage();
@@ -216,7 +216,7 @@ export const checkerCommand: Command = {
   subcommands: [
     {
       usage: "show <checker>",
-      about: "show whether it pauses",
+      about: "show whether it is paused",
       run: arg((context, name) => context.get(`checker/${encodeURIComponent(name)}`)),
     },
     {

@@ -35,7 +35,7 @@ function bash(root: Command): string {
 export function completionCommand(root: () => Command): Command {
   return {
     usage: "completion [bash|zsh]",
-    about: "print a script that completes words of this program in a shell",
+    about: "print a shell completion script",
     examples: ["source <(pd-ctl completion bash)"],
     run: async (context) => {
       const [shell] = context.args;

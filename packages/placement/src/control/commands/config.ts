@@ -86,17 +86,17 @@ export function configCommand(placementRules: readonly Command[]): Command {
         run: showShort,
         subcommands: [
           shown("all", "config", "show the whole configuration"),
-          shown("schedule", "config/schedule", "show what concerns scheduling"),
-          shown("replication", "config/replicate", "show what concerns replication"),
+          shown("schedule", "config/schedule", "show the scheduling settings"),
+          shown("replication", "config/replicate", "show the replication settings"),
           shown("label-property", "config/label-property", "show properties of labels"),
           shown("cluster-version", "config/cluster-version", "show the version of the cluster"),
           shown("replication-mode", "config/replication-mode", "show the replication mode"),
-          shown("server", "config/pd-server", "show what concerns the servers"),
+          shown("server", "config/pd-server", "show the server settings"),
         ],
       },
       {
         usage: "set <option> <value>, set label-property <type> <key> <value>, set cluster-version <version>",
-        about: "set an item of the configuration",
+        about: "change a setting",
         run: setItem,
         subcommands: [
           { usage: "label-property <type> <key> <value>", about: "give a property to stores with a label", run: labelProperty("set") },
@@ -110,16 +110,20 @@ export function configCommand(placementRules: readonly Command[]): Command {
           },
           {
             usage: "replication-mode <mode> [<key>, <value>]",
-            about: "set the replication mode, or an item of it",
+            about: "set the replication mode, or one of its settings",
             run: setReplicationMode,
           },
         ],
       },
       {
         usage: "delete",
-        about: "delete an item of the configuration",
+        about: "delete a setting",
         subcommands: [
-          { usage: "label-property <type> <key> <value>", about: "take a property from stores with a label", run: labelProperty("delete") },
+          {
+            usage: "label-property <type> <key> <value>",
+            about: "remove a property from stores with a label",
+            run: labelProperty("delete"),
+          },
         ],
       },
       ...placementRules,

@@ -61,7 +61,7 @@ async function splitRegion(context: CommandContext): Promise<void> {
 
 export const operatorCommand: Command = {
   usage: "operator",
-  about: "show operators, add and remove them",
+  about: "show, add or remove operators",
   examples: [
     "pd-ctl operator show",
     "pd-ctl operator add transfer-leader 100 2",
@@ -71,7 +71,7 @@ export const operatorCommand: Command = {
   subcommands: [
     {
       usage: "show [kind]",
-      about: "show the operators that run",
+      about: "show running operators",
       run: async (context) => {
         const { args } = context;
         if (args.length > 1) return context.usage();
@@ -80,7 +80,7 @@ export const operatorCommand: Command = {
     },
     {
       usage: "check [region_id]",
-      about: "show the operator of a region, and how it went",
+      about: "show a region's operator and its status",
       run: (context) =>
         context.args.length === 1
           ? context.get(`operators/${encodeURIComponent(context.args[0] as string)}`)
@@ -139,11 +139,11 @@ export const operatorCommand: Command = {
           about: "split a region",
           flags: [
             { name: "policy", kind: "string", about: "where to split: scan, approximate, or usekey with --keys", fallback: "scan" },
-            { name: "keys", kind: "string", about: "keys to split at, in hex, with commas between" },
+            { name: "keys", kind: "string", about: "comma-separated keys to split at, in hex" },
           ],
           run: splitRegion,
         },
-        withIds("scatter-region", "<region_id>", "usually used for a batch of adjacent regions", ["region_id"]),
+        withIds("scatter-region", "<region_id>", "move a region's peers to spread adjacent regions over the stores", ["region_id"]),
       ],
     },
   ],

@@ -49,8 +49,8 @@ export const keyspaceCommand: Command = {
       usage: "list",
       about: "list keyspaces according to filters",
       flags: [
-        { name: "limit", kind: "string", about: "so many at most" },
-        { name: "page_token", kind: "string", about: "from where the last list ended" },
+        { name: "limit", kind: "string", about: "maximum number of results" },
+        { name: "page_token", kind: "string", about: "where the previous page ended" },
       ],
       run: counted(0, 0, async (context) => {
         const query = ["limit", "page_token"]
@@ -65,14 +65,14 @@ export const keyspaceCommand: Command = {
       subcommands: [
         {
           usage: "id <id>",
-          about: "of the keyspace with an id",
+          about: "select the keyspace by id",
           run: counted(1, 1, (context, id) =>
             ask(context, "GET", `${keyspaces}/id/${encodeURIComponent(id)}`, "get the keyspace information"),
           ),
         },
         {
           usage: "name <name>",
-          about: "of the keyspace with a name",
+          about: "select the keyspace by name",
           run: counted(1, 1, (context, name) =>
             ask(context, "GET", `${keyspaces}/${encodeURIComponent(name)}`, "get the keyspace information"),
           ),
@@ -83,8 +83,8 @@ export const keyspaceCommand: Command = {
       usage: "update-config <keyspace-name>",
       about: "update keyspace config",
       flags: [
-        { name: "update", kind: "strings", about: "what is set: key=value" },
-        { name: "remove", kind: "strings", about: "keys that are taken out" },
+        { name: "update", kind: "strings", about: "settings to change: key=value" },
+        { name: "remove", kind: "strings", about: "settings to remove" },
       ],
       run: counted(1, 1, async (context, name) => {
         const set = pairs(context, context.list("update"));
@@ -116,7 +116,7 @@ const group = (usage: string, about: string, least: number, most: number, method
 
 export const keyspaceGroupCommand: Command = {
   usage: "keyspace-group [command]",
-  about: "show and change the groups of keyspaces, where timestamps are a service of their own",
+  about: "manage keyspace groups (for clusters with a separate timestamp service)",
   flags: [{ name: "state", kind: "string", about: "only groups in this state" }],
   run: counted(0, 1, (context, id) =>
     ask(
@@ -153,7 +153,7 @@ export const resourceManagerCommand: Command = {
       subcommands: [
         {
           usage: "controller",
-          about: "of what clients do",
+          about: "settings of the client-side controller",
           subcommands: [
             {
               usage: "show",
@@ -186,16 +186,16 @@ async function plugin(context: CommandContext, method: "POST" | "DELETE"): Promi
 
 export const pluginCommand: Command = {
   usage: "plugin",
-  about: "plugins of Go programs, which this placement driver does not load",
+  about: "Go plugins (not supported)",
   subcommands: [
-    { usage: "load <plugin_path>", about: "refused, with what to do instead", run: (context) => plugin(context, "POST") },
-    { usage: "unload <plugin_path>", about: "refused, with what to do instead", run: (context) => plugin(context, "DELETE") },
+    { usage: "load <plugin_path>", about: "not supported; prints an alternative", run: (context) => plugin(context, "POST") },
+    { usage: "unload <plugin_path>", about: "not supported; prints an alternative", run: (context) => plugin(context, "DELETE") },
   ],
 };
 
 export const maintenanceCommand: Command = {
   usage: "maintenance",
-  about: "tasks that announce themselves before they stop stores",
+  about: "maintenance tasks (not supported)",
   isHidden: true,
   run: async (context) =>
     context.print(

@@ -5,8 +5,8 @@ import { goJson } from "../../server/json.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { getFiltered, getOr, KeyError, keyBytes, parseJson, printFiltered, wholeNumber } from "./helpers.ts";
 
-const jqFlag = { name: "jq", kind: "string", about: "an expression that picks from the answer, as jq takes it" } as const;
-const formatFlag = { name: "format", kind: "string", about: "how keys are typed: raw, encode or hex", fallback: "hex" } as const;
+const jqFlag = { name: "jq", kind: "string", about: "filter the output with a jq expression" } as const;
+const formatFlag = { name: "format", kind: "string", about: "key format: raw, encode or hex", fallback: "hex" } as const;
 const failed = "get region";
 
 function keyOf(context: CommandContext, text: string): Uint8Array | null {
@@ -23,7 +23,7 @@ function keyOf(context: CommandContext, text: string): Uint8Array | null {
 
 const top = (name: string, path: string, queryPath: string | null = null): Command => ({
   usage: `${name} <limit> [--jq="<query string>"]`,
-  about: `show the regions with the most: ${path}`,
+  about: `show the top regions by ${path}`,
   flags: [jqFlag],
   run: async (context) => {
     let [first, second] = context.args;
@@ -79,7 +79,7 @@ async function why(context: CommandContext, id: string): Promise<void> {
 
 export const regionCommand: Command = {
   usage: 'region <region_id> [--jq="<query string>"]',
-  about: "show the region status: by id, by key, by what is wrong with it",
+  about: "show regions by id, key, store or problem",
   examples: [
     "pd-ctl region 100",
     "pd-ctl region 100 --why",
@@ -134,7 +134,7 @@ export const regionCommand: Command = {
     {
       usage: "store <store_id>",
       about: "show the regions with a peer on a store",
-      flags: [{ name: "type", kind: "string", about: "only such peers: leader, follower, learner, pending", fallback: "all" }],
+      flags: [{ name: "type", kind: "string", about: "peer type: leader, follower, learner, pending", fallback: "all" }],
       run: async (context) => {
         const [id] = context.args;
         if (id === undefined || context.args.length > 1) return context.usage();
@@ -152,7 +152,7 @@ export const regionCommand: Command = {
       subcommands: [
         {
           usage: "id <keyspace_id> <limit>",
-          about: "of the keyspace with an id",
+          about: "select the keyspace by id",
           run: async (context) => {
             const [id, limit] = context.args;
             if (id === undefined || context.args.length > 2) return context.usage();
@@ -179,7 +179,7 @@ export const regionCommand: Command = {
     },
     {
       usage: `check [${checks.join("|")}] [--jq="<query string>"]`,
-      about: "show the regions with which something is the matter",
+      about: "show the regions that have a given problem",
       flags: [jqFlag],
       run: async (context) => {
         const [state, bound] = context.args;

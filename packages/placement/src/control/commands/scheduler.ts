@@ -91,7 +91,7 @@ const withItems = (name: string): Command => ({
     { usage: "list", about: "show the config", run: list(name), isHidden: name !== hotRegionScheduler.name },
     {
       usage: "set <key> <value>",
-      about: "set an item of the config",
+      about: "change a setting",
       run: async (context) => {
         if (context.args.length !== 2) return context.usage();
         const [key, value] = context.args as [string, string];
@@ -109,7 +109,7 @@ const withStores = (name: string): Command => ({
   subcommands: [
     {
       usage: "add-store <store-id>",
-      about: "let it work on one more store",
+      about: "add a store to the scheduler",
       run: async (context) => {
         const [id] = context.args;
         if (id === undefined || context.args.length > 1) return context.usage();
@@ -119,7 +119,7 @@ const withStores = (name: string): Command => ({
     },
     {
       usage: "delete-store <store-id>",
-      about: "let it work on one store less",
+      about: "remove a store from the scheduler",
       run: (context) =>
         context.args.length === 1
           ? change(context, "DELETE", `scheduler-config/${name}/delete/${encodeURIComponent(context.args[0] as string)}`, "")
@@ -135,7 +135,7 @@ const withHotStores = (name: string): Command => ({
   subcommands: [
     {
       usage: "set [leader] [peer,]",
-      about: "set the store of the leads and those of the peers",
+      about: "set the leader's store and the peers' stores",
       run: (context) => grantHot(context, `scheduler-config/${name}/config`, name),
     },
   ],
@@ -181,7 +181,7 @@ function addCommand(definition: SchedulerDefinition): Command {
     return {
       usage: `${name} [--format=raw|encode|hex] <start_key> <end_key> <range_name>`,
       about,
-      flags: [{ name: "format", kind: "string", about: "how keys are typed: raw, encode or hex", fallback: "hex" }],
+      flags: [{ name: "format", kind: "string", about: "key format: raw, encode or hex", fallback: "hex" }],
       run: scatterRange,
     };
   return { ...plain(name, about), isHidden: definition === evictStoppingStoreScheduler };
@@ -197,7 +197,7 @@ function configCommand(definition: SchedulerDefinition): Command | null {
 
 export const schedulerCommand: Command = {
   usage: "scheduler",
-  about: "show schedulers, add, remove, pause and set them",
+  about: "show, add, remove, pause or configure schedulers",
   examples: [
     "pd-ctl scheduler show",
     "pd-ctl scheduler add evict-leader-scheduler 1",
@@ -209,8 +209,8 @@ export const schedulerCommand: Command = {
       usage: "show",
       about: "show the schedulers",
       flags: [
-        { name: "status", kind: "string", about: "only those that are paused, or disabled; any other word shows all that run" },
-        { name: "timestamp", short: "t", kind: "bool", about: "with --status paused: since when, and until when" },
+        { name: "status", kind: "string", about: "paused or disabled; any other value lists running schedulers" },
+        { name: "timestamp", short: "t", kind: "bool", about: "with --status paused: show when each pause began and ends" },
       ],
       run: show,
     },
@@ -241,7 +241,7 @@ export const schedulerCommand: Command = {
     },
     {
       usage: "config",
-      about: "config a scheduler",
+      about: "configure a scheduler",
       subcommands: schedulerDefinitions.flatMap((definition) => configCommand(definition) ?? []),
     },
     {

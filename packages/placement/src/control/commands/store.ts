@@ -3,7 +3,7 @@ import { type Command, type CommandContext, failureText, type PdAnswer } from ".
 import { change, getFiltered, getOr, parseJson, prettyJson, printFiltered, wholeNumber } from "./helpers.ts";
 
 const stateNumbers: Readonly<Record<string, number>> = { up: 0, offline: 1, tombstone: 2 };
-const jqFlag = { name: "jq", kind: "string", about: "an expression that picks from the answer, as jq takes it" } as const;
+const jqFlag = { name: "jq", kind: "string", about: "filter the output with a jq expression" } as const;
 
 /** Stores carry their state as a name; the number beside it is not shown. */
 function withoutState(value: unknown): unknown {
@@ -162,7 +162,7 @@ const removeTombstone = (context: CommandContext) =>
 
 export const storeCommand: Command = {
   usage: "store [command]",
-  about: "show the store status, label it, limit it, remove it",
+  about: "show, label, limit or remove stores",
   examples: [
     "pd-ctl store",
     "pd-ctl store 4",
@@ -212,28 +212,28 @@ export const storeCommand: Command = {
       about: "set labels of a store",
       examples: ["pd-ctl store label 1 zone=east rack=east-1", "pd-ctl store label 1 disk --delete"],
       flags: [
-        { name: "force", short: "f", kind: "bool", about: "replace all labels by these" },
-        { name: "rewrite", short: "r", kind: "bool", about: "replace all labels by these" },
+        { name: "force", short: "f", kind: "bool", about: "replace all existing labels" },
+        { name: "rewrite", short: "r", kind: "bool", about: "replace all existing labels" },
         { name: "delete", short: "d", kind: "bool", about: "delete the label of this key" },
       ],
       run: label,
     },
     {
       usage: "weight <store_id> <leader_weight> <region_weight>",
-      about: "set how much of leaders and regions a store should bear",
+      about: "set a store's leader and region weights for balancing",
       run: weight,
     },
     {
       usage: "limit [<store_id>|<all> [<key> <value>]... <limit> <type>]",
-      about: "show or set how many peers a minute stores take and give",
+      about: "show or set how many peers a store may add or remove per minute",
       run: limit,
     },
     {
       usage: "limit-scene [<type>]|[<scene> <rate> <type>]",
-      about: "show or set rates that older releases took by how busy the cluster was; nothing follows from them here",
+      about: "show or set load-dependent limits (accepted for compatibility; no effect)",
       run: limitScene,
     },
-    { usage: "remove-tombstone", about: "forget stores that are gone", run: removeTombstone },
+    { usage: "remove-tombstone", about: "delete the records of removed stores", run: removeTombstone },
     {
       usage: "check [up|offline|tombstone|disconnected|down]",
       about: "show the stores in a state",
@@ -255,7 +255,7 @@ export const storesCommand: Command = {
   subcommands: [
     {
       usage: "remove-tombstone",
-      about: "forget stores that are gone",
+      about: "delete the records of removed stores",
       deprecated: "use store remove-tombstone instead",
       run: removeTombstone,
     },
@@ -290,7 +290,7 @@ export const storesCommand: Command = {
 
 export const labelCommand: Command = {
   usage: "label [store]",
-  about: "show the labels of stores, and how far regions are apart by them",
+  about: "show store labels and the isolation of replicas",
   run: (context) => (context.args.length === 0 ? getOr(context, "labels", "get labels") : Promise.resolve(context.usage())),
   subcommands: [
     {
@@ -305,7 +305,7 @@ export const labelCommand: Command = {
     },
     {
       usage: "isolation [label]",
-      about: "show by which label the peers of each region are apart",
+      about: "show the label level at which each region's peers are isolated",
       run: isolation,
     },
   ],

@@ -40,7 +40,7 @@ describe("changes of peers", () => {
     expect(membershipOf(left)).toEqual({ voters: [1, 4, 5], votersOutgoing: [], learners: [2, 3], learnersNext: [] });
   });
 
-  test("what must not be is refused in the field's words", () => {
+  test("invalid changes are refused with the standard messages", () => {
     expect(refusal(voters, add("remove", 1))).toBe("ignore remove leader or demote leader");
     expect(refusal(voters, add("addLearner", 1))).toBe("ignore remove leader or demote leader");
     expect(refusal(voters, add("remove", 3), add("addVoter", 4))).toBe("can not remove voter directly");

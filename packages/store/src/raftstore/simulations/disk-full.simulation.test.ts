@@ -1,4 +1,4 @@
-/** A store that has no room: what it refuses, what it goes on with, and that it goes on when there is room again. */
+/** A store that has no room: what it refuses, what it still serves, and that it resumes when there is room again. */
 import { assert } from "@skein/base";
 import { expect, test } from "vitest";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";

@@ -45,7 +45,7 @@ describe("whose data it is", () => {
     await expect(bare.boot(nameless)).rejects.toMatchObject({ code: 72105 });
   });
 
-  test("stores that start at once make one first region; one that died while it made it goes on, or lets it go", async () => {
+  test("stores that start at once make one first region; one that died while creating it resumes or abandons it", async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new StoreCluster({ seed, stores: 3 });
       const boots = cluster.machines.map((machine) => cluster.bootSoon(machine));
@@ -262,7 +262,7 @@ describe("a rule that is taken out turns runs red", () => {
       return { ...plain, disk: bound(plain.disk, { open }) };
     };
     const text = await redRuns((seed) => storm({ seed, stores: 3, faults: bad, harm: { crash: 0.15 }, mutate: { world } }), 30);
-    expect(text).toMatch(/code=72101|ends before what is applied|not linearizable/);
+    expect(text).toMatch(/code=72101|ends before the last applied entry|not linearizable/);
   });
 
   test("S2: the engine is synced before anything of the log is given up", async () => {
@@ -278,7 +278,7 @@ describe("a rule that is taken out turns runs red", () => {
         }),
       30,
     );
-    expect(text).toMatch(/code=72101|ends before what is applied|not linearizable/);
+    expect(text).toMatch(/code=72101|ends before the last applied entry|not linearizable/);
   });
 
   /** A leader is cut off while clients read from it; another one is elected and takes a write. Says what the old one answers. */

@@ -1,4 +1,4 @@
-/** Replicas that the placement driver moves from store to store, step by step, while everything else goes on (SPEC R7, S3, S5, S10). */
+/** Replicas that the placement driver moves from store to store, step by step, under load (SPEC R7, S3, S5, S10). */
 import { seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { storm } from "../testing/cluster.ts";
