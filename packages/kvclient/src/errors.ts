@@ -105,7 +105,8 @@ export const kvErrors = {
     class: "kvclient",
     scope: "internal",
     level: "low",
-    message: (timestamp: bigint, safePoint: bigint) => `${timestamp} is older than the safe point ${safePoint}: its versions may have been garbage collected`,
+    message: (timestamp: bigint, safePoint: bigint) =>
+      `${timestamp} is older than the safe point ${safePoint}: its versions may have been garbage collected`,
     workaround: "Read at a newer timestamp, or keep old versions for longer.",
   }),
   writeUndetermined: define({

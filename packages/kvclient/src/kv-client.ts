@@ -2,6 +2,7 @@
 import { CodedError, isAbort, type TlsFiles, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
 import { tikvpb } from "@skein/store/wire";
+import { requireBytes } from "./core/require-bytes.ts";
 import { kvErrors } from "./errors.ts";
 import { eitherOf, Patience } from "./patience.ts";
 import { createRawClient, type RawClient, type RawOptions } from "./raw/raw-client.ts";
@@ -53,7 +54,8 @@ export interface StoreHealth {
 /**
  * One cluster. Keys and values are bytes, timestamps the placement driver's: milliseconds since 1970 in all but the lowest 18 bits. What
  * moves (leaders, regions, stores) is followed, and waits are repeated until the patience of a call is over: calls then reject with
- * `timedOut`, whose cause is the last refusal. All errors are `kvErrors`, or the reason of a signal.
+ * `timedOut`, whose cause is the last refusal. Errors are `kvErrors`, `pdClientErrors`, the reason of a signal,
+ * or a TypeError or RangeError for an invalid argument.
  */
 export interface KvStoreClient extends AsyncDisposable {
   /** Keys without transactions; in a cluster, one or the other is used. */
@@ -162,6 +164,7 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
     },
     timestamp,
     split: async (keys, { isRaw = false } = {}) => {
+      for (const key of keys) requireBytes(key);
       const { regions } = isRaw ? rawRequests : requests;
       const patience = new Patience(world, "a split", 30_000, controller.signal);
       let refusals = 0;

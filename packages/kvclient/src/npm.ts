@@ -17,4 +17,8 @@ export interface KvStoreOptions {
 }
 
 /** Opens no connection before the first call, so that call reports an unreachable cluster. */
-export const openKvClient = (options: KvStoreOptions): KvStoreClient => createKvClient(nodeWorld(), options);
+export function openKvClient(options: KvStoreOptions): KvStoreClient {
+  if (!Array.isArray(options?.endpoints))
+    throw new TypeError('endpoints must be an array of addresses: openKvClient({ endpoints: ["127.0.0.1:2379"] })');
+  return createKvClient(nodeWorld(), options);
+}

@@ -6,6 +6,7 @@ import { compareBytes, keyText, type World } from "@skein/base";
 import { type kvrpcpb, tikvpb } from "@skein/store/wire";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import type { CachedRegion } from "../core/region-index.ts";
+import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import { batchBytesMax, batchKeysMax, sendByRegion } from "../regions/by-region.ts";
@@ -99,6 +100,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     key: Uint8Array,
     run: (region: CachedRegion, patience: Patience) => Promise<A | typeof moved>,
   ): Promise<A> => {
+    requireBytes(key);
     const patience = patienceFor(what);
     for (;;) {
       const answer = await run(await regions.locate(key, patience), patience);
@@ -113,6 +115,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     sizeOf: (item: T) => number,
     run: (region: CachedRegion, batch: readonly T[], patience: Patience) => Promise<boolean>,
   ): Promise<void> => {
+    for (const item of items) requireBytes(keyOf(item));
     const patience = patienceFor(what);
     await sendByRegion(regions, items, patience, {
       keyOf,
@@ -133,6 +136,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
   };
 
   async function scan({ start, end, limit, reverse = false, keysOnly = false }: RawScanOptions): Promise<readonly KeyValue[]> {
+    requireBytes(start, end);
     const patience = patienceFor("a raw scan");
     const found: KeyValue[] = [];
     // Forward: what is at or behind `from`. Reverse: what is before `to`, empty being the end.
@@ -187,21 +191,24 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       return keys.flatMap((key) => found.get(keyText(key)) ?? []);
     },
     put: async (key, value, ttlS = 0) => {
+      requireBytes(value);
       const request = { key, value, cf, ttl: ttlS, for_cas: options.forCas ?? false };
       ok(
         "a raw put",
         await atKey("a raw put", key, (region, patience) => requests.command(region, "RawPut", request, patience, sendWrite("a raw put"))),
       );
     },
-    batchPut: (pairs, ttlS = 0) =>
-      inRegions("a raw batch put", lastOfEach(pairs), keyOfPair, sizeOfPair, async (region, batch, patience) => {
+    batchPut: async (pairs, ttlS = 0) => {
+      for (const { key, value } of pairs) requireBytes(key, value);
+      await inRegions("a raw batch put", lastOfEach(pairs), keyOfPair, sizeOfPair, async (region, batch, patience) => {
         const ttls = ttlS === 0 ? [] : [ttlS];
         const request = { pairs: batch, cf, ttls, for_cas: options.forCas ?? false };
         const answer = await requests.command(region, "RawBatchPut", request, patience, sendWrite("a raw batch put"));
         if (answer === moved) return false;
         ok("a raw batch put", answer);
         return true;
-      }),
+      });
+    },
     delete: async (key) => {
       const request = { key, cf, for_cas: options.forCas ?? false };
       ok(
@@ -220,6 +227,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
         return true;
       }),
     deleteRange: async ({ start, end }) => {
+      requireBytes(start, end);
       const patience = patienceFor("a raw delete of a range");
       for (let from = start; end.length === 0 || compareBytes(from, end) < 0; ) {
         const region = await regions.locate(from, patience);
@@ -238,6 +246,8 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       return found;
     },
     compareAndSwap: async (key, expected, value, ttlS = 0) => {
+      requireBytes(value);
+      if (expected !== null) requireBytes(expected);
       const request = {
         key,
         value,
@@ -263,6 +273,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       return answer.not_found ? null : answer.ttl;
     },
     checksum: async ({ start, end }) => {
+      requireBytes(start, end);
       const patience = patienceFor("a raw checksum");
       let [crc64Xor, keys, bytes] = [0n, 0, 0];
       for (let from = start; end.length === 0 || compareBytes(from, end) < 0; ) {

@@ -2,6 +2,7 @@
 import { compareBytes, keyText, type World } from "@skein/base";
 import type { kvrpcpb } from "@skein/store/wire";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
+import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import type { KeyValue, ScanRange } from "../raw/raw-client.ts";
@@ -58,6 +59,7 @@ export class RegionSnapshot implements Snapshot {
   }
 
   async get(key: Uint8Array): Promise<Uint8Array | null> {
+    requireBytes(key);
     const patience = this.patience("a get");
     for (;;) {
       const region = await this.requests.regions.locate(key, patience);
@@ -69,6 +71,7 @@ export class RegionSnapshot implements Snapshot {
   }
 
   async batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]> {
+    for (const key of keys) requireBytes(key);
     const patience = this.patience("a batch get");
     const found = new Map<string, KeyValue>();
     const errors: kvrpcpb.KeyError[] = [];
@@ -100,6 +103,7 @@ export class RegionSnapshot implements Snapshot {
   }
 
   async *scan({ start, end, limit = Number.MAX_SAFE_INTEGER, reverse = false, keysOnly = false }: SnapshotScan): AsyncGenerator<KeyValue> {
+    requireBytes(start, end);
     let left = limit;
     let from = start;
     let to = end;

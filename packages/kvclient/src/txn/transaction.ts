@@ -6,6 +6,7 @@
  */
 import { compareBytes, copyBytes, isInRange, keyText, type Timer } from "@skein/base";
 import { type BufferLimits, defaultLimits, MemoryBuffer } from "../core/memory-buffer.ts";
+import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
 import { eitherOf, Patience } from "../patience.ts";
 import type { KeyValue } from "../raw/raw-client.ts";
@@ -119,12 +120,14 @@ export class KvTransaction implements Transaction {
   }
 
   async get(key: Uint8Array): Promise<Uint8Array | null> {
+    requireBytes(key);
     this.mustBeOpen();
     const own = this.buffer.get(key) ?? this.locks.get(keyText(key));
     return own === undefined ? this.snapshot.get(key) : handedOut(own.value);
   }
 
   async batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]> {
+    for (const key of keys) requireBytes(key);
     this.mustBeOpen();
     const known = new Map<string, Uint8Array | null>();
     const others: Uint8Array[] = [];
@@ -142,6 +145,7 @@ export class KvTransaction implements Transaction {
   }
 
   async *scan(scan: SnapshotScan): AsyncGenerator<KeyValue> {
+    requireBytes(scan.start, scan.end);
     this.mustBeOpen();
     const reverse = scan.reverse ?? false;
     const own = this.ownIn(scan.start, scan.end, reverse);
@@ -181,10 +185,12 @@ export class KvTransaction implements Transaction {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
+    requireBytes(value);
     this.write(key, value, false);
   }
 
   insert(key: Uint8Array, value: Uint8Array): void {
+    requireBytes(value);
     this.write(key, value, true);
   }
 
@@ -193,6 +199,7 @@ export class KvTransaction implements Transaction {
   }
 
   async lock(keys: readonly Uint8Array[], options: LockOptions = {}): Promise<void> {
+    for (const key of keys) requireBytes(key);
     this.mustBeOpen();
     if (this.options.isPessimistic !== true) throw new TypeError("only a pessimistic transaction locks keys before its commit");
     const run = this.locking.then(() => this.lockNow(keys, options));
@@ -302,8 +309,9 @@ export class KvTransaction implements Transaction {
   }
 
   private write(key: Uint8Array, value: Uint8Array | null, isInsert: boolean): void {
+    requireBytes(key);
     this.mustBeOpen();
-    if (key.length === 0) throw new RangeError("a key is not empty");
+    if (key.length === 0) throw new RangeError("a key must not be empty");
     const excess = this.buffer.put(key, value, isInsert);
     if (excess !== null) throw kvErrors.tooLarge([excess.what, excess.size, excess.sizeMax]);
   }
