@@ -7,6 +7,7 @@
  *   <data-dir>/join               what the cluster that it joined had answered, until etcd has read it
  */
 import { causeText, freePort, type TlsFiles, type World } from "@skein/base";
+import { metastoreErrors } from "./errors.ts";
 import { type EtcdCluster, initialClusterOf, openEtcdCluster } from "./etcd/etcd-cluster.ts";
 import { type EtcdMember, startEtcdMember } from "./etcd/etcd-member.ts";
 import type { Metastore } from "./metastore.ts";
@@ -56,11 +57,14 @@ export interface MemberStore extends AsyncDisposable {
 /** A second apart. */
 const joinTriesMax = 20;
 const startTimeoutMs = 120_000;
+const etcdMissing = "etcd is not on the PATH; on Debian, run as root: apt-get update && apt-get install etcd-server";
 
 /** Rejects with the errors of the options, and those of `openMetastore`. */
 export async function openMemberStore(world: World, options: MemberStoreOptions): Promise<MemberStore> {
   const { dataDir, operationsMax, requestBytesMax, tls } = options;
-  await world.disk.makeFolder(dataDir, { mode: 0o700 });
+  await world.disk.makeFolder(dataDir, { mode: 0o700 }).catch((error: unknown) => {
+    throw metastoreErrors.folderFailed([dataDir], error);
+  });
   const names = options.initialCluster.split(",").filter((entry) => entry !== "");
   const hasData = (await world.disk.stat(`${dataDir}/member/wal`)) !== null;
   const joinText = await readText(world, `${dataDir}/join`);
@@ -73,6 +77,8 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     });
     return memberStore(store, null, null);
   }
+  // Before joining: a member that is added but never starts counts against the cluster's majority.
+  if ((await world.processes.run("sh", ["-c", "command -v etcd"])).code !== 0) throw options.errors.startFailed(new Error(etcdMissing));
   let { initialCluster, initialClusterState } = options;
   if (hasData || joinText !== null || options.join.length > 0) initialClusterState = "existing";
   if (!hasData && joinText !== null) initialCluster = joinText;

@@ -113,7 +113,8 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
           ),
         ]);
         patience.abort();
-        if (!isEnded && pid !== null) await world.processes.run("kill", ["-KILL", String(pid)]);
+        // The shell's builtin: a minimal Debian has no kill program.
+        if (!isEnded && pid !== null) await world.processes.run("sh", ["-c", `kill -KILL ${pid}`]);
       }
       await group[Symbol.asyncDispose]();
     })());
