@@ -11,7 +11,7 @@ await runPd({
   launch: launchPd(process.argv.slice(2), { hostname: hostname(), readFile: readTextFile, cwd: process.cwd() }),
   help: flagHelp("pd-server", "places regions on stores, issues timestamps, keeps the cluster's metadata", pdFlags, [
     "pd-server -name pd-1 -data-dir ./pd-1 -client-urls http://127.0.0.1:2379 -peer-urls http://127.0.0.1:2380",
-    "pd-server -name pd-2 -data-dir ./pd-2 -client-urls http://127.0.0.1:2389 -peer-urls http://127.0.0.1:2390 -join http://127.0.0.1:2379",
+    "pd-server -config pd.toml -initial-cluster pd-1=http://host1:2380,pd-2=http://host2:2380,pd-3=http://host3:2380",
     "pd-server -config pd.toml",
   ]),
   start: (world, config, log) => {

@@ -49,6 +49,7 @@ async function dispatch(commands: readonly Command[], words: readonly string[], 
   const command = commands.find((each) => each.name === name);
   if (command === undefined) {
     io.err(`skein: unknown command: ${name}; choose from: ${commands.map((each) => each.name).join(", ")}`);
+    io.err("This installation needs no setup. Tests, benchmarks and packaging require a checkout.");
     return 2;
   }
   if (first === "help" || args.some(isHelpFlag)) return show(helpText(name));

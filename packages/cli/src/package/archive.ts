@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, makePrivateFolder } from "@skein/servers";
-import { helpFolder, packageVersion } from "../release.ts";
+import { packageVersion } from "../release.ts";
 import { type Bundles, makeBundles } from "./bundles.ts";
 import { mustRun } from "./must-run.ts";
 import { programs } from "./programs.ts";
@@ -67,9 +67,8 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   await copy([process.execPath], join(lib, "node"));
   await copy([join(checkoutFolder, "LICENSE")], folder);
   if (name === wholeArchive) {
-    await copy([join(checkoutFolder, "package.json")], folder);
-    await world.disk.makeFolder(join(folder, helpFolder));
-    await mustRun(world, "cp", ["-rT", join(checkoutFolder, helpFolder), join(folder, helpFolder)]);
+    // Error messages refer to the manual, which also contains the help texts.
+    await mustRun(world, "cp", ["-r", ...["package.json", "README.md", "docs"].map((file) => join(checkoutFolder, file)), folder]);
   }
   const nodeLicence = join(process.execPath, "../../LICENSE");
   if ((await world.disk.stat(nodeLicence)) !== null) await copy([nodeLicence], join(lib, "LICENSE.node"));

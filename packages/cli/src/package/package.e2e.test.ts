@@ -1,7 +1,7 @@
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { builtFrom, type Child, nodeWorld } from "@skein/base";
+import { builtFrom, type Child, freePort, nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
@@ -15,7 +15,7 @@ const run = async (command: string, args: readonly string[], cwd = folder) => {
 };
 
 let folder = "";
-/** A host's folder, and a PATH with all programs of this machine but Node's. */
+/** A host's folder, and a PATH with all programs of this machine but Node's and etcd. */
 let host = "";
 let path = "";
 /** A project of a user, outside of the checkout, that has Skein from npm. */
@@ -26,7 +26,7 @@ beforeAll(async () => {
   const unpack = async () => {
     await run("sh", ["-ec", 'umask 022; "$0" package skein pd-ctl --out packages', join(checkoutFolder, "skein")]);
     const archives = (await readdir(join(folder, "packages"))).map((name) => join("packages", name));
-    await run("sh", ["-ec", 'mkdir "$1" "$2"; ln -s /usr/bin/* "$2"; rm -f "$2"/node "$2"/np[mx]', "sh", host, path]);
+    await run("sh", ["-ec", 'mkdir "$1" "$2"; ln -s /usr/bin/* "$2"; rm -f "$2"/node "$2"/np[mx] "$2"/etcd', "sh", host, path]);
     for (const archive of archives) await run("tar", ["-xf", archive, "-C", host]);
   };
   const install = async () => {
@@ -61,6 +61,26 @@ test("every program reports its commit", async () => {
     expect(text).toMatch(new RegExp(`^Git Commit Hash: +${commit}(-dirty)?$`, "m"));
     expect(text).toMatch(new RegExp(`^UTC Build Time: +${time}$`, "m"));
   }
+});
+
+test("the archive and the npm package contain the manual", async () => {
+  for (const root of [join(host, "skein"), join(project, "node_modules/skein")])
+    for (const page of ["README.md", "docs/errors.md", "docs/migration/quick-start.md"])
+      expect(await readFile(join(root, page), "utf8")).toMatch(/^# /);
+});
+
+test("a server names a missing etcd before it joins, and a data folder that it cannot create", async () => {
+  const url = async () => `http://127.0.0.1:${await freePort(world)}`;
+  const start = async (...args: string[]) =>
+    world.processes.run(...onHost("skein/bin/pd-server", ["-client-urls", await url(), "-peer-urls", await url(), ...args]));
+  expect(await start("-data-dir", join(folder, "pd"), "-join", await url())).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/code=63029.*apt-get install etcd-server/),
+  });
+  expect(await start("-data-dir", join(host, "skein/LICENSE/pd"))).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("code=61017"),
+  });
 });
 
 test("other users can read the archives", async () => {
@@ -188,7 +208,7 @@ describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
   });
 
   test("the client handles splits, batches, scans and conflicts", async () => {
-    const program = `import { kvErrors, openKvClient } from "skein/kvclient";
+    const program = `import { kvErrors, openKvClient } from "skein";
       const client = openKvClient({ endpoints: ["${await regionStore()}"] });
       const keys = ["x1", "x2", "x3"].map((key) => Buffer.from(key));
       await client.split([keys[1]]);

@@ -9,6 +9,7 @@ const run = (args: readonly string[], input = "") => world.processes.run(program
 
 test("a wrong line ends with 1, what no server answers with 0", async () => {
   expect(await run(["nosuch"])).toMatchObject({ code: 1, stdout: 'unknown command "nosuch" for "pd-ctl"\n' });
+  expect(await run(["stroe"])).toMatchObject({ code: 1, stdout: 'unknown command "stroe" for "pd-ctl"\nDid you mean "store"?\n' });
   const silent = await run(["-u", "127.0.0.1:1", "member"]);
   expect(silent.code).toBe(0);
   expect(silent.stdout).toMatch(

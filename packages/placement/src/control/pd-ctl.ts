@@ -9,6 +9,7 @@ import {
   flagText,
   helpText,
   nameOf,
+  nearestWord,
   type ParsedLine,
   parseLine,
   splitWords,
@@ -94,8 +95,11 @@ async function readLines(world: World, options: PdCtlOptions, root: Command, fla
 function lineOf(root: Command, argv: readonly string[]): ParsedLine<Command> {
   const line = parseLine(root, argv);
   if (line.path.length === 1 && line.args[0] === "help") return { ...lineOf(root, line.args.slice(1)), isHelp: true };
-  if (line.path.length === 1 && line.args.length > 0 && !line.isHelp)
-    throw new CommandLineError(`unknown command ${JSON.stringify(line.args[0])} for "${nameOf(root)}"`);
+  if (line.path.length === 1 && line.args.length > 0 && !line.isHelp) {
+    const meant = nearestWord(line.args[0] ?? "", (root.subcommands ?? []).map(nameOf));
+    const hint = meant === null ? "" : `\nDid you mean "${meant}"?`;
+    throw new CommandLineError(`unknown command ${JSON.stringify(line.args[0])} for "${nameOf(root)}"${hint}`);
+  }
   return line;
 }
 
