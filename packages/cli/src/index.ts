@@ -9,6 +9,7 @@ export {
 export type { ComparedTable } from "./compare/core/comparison-sql.ts";
 export type { RowDifference } from "./compare/core/diff-rows.ts";
 export { type ClusterProcess, type DmCluster, startCluster } from "./demo/cluster.ts";
+export { Centres } from "./playground/centres.ts";
 export { sumOfMetric } from "./playground/core/metrics.ts";
 export { planTopology, type StorePlan, type Topology } from "./playground/core/topology.ts";
 export { type NetworkKind, type PlaygroundNetwork, whyNoNamespaces } from "./playground/network.ts";

@@ -35,6 +35,8 @@ export interface MemberStoreOptions {
   readonly allowedCommonNames: readonly string[];
   /** Further flags of etcd, without dashes. */
   readonly flags: Readonly<Record<string, string>>;
+  /** Ends the wait for a quorum. */
+  readonly signal?: AbortSignal;
   readonly errors: {
     readonly startFailed: (cause: unknown) => Error;
     readonly joinFailed: (problem: string, cause?: unknown) => Error;
@@ -109,7 +111,7 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
   });
   const etcd = { endpoints, ...(tls === null ? {} : { tls: { ...tls.files, serverName } }) };
   try {
-    await member.waitHealthy({ timeoutMs: startTimeoutMs });
+    await member.waitHealthy({ timeoutMs: startTimeoutMs, ...(options.signal === undefined ? {} : { signal: options.signal }) });
     const store = await openMetastore(world, { kind: "etcd", ...etcd, operationsMax, requestBytesMax });
     return memberStore(store, openEtcdCluster(world, etcd), member);
   } catch (error) {

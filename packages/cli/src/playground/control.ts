@@ -26,7 +26,7 @@ interface ControlFile {
 const folder = join(cacheFolder, "playground");
 const controlFile = (name: string) => join(folder, `${name}.json`);
 const lineBytesMax = 64 * 1024;
-const answerTimeoutMs = 120_000;
+const answerTimeoutMs = 600_000;
 /** Anyone on this machine may connect: who says nothing must not keep the user out for long. */
 const askTimeoutMs = 5_000;
 

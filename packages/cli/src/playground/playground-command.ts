@@ -6,17 +6,20 @@ import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { createScreen, type Screen } from "../demo/screen.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
 import { asTyped } from "../release.ts";
+import { Centres, centreVerbs } from "./centres.ts";
 import { askControl, readControl, serveControl } from "./control.ts";
 import { whyEnded } from "./core/log-lines.ts";
 import { parseSaved, planAgain, type SavedPlayground, savedText } from "./core/saved.ts";
 import { labelText, locationLabels, parseLabels, planTopology, storesMax, type Topology, TopologyError } from "./core/topology.ts";
 import { renderTable } from "./core/view.ts";
+import { runDrill } from "./drill.ts";
 import type { NetworkKind } from "./network.ts";
 import { type RegionCluster, startRegionCluster } from "./region-cluster.ts";
+import { twoCentresTopology } from "./two-centres.ts";
 import { type Watcher, watchCluster } from "./watcher.ts";
 
 /** What `ctl` takes. */
-const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", "stop"];
+const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", ...centreVerbs, "stop"];
 const lookMs = 1_000;
 /** Without a terminal a table is printed once in so many looks. */
 const looksPerPrint = 10;
@@ -34,12 +37,19 @@ export const playgroundCommand: Command = {
       zones: { type: "string" },
       labels: { type: "string", multiple: true },
       network: { type: "string", default: "auto" },
+      "two-centres": { type: "boolean", default: false },
+      drill: { type: "boolean", default: false },
       data: { type: "string" },
       name: { type: "string", default: "default" },
     });
     if (positionals.length > 0) throw new UsageError(`${positionals.join(" ")}: only "ctl" takes words`);
     if (!/^[\w-]{1,40}$/.test(values.name)) throw new UsageError("--name is letters, digits, - and _");
     const network = networkKind(values.network);
+    const hasCentres = values["two-centres"];
+    if (values.drill && !hasCentres) throw new UsageError("--drill needs --two-centres");
+    const clash = (["pd", "stores", "zones", "labels", "data"] as const).find((flag) => values[flag] !== undefined);
+    if (hasCentres && clash !== undefined) throw new UsageError(`--two-centres starts a fixed, temporary cluster: leave out --${clash}`);
+    if (values.drill) return () => inTemporaryFolder(context.world, (folder) => runDrill(context, folder, network));
     const flags = {
       ...(values.pd === undefined ? {} : { pds: numberFlag("pd", values.pd, { byDefault: 1, min: 1, max: 3 }) }),
       ...(values.stores === undefined ? {} : { stores: numberFlag("stores", values.stores, { byDefault: 3, min: 1, max: storesMax }) }),
@@ -50,7 +60,9 @@ export const playgroundCommand: Command = {
     const { world, io } = context;
     const data = values.data === undefined ? null : resolve(values.data);
     const saved = data === null ? null : await readSaved(world, data);
-    const topology = asUsage(() => (saved === null ? planTopology({ pds: 1, ...flags }) : planAgain(saved.topology, flags)));
+    const topology = hasCentres
+      ? twoCentresTopology(3)
+      : asUsage(() => (saved === null ? planTopology({ pds: 1, ...flags }) : planAgain(saved.topology, flags)));
     return async () => {
       if ((await readControl(world, values.name)) !== null) {
         io.err(
@@ -60,17 +72,23 @@ export const playgroundCommand: Command = {
       }
       if (data !== null) {
         await world.disk.makeFolder(data);
-        return await play(context, { topology, network, name: values.name, folder: data, saved });
+        return await play(context, { topology, network, name: values.name, folder: data, saved, hasCentres });
       }
-      const folder = await makePrivateFolder(world, "playground");
-      try {
-        return await play(context, { topology, network, name: values.name, folder, saved: null });
-      } finally {
-        await world.disk.remove(folder, { recursive: true });
-      }
+      return await inTemporaryFolder(world, (folder) =>
+        play(context, { topology, network, name: values.name, folder, saved: null, hasCentres }),
+      );
     };
   },
 };
+
+async function inTemporaryFolder(world: World, run: (folder: string) => Promise<number>): Promise<number> {
+  const folder = await makePrivateFolder(world, "playground");
+  try {
+    return await run(folder);
+  } finally {
+    await world.disk.remove(folder, { recursive: true });
+  }
+}
 
 function networkKind(text: string): NetworkKind {
   if (text === "auto" || text === "loopback" || text === "namespaces") return text;
@@ -96,6 +114,7 @@ async function readSaved(world: World, folder: string): Promise<SavedPlayground 
 }
 
 interface PlayOptions {
+  readonly hasCentres: boolean;
   readonly topology: Topology;
   readonly network: NetworkKind;
   readonly name: string;
@@ -104,7 +123,7 @@ interface PlayOptions {
   readonly saved: SavedPlayground | null;
 }
 
-async function play(context: CommandContext, { topology, network, name, folder, saved }: PlayOptions): Promise<number> {
+async function play(context: CommandContext, { topology, network, name, folder, saved, hasCentres }: PlayOptions): Promise<number> {
   const { world, io } = context;
   const screen = createScreen(io);
   const stop = new AbortController();
@@ -137,14 +156,18 @@ async function play(context: CommandContext, { topology, network, name, folder, 
     );
   };
   await save();
-  await using watcher = watchCluster(world, cluster);
+  await using centres = hasCentres ? new Centres(world, cluster, signal, (line) => screen.say(line)) : null;
+  await using watcher = watchCluster(world, cluster, centres === null ? undefined : () => centres.describe());
   const ctl = `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
   await cluster.untilReady(signal);
-  orders = { cluster, watcher, screen, save };
+  await centres?.start();
+  orders = { centres, cluster, watcher, screen, save };
   screen.say(`ready: --pd ${cluster.pdEndpoints.join(",")} for clients; logs in ${folder}`);
   screen.say(`look inside: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
   if (cluster.network.whyNoPartition !== null) screen.say(`${ctl} partition is not available: ${cluster.network.whyNoPartition}`);
-  screen.say(`harm it from a second terminal: ${ctl} kill store-1`);
+  screen.say(
+    `harm it from a second terminal: ${ctl} ${hasCentres ? "cut | heal | kill east | promote west | rejoin east" : "kill store-1"}`,
+  );
   await using group = new TaskGroup(signal);
   group.spawn((running) => show(context, cluster, watcher, screen, running));
   await group.join().catch((error: unknown) => {
@@ -181,6 +204,7 @@ async function show(
 }
 
 interface Orders {
+  readonly centres: Centres | null;
   readonly cluster: RegionCluster;
   readonly watcher: Watcher;
   readonly screen: Screen;
@@ -189,7 +213,7 @@ interface Orders {
 }
 
 /** Runs one `ctl` command in the playground; gives what the other terminal prints. */
-async function obey(words: readonly string[], { cluster, watcher, screen, save }: Orders): Promise<readonly string[]> {
+async function obey(words: readonly string[], { centres, cluster, watcher, screen, save }: Orders): Promise<readonly string[]> {
   const [verb = "", ...rest] = words;
   const names = rest.flatMap((word) => word.split(",")).filter((word) => word !== "");
   const one = () => {
@@ -200,6 +224,8 @@ async function obey(words: readonly string[], { cluster, watcher, screen, save }
     screen.say(text);
     return [text];
   };
+  if (centres?.accepts(verb, names)) return await centres.obey(verb, names);
+  if (centreVerbs.includes(verb)) throw new UsageError(`${verb} needs a playground that was started with --two-centres`);
   switch (verb) {
     case "status":
       return renderTable(await watcher.look());

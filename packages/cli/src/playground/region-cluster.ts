@@ -25,6 +25,8 @@ export interface RegionProcess {
   kill(signal: "SIGKILL" | "SIGTERM" | "SIGSTOP" | "SIGCONT"): Promise<void>;
   /** On the same data and address, when it does not run. */
   start(): Promise<void>;
+  /** Stops it and starts it with an empty data folder. A pd-server then joins the one at `joinAddress`. */
+  rebuild(joinAddress: string): Promise<void>;
 }
 
 export interface RegionClusterOptions {
@@ -135,7 +137,7 @@ class Cluster implements RegionCluster {
         await this.#process(
           { name, role: "pd", host, address: client, statusAddress: client, labels: new Map() },
           "pd-server",
-          (dataFolder) => [
+          (dataFolder, joinAddress) => [
             "--name",
             name,
             "--data-dir",
@@ -148,8 +150,7 @@ class Cluster implements RegionCluster {
             `http://${peer}`,
             "--advertise-peer-urls",
             `http://${peer}`,
-            "--initial-cluster",
-            initial,
+            ...(joinAddress === null ? ["--initial-cluster", initial] : ["--join", `http://${joinAddress}`]),
             ...(pdConfig === undefined ? [] : ["--config", this.#file("pd.toml")]),
           ],
         ),
@@ -297,13 +298,15 @@ class Cluster implements RegionCluster {
   async #process(
     facts: Pick<RegionProcess, "name" | "role" | "address" | "statusAddress" | "labels"> & { readonly host: PlaygroundHost },
     executable: string,
-    flags: (dataFolder: string) => readonly string[],
+    flags: (dataFolder: string, joinAddress: string | null) => readonly string[],
   ): Promise<RegionProcess> {
     const { host, ...known } = facts;
     const world = this.#world;
     const logFile = this.#file(`${facts.name}.log`);
     const dataFolder = this.#options.dataFolders?.get(facts.name) ?? this.#file(facts.name);
-    const { command, args } = await host.command(program(executable), [...flags(dataFolder), "--log-file", logFile]);
+    const commandLine = (joinAddress: string | null) =>
+      host.command(program(executable), [...flags(dataFolder, joinAddress), "--log-file", logFile]);
+    let line = await commandLine(null);
     let child: Child | undefined;
     let isPaused = false;
     let wasKilled = false;
@@ -311,7 +314,7 @@ class Cluster implements RegionCluster {
       if (child !== undefined) return;
       isPaused = false;
       wasKilled = false;
-      const started = world.processes.spawn(command, args, {
+      const started = world.processes.spawn(line.command, line.args, {
         cwd: this.folder,
         outputFile: this.#file(`${facts.name}.out`),
         env: this.#options.env?.(facts.name) ?? {},
@@ -324,7 +327,7 @@ class Cluster implements RegionCluster {
         });
     };
     await start();
-    return {
+    const handle: RegionProcess = {
       ...known,
       dataFolder,
       logFile,
@@ -338,6 +341,12 @@ class Cluster implements RegionCluster {
         return child?.pid ?? -1;
       },
       start,
+      rebuild: async (joinAddress) => {
+        await handle.kill("SIGTERM");
+        await world.disk.remove(dataFolder, { recursive: true });
+        line = await commandLine(joinAddress);
+        await start();
+      },
       kill: async (signal) => {
         const running = child;
         if (running === undefined) return;
@@ -350,6 +359,7 @@ class Cluster implements RegionCluster {
         if (child === running) child = undefined;
       },
     };
+    return handle;
   }
 }
 

@@ -20,7 +20,7 @@ interface StoresAnswer {
 /** The names under which a store counts the requests of its clients. */
 const requestMetric = "tikv_grpc_msg_duration_seconds_count";
 
-export function watchCluster(world: World, cluster: RegionCluster): Watcher {
+export function watchCluster(world: World, cluster: RegionCluster, describeReplication?: () => Promise<string>): Watcher {
   const counted = new Map<string, { readonly ms: number; readonly requests: number }>();
   let looking: Promise<PlaygroundView> | null = null;
 
@@ -36,11 +36,12 @@ export function watchCluster(world: World, cluster: RegionCluster): Watcher {
   };
 
   const look = async (): Promise<PlaygroundView> => {
-    const [stores, regions, leader, rates] = await Promise.all([
+    const [stores, regions, leader, rates, replication] = await Promise.all([
       cluster.ask("/pd/api/v1/stores") as Promise<StoresAnswer | null>,
       cluster.ask("/pd/api/v1/stats/region") as Promise<{ readonly count?: number } | null>,
       cluster.ask("/pd/api/v1/leader") as Promise<{ readonly name?: string } | null>,
       Promise.all(cluster.stores.map(requestsPerSecond)),
+      describeReplication?.(),
     ]);
     const byAddress = new Map(stores?.stores?.map((each) => [each.store.address, each]) ?? []);
     return {
@@ -68,6 +69,7 @@ export function watchCluster(world: World, cluster: RegionCluster): Watcher {
         };
       }),
       regions: regions?.count ?? null,
+      ...(replication === undefined ? {} : { replication }),
     };
   };
 

@@ -3,7 +3,7 @@
  * `control/root-command.ts`; the program parses the line, talks to the servers and prints.
  *
  * As in upstream's pd-ctl, answers of the server are printed as they came, failures of the server are text with exit code 0, and
- * only lines that cannot be parsed end with 1.
+ * only lines that cannot be parsed and `CommandFailed` end with 1.
  */
 import type { CommandShape, World } from "@skein/base";
 
@@ -26,6 +26,8 @@ export interface CommandContext {
   print(text: string): void;
   /** Prints the text and a newline on stderr. */
   warn(text: string): void;
+  /** Reads one line from the terminal. Null without a terminal, and where pd-ctl reads its commands from standard input. */
+  ask(prompt: string): Promise<string | null>;
   /** Prints the command's usage, as after a wrong count of arguments; the exit code stays 0. */
   usage(): void;
   /**
@@ -49,6 +51,11 @@ export interface Command extends CommandShape {
 /** No server could be reached; the text is for the person who typed the command. */
 export class NoEndpoint extends Error {
   override readonly name = "NoEndpoint";
+}
+
+/** Ends a command with exit code 1. Only for commands that upstream does not have. */
+export class CommandFailed extends Error {
+  override readonly name = "CommandFailed";
 }
 
 /** `[404] "store 99 not found"`, as failures of the server are shown. */

@@ -1,6 +1,6 @@
 /**
  * pd-ctl: one command, lines of standard input, or a prompt. What the server refuses is text with exit code 0, as scripts know it; only
- * lines that cannot be understood end with 1.
+ * lines that cannot be understood and `CommandFailed` end with 1.
  */
 import {
   CommandLineError,
@@ -17,7 +17,7 @@ import {
   usageText,
   type World,
 } from "@skein/base";
-import { type Command, type CommandContext, failureText, NoEndpoint } from "./command.ts";
+import { type Command, type CommandContext, CommandFailed, failureText, NoEndpoint } from "./command.ts";
 import { type History, openHistory } from "./history.ts";
 import { createHttpClient, type HttpClient } from "./http-client.ts";
 import { rootCommand } from "./root-command.ts";
@@ -136,6 +136,10 @@ async function runLine(
   try {
     await command.run(context);
   } catch (error) {
+    if (error instanceof CommandFailed) {
+      io.stdout(`Failed! ${error.message}\n`);
+      return 1;
+    }
     if (!(error instanceof NoEndpoint)) throw error;
     io.stdout(`${error.message}\n`);
   }
@@ -170,6 +174,10 @@ function contextOf(
     list: (name) => flagList(flags, name),
     print,
     warn: (text) => io.stderr(`${text}\n`),
+    ask: async (prompt) => {
+      if (io.isTerminal && !interactive) for await (const text of io.lines(prompt)) return text;
+      return null;
+    },
     usage: () => io.stdout(usageText(line.path)),
     request,
     get: async (path, onFailure = (failure) => failure) => {

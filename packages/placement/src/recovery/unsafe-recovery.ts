@@ -7,6 +7,8 @@ import { recoveryRoutes } from "./routes.ts";
 export interface UnsafeRecovery extends PdComponent {
   /** Scheduling, splits and merges pause meanwhile. */
   readonly isRunning: () => boolean;
+  /** Throws `notLeader`. */
+  readonly current: () => Recoveries;
 }
 
 export function createUnsafeRecovery(): UnsafeRecovery {
@@ -19,6 +21,7 @@ export function createUnsafeRecovery(): UnsafeRecovery {
   return {
     name: "unsafe-recovery",
     isRunning,
+    current,
     start: async (services, signal) => {
       recoveries = new Recoveries(services, signal);
       signal.addEventListener("abort", () => (recoveries = null), { once: true });

@@ -1,5 +1,6 @@
 /** The `dr` commands of pd-ctl. */
 import { type Command, failureText } from "../control/command.ts";
+import { failoverCommands } from "../failover/control.ts";
 import type { DrStatus } from "./core/reports.ts";
 import { statusText } from "./core/status-text.ts";
 
@@ -22,5 +23,5 @@ const statusCommand: Command = {
 export const drCommand: Command = {
   usage: "dr",
   about: "replication between two data centres (DR Auto-Sync)",
-  subcommands: [statusCommand],
+  subcommands: [statusCommand, ...failoverCommands],
 };

@@ -6,7 +6,7 @@ import { api, json } from "../server/http-routes.ts";
 import { textOf } from "../server/metrics.ts";
 import type { PdServices } from "../server/services.ts";
 import { drStatus, recoveryPoint, standardStatus } from "./core/reports.ts";
-import { stateName } from "./core/state.ts";
+import { type DrState, stateName } from "./core/state.ts";
 import { DrDriver } from "./dr-driver.ts";
 
 /** A constant of the standard protocol, in seconds. */
@@ -15,7 +15,7 @@ const wireStates = { sync: "SYNC", async_wait: "ASYNC_WAIT", async: "ASYNC", syn
 const stateNumbers = { majority: 0, sync: 1, async_wait: 2, async: 3, sync_recover: 4 } as const;
 
 /** `rules` returns null while placement rules are off. */
-export function createReplicationMode(rules: () => RuleSet | null = () => null): PdComponent {
+export function createReplicationMode(rules: () => RuleSet | null = () => null): PdComponent & { readonly state: () => DrState } {
   let term: { readonly driver: DrDriver; readonly pd: PdServices } | null = null;
   const driver = () => {
     if (term === null) throw pdErrors.notLeader([]);
@@ -25,6 +25,7 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
     term?.pd.config.current.replicationMode.drAutoSync.pauseRegionSplit === true && !["majority", "sync"].includes(driver().state.phase);
   return {
     name: "replication-mode",
+    state: () => driver().situation().state,
     start: async (pd, signal) => {
       const started = new DrDriver(pd, rules);
       await started.load();

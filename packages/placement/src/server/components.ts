@@ -1,4 +1,5 @@
-/** What a pd-server is made of besides its core: placement rules, unsafe recovery, scheduling, the replication mode. */
+/** What a pd-server is made of besides its core: placement rules, unsafe recovery, scheduling, the replication mode, failover. */
+import { createFailover } from "../failover/failover.ts";
 import { createUnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import { createReplicationMode } from "../replication/replication-mode.ts";
 import { createRulesComponent } from "../rules/rules-component.ts";
@@ -9,10 +10,12 @@ import type { PdComponent } from "./component.ts";
 export function pdComponents(): readonly PdComponent[] {
   const rules = createRulesComponent();
   const recovery = createUnsafeRecovery();
+  const replication = createReplicationMode(() => rules.manager.set);
   return [
     rules,
     recovery,
     createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning),
-    createReplicationMode(() => rules.manager.set),
+    replication,
+    createFailover(rules.manager, recovery.current, replication.state),
   ];
 }

@@ -19,7 +19,7 @@ export interface RouterOptions {
   readonly world: World;
   readonly log: Logger;
   readonly name: string;
-  readonly pd: PdServices;
+  readonly pd: () => PdServices;
   readonly isLeader: () => boolean;
   /** A client URL of the leader; null while nobody leads. Waits a moment for an election. */
   readonly leaderUrl: () => Promise<string | null>;
@@ -110,7 +110,7 @@ async function answer(options: RouterOptions, root: Node, request: IncomingMessa
       const url = await elsewhere(options, request);
       if (url !== null) return await forward(options, url, request, body, response);
     }
-    if (route.isEarly !== true && !options.pd.isServing) throw pdErrors.notBootstrapped([]);
+    if (route.isEarly !== true && !options.pd().isServing) throw pdErrors.notBootstrapped([]);
     write(response, await route.handle(requestOf(options, request, found, query, body, controller.signal)));
   } catch (error) {
     if (response.headersSent) return void response.destroy();
@@ -147,7 +147,9 @@ function requestOf(
     json: () => parseGoJson(body),
     header: (name) => header(request, name),
     signal,
-    pd: options.pd,
+    get pd() {
+      return options.pd();
+    },
   };
 }
 

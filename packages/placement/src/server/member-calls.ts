@@ -23,6 +23,10 @@ export class MemberFiles {
   /** The newest text, for members that were busy when it was published. */
   readonly #due = new Map<bigint, () => void>();
   readonly #failing = new Set<bigint>();
+  /** The latest list that could be read. */
+  #known: readonly Member[] = [];
+  #begun = 0;
+  #published = 0;
   #isClosed = false;
 
   constructor(world: World, tls: TlsFiles | undefined, members: Members, folder: string) {
@@ -33,8 +37,13 @@ export class MemberFiles {
   }
 
   /** Never rejects. */
-  async publish(name: string, text: string): Promise<void> {
-    for (const member of await this.#members.list().catch(() => [this.#members.self])) {
+  async publish(name: string, textFor: (members: readonly Member[]) => string): Promise<void> {
+    const number = ++this.#begun;
+    this.#known = await this.#members.list().catch(() => this.#known);
+    if (number < this.#published) return; // a newer text overtook this one
+    this.#published = number;
+    const text = textFor(this.#known);
+    for (const member of this.#known) {
       const id = member.member_id;
       const start = () => {
         this.#due.delete(id);

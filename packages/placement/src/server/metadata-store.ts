@@ -7,9 +7,10 @@ import type { PdConfig } from "./config/process-config.ts";
 const operationsMax = 1024;
 
 /** This member's metadata, as its configuration says. Rejects with `joinFailed`, `startEtcd`, and what a file can be refused with. */
-export function openMetadata(world: World, config: PdConfig, tls: TlsFiles | undefined): Promise<MemberStore> {
+export function openMetadata(world: World, config: PdConfig, tls: TlsFiles | undefined, signal: AbortSignal): Promise<MemberStore> {
   return openMemberStore(world, {
     ...config,
+    signal,
     operationsMax,
     requestBytesMax: config.maxRequestBytes,
     tls: tls === undefined || config.tls === null ? null : { files: tls, ...config.tls },

@@ -9,6 +9,8 @@ export interface Lead {
   isValid(): boolean;
 }
 
+export const clusterIdKey = "/pd/cluster_id";
+
 /** Of one transaction. */
 const operationsMax = 128;
 

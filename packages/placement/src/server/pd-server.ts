@@ -7,17 +7,19 @@
  */
 import { isAbort, type Logger, type LogLevel, TaskGroup, type TlsFiles, type World } from "@skein/base";
 import { etcdServices, type MemberStore, type Metastore, metastoreErrors } from "@skein/metastore";
-import { createServer, type RpcServer } from "@skein/rpc";
+import { withRoster } from "../failover/core/roster.ts";
+import { QuorumRecovery } from "../failover/quorum-recovery.ts";
 import { releaseVersion } from "../version.ts";
 import type { PdComponent } from "./component.ts";
 import { type PdConfig, warningOf } from "./config/process-config.ts";
 import { processRoutes } from "./http-api.ts";
 import { createHttpRouter } from "./http-router.ts";
 import { campaignForLead, type Leadership, leaderKey } from "./leadership.ts";
+import { type Listeners, listen, withoutQuorum } from "./listeners.ts";
 import { callMember, MemberFiles } from "./member-calls.ts";
 import { type Member, Members } from "./members.ts";
 import { metaServices } from "./meta-services.ts";
-import { u64Bytes, u64Of } from "./metadata.ts";
+import { clusterIdKey, u64Bytes, u64Of } from "./metadata.ts";
 import { openMetadata } from "./metadata-store.ts";
 import { Pd } from "./pd.ts";
 import { pdServices } from "./pd-service.ts";
@@ -44,22 +46,50 @@ export interface PdServer {
   close(): Promise<void>;
 }
 
-const clusterIdKey = "/pd/cluster_id";
 /** How long a request waits for an election. */
 const leaderWaitMs = 1000;
 const retryMs = 200;
 
 export async function startPdServer(world: World, options: PdServerOptions): Promise<PdServer> {
-  const server = new PdProcess(world, options);
-  try {
-    await server.open();
-  } catch (error) {
-    await server.close();
-    throw error;
-  }
-  return server;
+  const closing = new AbortController();
+  let opening = openProcess(world, options, closing.signal);
+  let current = await opening;
+  const restartOnRequest = async () => {
+    for (await current.ended; current.isRestarting && !closing.signal.aborted; await current.ended) {
+      opening = current.close().then(() => openProcess(world, options, closing.signal));
+      current = await opening;
+    }
+  };
+  const ended = restartOnRequest();
+  ended.catch(() => {});
+  return {
+    port: current.port,
+    get isLeader() {
+      return current.isLeader;
+    },
+    ended,
+    close: async () => {
+      closing.abort();
+      // A restart that failed has closed itself and rejected `ended`.
+      await (await opening.catch(() => null))?.close();
+    },
+  };
 }
 
+async function openProcess(world: World, options: PdServerOptions, closing: AbortSignal): Promise<PdProcess> {
+  for (;;) {
+    const server = new PdProcess(world, options);
+    try {
+      await server.open(closing);
+      return server;
+    } catch (error) {
+      await server.close();
+      if (!server.isRestarting) throw error;
+    }
+  }
+}
+
+/** From opening the metadata to closing it. A quorum recovery ends one and starts the next. */
 class PdProcess implements PdServer {
   readonly ended: Promise<void>;
   readonly #world: World;
@@ -67,9 +97,10 @@ class PdProcess implements PdServer {
   readonly #log: Logger;
   readonly #group = new TaskGroup();
   readonly #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
+  readonly #restart = new AbortController();
   #parts: MemberStore | null = null;
   #storage: RegionStorage | null = null;
-  #servers: RpcServer[] = [];
+  #listeners: Listeners | null = null;
   #services: readonly Disposable[] = [];
   #pd: Pd | null = null;
   #files: MemberFiles | null = null;
@@ -89,30 +120,40 @@ class PdProcess implements PdServer {
   }
 
   get port(): number {
-    return this.#servers[0]?.port ?? 0;
+    return this.#listeners?.port ?? 0;
   }
   get isLeader(): boolean {
     return this.#pd?.isLeader === true;
   }
+  get isRestarting(): boolean {
+    return this.#restart.signal.aborted;
+  }
 
-  async open(): Promise<void> {
+  async open(closing: AbortSignal): Promise<void> {
     const { config, tls } = this.#options;
     const world = this.#world;
     if (config.undefinedItems.length > 0) this.#log.warn(warningOf(config));
-    const parts = await openMetadata(world, config, tls);
+    const quorum = new QuorumRecovery(world, config, () => {
+      this.#restart.abort();
+      this.#settle.resolve();
+    });
+    const parts = await this.#openMetadata(quorum, AbortSignal.any([closing, this.#restart.signal]));
     this.#parts = parts;
     const clusterId = await clusterIdOf(world, parts.store);
     this.#storage = openRegionStorage(world, `${config.dataDir}/regions.sqlite`);
     // The file is this process's alone, so whoever led in it before is dead: its lease need not be waited for.
     if (parts.cluster === null) await parts.store.delete({ key: leaderKey(`/pd/${clusterId}`) });
-    const pd = new Pd({
+    const pd: Pd = new Pd({
       world,
       store: parts.store,
       clusterId,
       file: config.dynamic,
       storage: this.#storage,
       folder: config.dataDir,
-      publishFile: (name, text) => void this.#files?.publish(name, text),
+      publishFile: (name, text) => {
+        const [stores, timestampMs] = [pd.cluster.stores(), pd.tso.physicalMs];
+        void this.#files?.publish(name, (list) => withRoster(text, list, stores, timestampMs));
+      },
       components: this.#options.components,
       tsoUpdateIntervalMs: config.tsoUpdateIntervalMs,
       tsoWindowMs: config.tsoSaveIntervalMs,
@@ -142,7 +183,7 @@ class PdProcess implements PdServer {
       world,
       log: this.#log,
       name: config.name,
-      pd,
+      pd: () => pd,
       isLeader: () => pd.isLeader,
       leaderUrl: async () => {
         const isOther = () => members.leader !== null && members.leader.member_id !== members.selfId;
@@ -168,6 +209,7 @@ class PdProcess implements PdServer {
         isHealthy: (member) => this.#isHealthy(members, member),
       }),
     );
+    router.add(quorum.routes(parts.store));
     for (const component of this.#options.components) router.add(component.routes?.() ?? []);
     const own = pdServices({
       world,
@@ -183,19 +225,8 @@ class PdProcess implements PdServer {
       clientUrls: config.advertiseClientUrls,
       cluster: parts.cluster,
     });
-    for (const url of config.clientUrls) {
-      const { hostname, port } = new URL(url);
-      this.#servers.push(
-        await createServer(world, {
-          host: hostname.replace(/^\[|\]$/g, ""),
-          port: Number(port),
-          ...(tls === undefined ? {} : { tls: { ...tls, allowedCommonNames: config.tls?.certAllowedCn ?? [] } }),
-          services: [...own, ...metaServices({ pd, store: parts.store, control }), ...etcd],
-          http: router.listener,
-          limits: { connectionsMax: 10_000, headerBytesMax: 64 * 1024 },
-        }),
-      );
-    }
+    const services = [...own, ...metaServices({ pd, store: parts.store, control }), ...etcd];
+    this.#listeners = await listen(world, config, tls, { services, http: router.listener });
     this.#log.info("the placement driver listens", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
     this.#group.spawn((signal) => this.#campaignOn(parts.store, pd, members, signal));
     void this.#group.join().then(
@@ -205,15 +236,32 @@ class PdProcess implements PdServer {
   }
 
   async close(): Promise<void> {
-    if (this.#servers.length > 0) this.#log.info("the placement driver stops");
+    if (this.#listeners !== null) this.#log.info("the placement driver stops");
     this.#group.abort(new DOMException("the placement driver is closed", "AbortError"));
+    if (this.isRestarting) {
+      // Without a quorum, calls to the metadata would hang until their deadline. Clients go first: they retry a broken connection.
+      await this.#listeners?.[Symbol.asyncDispose]();
+      await this.#parts?.store.close();
+    }
     await this.#group[Symbol.asyncDispose]();
     await this.#files?.close();
-    for (const server of this.#servers) await server.close(500);
+    await this.#listeners?.[Symbol.asyncDispose]();
     for (const service of this.#services) service[Symbol.dispose]();
     this.#storage?.[Symbol.dispose]();
     await this.#parts?.close();
-    if (this.#servers.length > 0) this.#log.info("the placement driver has stopped");
+    if (this.#listeners !== null) this.#log.info("the placement driver has stopped");
+  }
+
+  /** A member that starts after the other centre was lost never finds a quorum, so it accepts `dr promote` while it waits. */
+  async #openMetadata(quorum: QuorumRecovery, signal: AbortSignal): Promise<MemberStore> {
+    const { config, tls } = this.#options;
+    const world = this.#world;
+    const open = (forceNewCluster: boolean) => openMetadata(world, { ...config, forceNewCluster }, tls, signal);
+    if (await quorum.finish(() => open(true))) return await open(false);
+    await using _waiting = (await quorum.isPossible())
+      ? await listen(world, config, tls, withoutQuorum(world, config.name, quorum.routes(null)))
+      : null;
+    return await open(config.forceNewCluster);
   }
 
   async #campaignOn(store: Metastore, pd: Pd, members: Members, signal: AbortSignal): Promise<void> {

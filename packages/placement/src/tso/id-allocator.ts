@@ -3,7 +3,7 @@ import { u64Bytes, u64Of } from "../server/metadata.ts";
 import type { IdAllocator, Metadata } from "../server/services.ts";
 import { IdWindow } from "./core/id-window.ts";
 
-const key = "alloc_id";
+export const idKey = "alloc_id";
 
 export interface ResettableIds extends IdAllocator {
   /** Nothing of the window is given any more: another has led, or will. */
@@ -34,11 +34,11 @@ export function createIdAllocator(metadata: Metadata): ResettableIds {
   };
   const extend = async (count: number, from?: number) => {
     const own = window;
-    const persisted = Number(u64Of(metadata.keyOf(key), await metadata.get(key)));
+    const persisted = Number(u64Of(metadata.keyOf(idKey), await metadata.get(idKey)));
     const isOld = heard > persisted || (own.last > 0 && heard > own.last);
     const start = Math.max(persisted, from ?? 0, isOld ? heard + unheardMax : 0);
     const end = own.endFor(count, start);
-    await metadata.put(key, u64Bytes(BigInt(end)));
+    await metadata.put(idKey, u64Bytes(BigInt(end)));
     // Another term began meanwhile: its window is not this one.
     if (own !== window) throw pdErrors.notLeader([]);
     window.saved(start, end);

@@ -28,10 +28,12 @@ export interface TsoSource extends Disposable {
   /** Sets the oracle forward. Throws `tsoReset`. */
   reset(to: OracleTime, options: { readonly gapMaxMs: number; readonly isLargerForced: boolean }): Promise<void>;
   readonly given: number;
+  /** The physical part of the latest timestamp. */
+  readonly physicalMs: number;
 }
 
-const timestampKey = "timestamp";
-const nsPerMs = 1_000_000n;
+export const timestampKey = "timestamp";
+export const nsPerMs = 1_000_000n;
 const waitingMax = 100_000;
 
 export async function startTso(options: TsoOptions): Promise<TsoSource> {
@@ -56,6 +58,10 @@ class DrivenOracle implements TsoSource {
 
   get given(): number {
     return this.#given;
+  }
+
+  get physicalMs(): number {
+    return this.#oracle.physicalMs;
   }
 
   async begin(): Promise<void> {

@@ -31,6 +31,8 @@ export interface PlaygroundView {
   readonly stores: readonly StoreView[];
   /** Regions of the cluster; null while no placement driver answers. */
   readonly regions: number | null;
+  /** One line about DR Auto-Sync, in a playground with two centres. */
+  readonly replication?: string;
 }
 
 const titles = ["store", "id", "state", "process", "regions", "leaders", "req/s", "used", "labels", "address"] as const;
@@ -55,7 +57,10 @@ export function renderTable(view: PlaygroundView, columns: number = Number.POSIT
   });
   const facts = `${count(view.regions)} ${view.regions === 1 ? "region" : "regions"} · ${Math.round(sum)} requests/s`;
   const oneLine = [facts, ...pds].join(" · ");
-  return fitted([...(oneLine.length <= columns ? [oneLine] : [facts, ...pds]), ...table], columns);
+  return fitted(
+    [...(oneLine.length <= columns ? [oneLine] : [facts, ...pds]), ...(view.replication === undefined ? [] : [view.replication]), ...table],
+    columns,
+  );
 }
 
 function tableOf(view: PlaygroundView, shown: readonly Title[]): string[] {

@@ -1,0 +1,139 @@
+/** Checks a request against the cluster as the leader sees it, and changes nothing. */
+import { isDisconnected } from "../cluster/core/store-state.ts";
+import { pdErrors } from "../errors.ts";
+import { type DrState, stateName } from "../replication/core/state.ts";
+import { readRule, ruleJson } from "../rules/core/rule-json.ts";
+import { rulesOfGroup, sortedGroups } from "../rules/core/rule-set.ts";
+import { labelValue } from "../rules/core/store-labels.ts";
+import type { Metadata } from "../server/services.ts";
+import { ruleLines, shortages, withPrimary } from "./core/layouts.ts";
+import { checkAlsoFailed, isCurrent, otherCentre, type Plan, promotionPlan, sidesOf, stepTexts } from "./core/plan.ts";
+import {
+  type Action,
+  type Evidence,
+  evidenceKey,
+  type FailoverRecord,
+  type FailoverRequest,
+  type Layout,
+  newRecord,
+  nextStep,
+} from "./core/record.ts";
+import { addressesOf } from "./core/roster.ts";
+import { failoverErrors } from "./errors.ts";
+import { checkSides } from "./probe.ts";
+import { lostStores, type Term } from "./steps.ts";
+
+export interface Situation extends Term {
+  readonly state: DrState;
+  readonly latest: FailoverRecord | null;
+}
+
+interface Planned {
+  readonly plan: Plan;
+  readonly record: FailoverRecord;
+}
+
+export const planners: Readonly<Record<Action, (situation: Situation, request: FailoverRequest) => Planned | Promise<Planned>>> = {
+  promote,
+  rejoin,
+  demote,
+};
+
+export function currentLayout({ pd, rules: { set } }: Term): Layout {
+  const bundles =
+    set &&
+    sortedGroups(set).map(({ id, index, isOverride }) => ({
+      groupId: id,
+      groupIndex: index,
+      isGroupOverride: isOverride,
+      rules: rulesOfGroup(set, id).map((rule) => readRule(ruleJson(rule))),
+    }));
+  return { config: pd.config.current.replicationMode.drAutoSync, bundles };
+}
+
+export async function readRecord<T>(metadata: Metadata, key: string): Promise<T | null> {
+  const bytes = await metadata.get(key);
+  try {
+    return bytes === null ? null : (JSON.parse(new TextDecoder().decode(bytes)) as T);
+  } catch (error) {
+    throw pdErrors.malformedRecord([metadata.keyOf(key)], error);
+  }
+}
+
+const refused = (why: string) => failoverErrors.refused([why]);
+
+async function promote(situation: Situation, wanted: FailoverRequest): Promise<Planned> {
+  const { pd, state, latest, recoveries } = situation;
+  const isOff = state.phase === "majority";
+  const failed = isOff && latest?.action === "promote" && latest.centre === wanted.centre ? latest : null;
+  if (isOff && failed === null) throw refused("DR Auto-Sync is off; to give up lost stores, use: unsafe remove-failed-stores");
+  const layout = failed?.layout ?? currentLayout(situation);
+  const other = otherCentre(layout.config, wanted.centre);
+  if (failed === null && wanted.centre === layout.config.primary)
+    throw refused(`${wanted.centre} is the primary already; without ${other} it switches to async by itself`);
+  const storeIds = pd.cluster.stores().map(({ meta }) => meta.id);
+  checkAlsoFailed(storeIds, wanted);
+  const removed = failed?.alsoFailed.filter((id) => recoveries.journal.removedStores.includes(id)) ?? [];
+  const request = { ...wanted, alsoFailed: [...new Set([...removed, ...wanted.alsoFailed])] };
+  const sides = sidesOf(addressesOf(pd.cluster.stores(), layout.config.labelKey), other, request);
+  await checkSides(pd.world, sides, []);
+  // After a quorum recovery, the state in the metadata is only the last one that this member heard of.
+  const earlier = failed?.evidence ?? (await readRecord<Evidence>(pd.metadata, evidenceKey));
+  const otherStores = lostStores(pd, { ...request, alsoFailed: [] }, layout);
+  const lastHeardMs = Math.max(0, ...otherStores.map(({ meta }) => meta.lastHeartbeatMs));
+  const evidence = earlier !== null && isCurrent(earlier, lastHeardMs) ? earlier : liveEvidence(situation);
+  const record = { ...newRecord("promote", request, evidence, pd.cluster.nowMs), layout };
+  return { record, plan: promotionPlan(record, other, sides) };
+}
+
+function rejoin(situation: Situation, request: FailoverRequest): Planned {
+  const { state, latest } = situation;
+  if (state.phase !== "majority") throw refused("DR Auto-Sync is on, so a centre that returns catches up by itself; see: dr status");
+  if (!latest?.layout || (latest.action !== "promote" && latest.error === null))
+    throw refused("no centre was promoted; to switch DR Auto-Sync on, use: config set replication-mode dr-auto-sync");
+  const other = otherCentre(latest.layout.config, request.centre);
+  if (latest.action === "promote" && latest.centre === request.centre)
+    throw refused(`${request.centre} is the centre that was promoted; the one to rejoin is ${other}`);
+  return rearrange(situation, "rejoin", request, withPrimary(latest.layout, request.asPrimary ? request.centre : other));
+}
+
+function demote(situation: Situation, request: FailoverRequest): Planned {
+  const { state, latest } = situation;
+  if (state.phase !== "sync")
+    throw refused(
+      `the centres can exchange roles only in sync, and the state is ${stateName(state.phase)}; after a promotion, use: dr rejoin`,
+    );
+  // A demotion that failed halfway has exchanged the rules already.
+  const isHalfDone = latest?.action === "demote" && nextStep(latest) === "dr-auto-sync";
+  const layout = (isHalfDone ? latest.layout : null) ?? currentLayout(situation);
+  const other = otherCentre(layout.config, request.centre);
+  if (request.centre !== state.centres.primary) throw refused(`${request.centre} is the DR centre already`);
+  return rearrange(situation, "demote", request, withPrimary(layout, other));
+}
+
+function rearrange(situation: Situation, action: Action, request: FailoverRequest, layout: Layout): Planned {
+  const { cluster } = situation.pd;
+  const { labelKey } = layout.config;
+  const up = cluster.stores().filter(({ meta }) => meta.state === "up" && !isDisconnected(meta, cluster.nowMs));
+  if (!up.some((store) => labelValue(store, labelKey) === request.centre))
+    throw refused(
+      `no store with ${labelKey}=${request.centre} is up; stores that a promotion removed must start with empty data directories`,
+    );
+  const lacking = shortages(layout, up);
+  if (lacking.length > 0) throw refused(`too few stores for the new rules (${lacking.join("; ")}); start more stores`);
+  const record = { ...newRecord(action, request, liveEvidence(situation), cluster.nowMs), layout };
+  const other = otherCentre(layout.config, request.centre);
+  const findings = [...ruleLines(layout), "Clients keep working. The state is sync_recover until both centres confirm every region."];
+  return { record, plan: { state: "new", other_centre: other, findings, steps: stepTexts(record, other) } };
+}
+
+function liveEvidence({ pd, state }: Situation): Evidence {
+  return {
+    primary: state.centres.primary,
+    state: stateName(state.phase),
+    since: new Date(state.sinceMs).toISOString(),
+    isConsistent: state.isConsistent,
+    cutOff: null,
+    takenAtMs: pd.cluster.nowMs,
+  };
+}

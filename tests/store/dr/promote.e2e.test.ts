@@ -1,0 +1,160 @@
+/** Losing the primary centre with real processes: two of three pd-servers go with it, and the writers never pause. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { nodeWorld } from "@skein/base";
+import { Centres, configure, type NetworkKind, twoCentresTopology, untilDrState, whyNoNamespaces } from "@skein/cli";
+import { openMetastore, textOf } from "@skein/metastore";
+import { checkoutFolder, serverErrors } from "@skein/servers";
+import { seeds } from "@skein/sim";
+import { expect, test } from "vitest";
+import { openCluster } from "../../support/region-cluster.ts";
+
+const world = nodeWorld();
+const patience = { timeout: 120_000, interval: 50 };
+const slow = { timeout: 600_000 };
+const inLongRun = seeds({ fixed: 0, fresh: 0.05 });
+
+async function openCentres(pds: number, network: NetworkKind = "loopback") {
+  await using stack = new AsyncDisposableStack();
+  const { cluster, client } = stack.use(await openCluster(world, "promote", { topology: twoCentresTopology(pds), network }));
+  const centres = stack.use(new Centres(world, cluster, new AbortController().signal, () => {}));
+  const west = cluster.find(`pd-${pds}`);
+  await centres.start();
+  await centres.ledger.advance(50);
+  const owned = stack.move();
+  return {
+    cluster,
+    client,
+    centres,
+    west,
+    /** The output, with the exit code in front. */
+    pdCtl: async (line: string) => {
+      const { code, stdout, stderr } = await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), line.split(" "), {
+        env: { PD_ADDR: west.address },
+      });
+      return `${code}: ${stdout}${stderr}`;
+    },
+    expectNoLoss: async () => {
+      await centres.ledger.advance(10);
+      expect(await centres.ledger.check()).toMatchObject({ missing: 0 });
+    },
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  };
+}
+
+test("west is promoted with every write acknowledged in sync, and east rejoins", slow, async () => {
+  await using open = await openCentres(3);
+  const { client, centres, west, pdCtl, expectNoLoss } = open;
+  expect(await pdCtl("dr promote west --yes")).toMatch(/^1: Failed! .*still answering: store \d+ .*, store \d+/);
+  const before = { id: await client.pd.allocId(), timestamp: await client.timestamp() };
+
+  await centres.kill("east");
+  const [dryRun, unconfirmed] = await Promise.all([pdCtl("dr promote west --dry-run --yes"), pdCtl("dr promote west")]);
+  expect(dryRun).toMatch(/^0: [^]*COMPLETE IF east stopped before [^]*removing pd-1, pd-2 for good[^]*nothing was changed/);
+  expect(unconfirmed).toMatch(/^1: [^]*Not confirmed/);
+  expect(existsSync(join(west.dataFolder, "DR_PROMOTE"))).toBe(false);
+
+  expect(await pdCtl("dr promote west --yes")).toMatch(/^0: [^]*Make pd-3 the only[^]*Success! west serves all keys[^]*COMPLETE IF/);
+  await expectNoLoss();
+  expect(await client.pd.allocId()).toBeGreaterThan(before.id + 100_000_000);
+  expect(await client.timestamp()).toBeGreaterThan(before.timestamp);
+  expect(await pdCtl("dr promote west")).toMatch(/^0: dr promote west was confirmed earlier/);
+  expect(await pdCtl("dr rejoin east --yes")).toMatch(/^1: .*no store with zone=east is up/);
+
+  await centres.rebuild("east");
+  expect(await pdCtl("dr rejoin east --yes")).toContain("Success! The state is sync, with primary west and DR centre east.");
+  await expectNoLoss();
+});
+
+test.each(inLongRun)("a promotion resumes after crashes, and the old east cannot return", slow, async () => {
+  await using open = await openCentres(3);
+  const { cluster, client, centres, west, pdCtl, expectNoLoss } = open;
+  const crash = () => west.kill("SIGKILL").then(() => west.start());
+  const until = (path: string, value: object) => expect.poll(() => cluster.ask(`/pd/api/v1/${path}`), patience).toMatchObject(value);
+  const lastId = await client.pd.allocId();
+  await centres.kill("east");
+  await crash(); // it now starts without a quorum
+  await expect.poll(() => pdCtl("store"), patience).toContain("waiting for a quorum");
+
+  const promoting = pdCtl("dr promote west --yes");
+  const isRecoveringQuorum = () => existsSync(join(west.dataFolder, "DR_PROMOTE"));
+  await expect.poll(isRecoveringQuorum, patience).toBe(true);
+  await crash();
+  await expect.poll(isRecoveringQuorum, patience).toBe(false);
+  await crash();
+  await until("dr/failover", { action: "promote" });
+  await crash();
+  await until("admin/unsafe/remove-failed-stores/status", { id: 1 });
+  await crash();
+  await until("stores", { count: 2 });
+  await crash();
+  expect(await promoting).toMatch(/^0: [^]*Success![^]*COMPLETE IF east stopped/);
+  await expectNoLoss();
+  expect(await client.pd.allocId()).toBeGreaterThan(lastId + 100_000_000);
+
+  // Some steps are too short to hit. Forgetting the progress makes every step run a second time.
+  await using metadata = await openMetastore(world, { kind: "etcd", endpoints: [west.address] });
+  const records = (await metadata.range({ prefix: "/pd/" })).items.filter(({ key }) => key.endsWith("/failover/latest"));
+  expect(records).toHaveLength(1);
+  for (const record of records) await metadata.put(record.key, JSON.stringify({ ...JSON.parse(textOf(record)), stepsDone: 0 }));
+  await crash();
+  await until("dr/failover", { state: "finished" });
+
+  await centres.restart("east");
+  for (const name of ["store-1", "store-2"]) await expect.poll(() => cluster.find(name).hasEndedByItself, patience).toBe(true);
+  for (const name of ["pd-1", "pd-2"])
+    await expect.poll(async () => (await fetch(`http://${cluster.find(name).address}/pd/api/v1/leader`)).status, patience).toBe(503);
+  await expectNoLoss();
+  await centres.rebuild("east");
+  expect(await pdCtl("dr rejoin east --as-primary --yes")).toContain("sync, with primary east and DR centre west");
+  await expectNoLoss();
+});
+
+test.each(inLongRun)("ids and timestamps that east issued behind a cut link are not issued again", slow, async () => {
+  const missing = await whyNoNamespaces(world);
+  if (missing !== null) throw serverErrors.programMissing([`a link that can be cut (${missing})`]);
+  await using open = await openCentres(3, "namespaces");
+  const { cluster, client, centres, pdCtl } = open;
+  const inAnHour = (await client.timestamp()) + (3_600_000n << 18n);
+  await configure(cluster, "admin/reset-ts", { tso: String(inAnHour) });
+  await centres.ledger.advance(100);
+  const inSync = centres.ledger.acknowledged;
+  await centres.obey("cut", []);
+  await untilDrState(world, cluster, "async");
+  await centres.ledger.advance(20);
+  await client.split([Buffer.from("ledger/0/5")]);
+  let lastId = 0;
+  for (let count = 0; count < 2500; count++) lastId = await client.pd.allocId();
+  // Beyond the window that west knows, as a running clock would be by now.
+  await configure(cluster, "admin/reset-ts", { tso: String(inAnHour + (15_000n << 18n)) });
+  const lastTimestamp = await client.timestamp();
+  await centres.kill("east");
+  const [stoppedMs, untilLoss] = [world.clock.nowMs(), centres.ledger.acknowledged];
+
+  const output = await pdCtl("dr promote west --yes");
+  expect(Date.parse(/Success![^]*COMPLETE IF east stopped before (\S+Z)/.exec(output)?.[1] ?? ""), output).toBeLessThan(stoppedMs);
+  expect(await client.pd.allocId()).toBeGreaterThan(lastId);
+  expect(await client.timestamp()).toBeGreaterThan(lastTimestamp);
+  await centres.ledger.advance(10);
+  const { missing: lost } = await centres.ledger.check();
+  expect(lost).toBeGreaterThan(0);
+  expect(lost).toBeLessThanOrEqual(untilLoss - inSync + 4);
+});
+
+test.each(inLongRun)("a placement driver that kept its quorum proves that nothing is lost", slow, async () => {
+  await using open = await openCentres(1);
+  const { cluster, centres, pdCtl, expectNoLoss } = open;
+  await Promise.all([cluster.find("store-1").kill("SIGSTOP"), cluster.find("store-2").kill("SIGKILL")]);
+  expect(await pdCtl("dr promote west --yes")).toMatch(/^1: .*still answering: store \d+/);
+  await centres.kill("east");
+  expect(await pdCtl("dr promote west --yes --timeout 0")).toMatch(/^1: [^]*Stopped waiting/);
+  expect(await pdCtl("dr promote west")).toMatch(/^0: [^]*Data: COMPLETE\. west has every acknowledged write/);
+  await expectNoLoss();
+});
+
+test.each(inLongRun)("the drill passes", slow, async () => {
+  const args = [join(checkoutFolder, "packages/cli/src/main.ts"), "playground", "--two-centres", "--drill"];
+  const { code, stdout, stderr } = await world.processes.run(process.execPath, args);
+  expect(stdout + stderr).toMatch(/primary east and DR centre west[^]* s {2}dr promote west[^]*Drill passed: 0 of \d{3,} /);
+  expect(code).toBe(0);
+});
