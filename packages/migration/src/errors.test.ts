@@ -61,13 +61,13 @@ describe("the error table", () => {
       "[code=20058:class=config:scope=internal:level=high], Message: loader's dir x: is invalid",
     );
     expect(dmErrors.relayChanging(["w1", "a", "b"]).message).toContain(
-      "Message: relay config of worker w1 is changed too frequently, last relay source a:, new relay source b,",
+      "Message: relay config of worker w1 changed too often, last relay source a, new relay source b,",
     );
     expect(dmErrors.sourceHasTasks(["oa-1", ["oat"]]).message).toBe(
-      "[code=46010:class=dm-master:scope=internal:level=medium], Message: source with name oa-1 need to operate has existing tasks [oat], Workaround: Please `stop-task` first.",
+      "[code=46010:class=dm-master:scope=internal:level=medium], Message: source with name oa-1 still has tasks [oat], Workaround: Please `stop-task` first.",
     );
     expect(dmErrors.workerTransformation(["w4", "bound", "bound"]).message).toBe(
-      "[code=46006:class=scheduler:scope=internal:level=medium], Message: invalid stage transformation for dm-worker w4, from bound to bound",
+      "[code=46006:class=scheduler:scope=internal:level=medium], Message: invalid stage transition for dm-worker w4, from bound to bound",
     );
   });
 

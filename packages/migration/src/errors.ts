@@ -45,22 +45,26 @@ const openapi = make("openapi", "high");
 
 /** Lists as TiDB DM prints them: `[a b c]`. */
 const list = (items: readonly Text[]): string => `[${items.join(" ")}]`;
-const taskFile = (field: string) => `Please check the \`${field}\` config in task configuration file.`;
-const sourceFile = (field: string) => `Please check the \`${field}\` config in source configuration file.`;
-const masterFile = (field: string) => `Please check the \`${field}\` config in master configuration file.`;
-const workerFile = (field: string) => `Please check the \`${field}\` config in worker configuration file.`;
+const taskFile = (field: string) => `Please check the \`${field}\` setting in the task file.`;
+const sourceFile = (field: string) => `Please check the \`${field}\` setting in the source file.`;
+const masterFile = (field: string) => `Please check the \`${field}\` setting in the master's configuration file.`;
+const workerFile = (field: string) => `Please check the \`${field}\` setting in the worker's configuration file.`;
 
 export const dmErrors = {
   // ── database ──
   databaseDriver: database(
     10001,
     () => "database driver error",
-    "Please check the database connection and the database config in configuration file.",
+    "Please check the database connection and the database settings in the configuration file.",
   ),
-  databaseBadConnection: database(10002, () => "database driver", "Please check the database connection, then `resume-task`."),
+  databaseBadConnection: database(
+    10002,
+    () => "the database connection is broken",
+    "Please check the database connection, then `resume-task`.",
+  ),
   databaseInvalidConnection: database(
     10003,
-    () => "database driver",
+    () => "the database connection was lost",
     "The outcome of the last transaction is not known. Please check the database connection, then `resume-task`.",
   ),
   databaseQuery: database(10005, (sql: string) => `query statement failed: ${sql}`),
@@ -69,28 +73,28 @@ export const dmErrors = {
   // ── functional ──
   dumpMetadata: functional(
     11001,
-    (problem: string, text: string) => `parse mydumper metadata error: ${problem}, metadata: ${text}`,
+    (problem: string, text: string) => `cannot parse the dump's metadata: ${problem}, metadata: ${text}`,
     "Please check the file `metadata` of the dump.",
   ),
   shardDropTables: functional(
     11003,
-    (sql: string) => `not allowed operation: drop multiple tables in one statement: ${sql}`,
-    "Drop one table in a statement while tables are merged.",
+    (sql: string) => `cannot drop multiple tables in one statement: ${sql}`,
+    "Drop one table per statement while tables are merged.",
   ),
   shardRenameTables: functional(
     11004,
-    (sql: string) => `not allowed operation: rename multiple tables in one statement: ${sql}`,
-    "Rename one table in a statement while tables are merged.",
+    (sql: string) => `cannot rename multiple tables in one statement: ${sql}`,
+    "Rename one table per statement while tables are merged.",
   ),
   shardAlterTables: functional(
     11005,
-    (sql: string) => `not allowed operation: alter multiple tables in one statement: ${sql}`,
-    "Alter one table in a statement while tables are merged.",
+    (sql: string) => `cannot alter multiple tables in one statement: ${sql}`,
+    "Alter one table per statement while tables are merged.",
   ),
   parseStatement: functional(11006, (sql: string) => `parse statement: ${sql}`, "Please check the statement and its schema names."),
   relayFileSmaller: functional(
     11034,
-    (file: string) => `file size of relay log ${file} become smaller`,
+    (file: string) => `relay log ${file} has shrunk`,
     "Please check the relay folder: something else writes to it. Then `stop-relay` and `start-relay`.",
   ),
   decodePassword: functional(
@@ -100,19 +104,19 @@ export const dmErrors = {
   ),
   optimisticLock: functional(
     11111,
-    (id: string, problem: string) => `fail to try sync the optimistic shard ddl lock ${id}: ${problem}`,
-    "Please use `shard-ddl-lock` to see the lock, and `binlog skip` or `binlog replace` to solve the conflict.",
+    (id: string, problem: string) => `cannot synchronize optimistic shard DDL lock ${id}: ${problem}`,
+    "Please use `shard-ddl-lock` to see the lock, and `binlog skip` or `binlog replace` to resolve the conflict.",
     { level: "medium" },
   ),
   invalidOperatorPosition: functional(
     11118,
     (text: string) => `invalid --binlog-pos ${text} in handle-error operation: the format should be filename:pos, position string ${text}`,
-    "Please make sure the args are correct.",
+    "Please check the arguments.",
     { level: "low" },
   ),
   dumpLocationMissing: functional(
     11123,
-    (file: string) => `didn't found binlog location in dumped metadata file ${file}`,
+    (file: string) => `no binlog position found in dump metadata file ${file}`,
     "Please check the log of the dump, and that the source writes a binlog.",
     { level: "low", scope: "upstream" },
   ),
@@ -125,26 +129,27 @@ export const dmErrors = {
   binlogColumnsMissing: functional(
     11126,
     () => "upstream didn't log enough columns in binlog",
-    "Please check if session `binlog_row_image` variable is not FULL, restart task to the corresponding location",
+    "Please set `binlog_row_image = FULL` for all sessions of the source, then restart the task from a position where it applies.",
     { class: "binlog-op", scope: "upstream" },
   ),
   optimisticConflict: functional(
     11127,
     (id: string, problem: string) =>
-      `receive conflict DDL for the optimistic shard ddl lock ${id}: ${problem}. Now DM does not support conflicting DDLs, or the conflicting DDLs are too complex for DM`,
-    "Please use `shard-ddl-lock` command for more details.",
+      `conflicting DDL in optimistic shard DDL lock ${id}: ${problem}. The conflict cannot be resolved automatically`,
+    "Please use `shard-ddl-lock` for details.",
     { level: "medium" },
   ),
   optimisticReAdd: functional(
     11128,
-    (id: string, problem: string) => `fail to resolve adding not fully dropped columns for optimistic shard ddl lock ${id}: ${problem}`,
-    "Please use `binlog skip` command to skip this error.",
+    (id: string, problem: string) =>
+      `cannot add a column that some shards have not dropped yet, in optimistic shard DDL lock ${id}: ${problem}`,
+    "Please use `binlog skip` to skip this error.",
     { level: "medium" },
   ),
   ddlCancelled: syncUnit(
     11129,
-    (sql: string) => `DDL ${sql} executed in background and met error`,
-    "Please manually check the error from TiDB and handle it.",
+    (sql: string) => `DDL ${sql} failed while running in the background`,
+    "Please look up the error in TiDB and fix its cause.",
   ),
 
   // ── config ──
@@ -154,8 +159,8 @@ export const dmErrors = {
     taskFile("ignore-checking-items"),
   ),
   configMissingFile: config(20002, (what: string) => `read ${what}`, "Please check the file and its path."),
-  configYaml: config(20003, (what: string) => what, "Please check the configuration file has correct YAML format."),
-  configToml: config(20004, (what: string) => what, "Please check the configuration file has correct TOML format."),
+  configYaml: config(20003, (what: string) => what, "Please check that the configuration file is valid YAML."),
+  configToml: config(20004, (what: string) => what, "Please check that the configuration file is valid TOML."),
   onlineDdlScheme: config(
     20007,
     (scheme: string) => `online scheme ${scheme} not supported`,
@@ -168,19 +173,19 @@ export const dmErrors = {
       `${what}must specify \`binlog-name\` without GTID enabled for the source or specify \`binlog-gtid\` with GTID enabled for the source`,
     taskFile("meta"),
   ),
-  instancesMissing: config(20013, () => "must specify at least one mysql-instances", taskFile("mysql-instances")),
+  instancesMissing: config(20013, () => "mysql-instances must have at least one entry", taskFile("mysql-instances")),
   instancesSameSource: config(
     20014,
-    (first: number, second: number, source: string) => `mysql-instance (${first}) and (${second}) have same source-id (${source})`,
+    (first: number, second: number, source: string) => `mysql-instance (${first}) and (${second}) have the same source-id (${source})`,
     taskFile("mysql-instances"),
   ),
-  mydumperConflict: config(20015, () => "mydumper-config-name and mydumper should only specify one", taskFile("mydumper-config-name")),
-  loaderConflict: config(20016, () => "loader-config-name and loader should only specify one", taskFile("loader-config-name")),
-  syncerConflict: config(20017, () => "syncer-config-name and syncer should only specify one", taskFile("syncer-config-name")),
+  mydumperConflict: config(20015, () => "mydumper-config-name and mydumper cannot both be set", taskFile("mydumper-config-name")),
+  loaderConflict: config(20016, () => "loader-config-name and loader cannot both be set", taskFile("loader-config-name")),
+  syncerConflict: config(20017, () => "syncer-config-name and syncer cannot both be set", taskFile("syncer-config-name")),
   taskNameMissing: config(20019, () => "must specify a unique task name", taskFile("name")),
   taskMode: config(
     20020,
-    () => "please specify right task-mode, support `full`, `incremental`, `all`, `dump`, `load`, `load&sync`",
+    () => "task-mode must be one of `full`, `incremental`, `all`, `dump`, `load`, `load&sync`",
     taskFile("task-mode"),
   ),
   targetMissing: config(20021, () => "must specify target-database", taskFile("target-database")),
@@ -191,44 +196,44 @@ export const dmErrors = {
   ),
   routeMissing: config(
     20023,
-    (index: number, name: string) => `mysql-instance(${index})'s route-rules ${name} not exist in routes`,
+    (index: number, name: string) => `mysql-instance(${index})'s route-rules ${name} is not defined in routes`,
     taskFile("route-rules"),
   ),
   filterMissing: config(
     20024,
-    (index: number, name: string) => `mysql-instance(${index})'s filter-rules ${name} not exist in filters`,
+    (index: number, name: string) => `mysql-instance(${index})'s filter-rules ${name} is not defined in filters`,
     taskFile("filter-rules"),
   ),
   columnMappingMissing: config(
     20025,
-    (index: number, name: string) => `mysql-instance(${index})'s column-mapping-rules ${name} not exist in column-mapping`,
+    (index: number, name: string) => `mysql-instance(${index})'s column-mapping-rules ${name} is not defined in column-mapping`,
     taskFile("column-mapping-rules"),
   ),
   allowListMissing: config(
     20026,
-    (index: number, name: string) => `mysql-instance(${index})'s list ${name} not exist in block allow list`,
+    (index: number, name: string) => `mysql-instance(${index})'s list ${name} is not defined in block allow list`,
     taskFile("block-allow-list"),
   ),
   mydumperMissing: config(
     20027,
-    (index: number, name: string) => `mysql-instance(${index})'s mydumper config ${name} not exist in mydumpers`,
+    (index: number, name: string) => `mysql-instance(${index})'s mydumper config ${name} is not defined in mydumpers`,
     taskFile("mydumper-config-name"),
   ),
   mydumperPath: config(20028, () => "mydumper-path must not be empty", taskFile("mydumper-path")),
   loaderMissing: config(
     20029,
-    (index: number, name: string) => `mysql-instance(${index})'s loader config ${name} not exist in loaders`,
+    (index: number, name: string) => `mysql-instance(${index})'s loader config ${name} is not defined in loaders`,
     taskFile("loader-config-name"),
   ),
   syncerMissing: config(
     20030,
-    (index: number, name: string) => `mysql-instance(${index})'s syncer config ${name} not exist in syncers`,
+    (index: number, name: string) => `mysql-instance(${index})'s syncer config ${name} is not defined in syncers`,
     taskFile("syncer-config-name"),
   ),
   sourceNotDeployed: config(
     20031,
-    (source: string) => `source ${source} in deployment configuration not found`,
-    "Please use `operate-source create source-config-file-path` to add source.",
+    (source: string) => `source ${source} does not exist in the cluster`,
+    "Please use `operate-source create source-config-file-path` to add the source.",
   ),
   ruleDuplicate: config(
     20032,
@@ -238,12 +243,11 @@ export const dmErrors = {
   shardMode: config(
     20033,
     (mode: string) => `shard mode ${mode} not supported`,
-    "Please check the `shard-mode` config in task configuration file, which can be set to `pessimistic`/`optimistic`.",
+    "Please check the `shard-mode` setting in the task file, which can be set to `pessimistic`/`optimistic`.",
   ),
   unusedConfigs: config(
     20038,
-    (names: readonly string[]) =>
-      `The configurations as following ${list(names)} are set in global configuration but instances don't use them`,
+    (names: readonly string[]) => `the configurations ${list(names)} are defined, but no instance uses them`,
     "Please check the configuration files.",
     { level: "high" },
   ),
@@ -255,7 +259,7 @@ export const dmErrors = {
   ),
   expressionMissing: config(
     20040,
-    (index: number, name: string) => `mysql-instance(${index})'s expression-filters ${name} not exist in expression-filter`,
+    (index: number, name: string) => `mysql-instance(${index})'s expression-filters ${name} is not defined in expression-filter`,
     taskFile("expression-filters"),
     { level: "high" },
   ),
@@ -292,12 +296,12 @@ export const dmErrors = {
   onlineDdlMixed: config(
     20049,
     (sql: string) => `rename pair matches shadow-table-rules or trash-table-rules on one side only: ${sql}`,
-    "Please check the `shadow-table-rules` and `trash-table-rules` config in task configuration file.",
+    "Please check the `shadow-table-rules` and `trash-table-rules` setting in the task file.",
     { level: "high" },
   ),
   openapiTaskExists: config(
     20050,
-    (name: string) => `the openapi task config for '${name}' already exist`,
+    (name: string) => `the openapi task config for '${name}' already exists`,
     "Please use another name, or `overwrite`.",
     { level: "low" },
   ),
@@ -325,21 +329,21 @@ export const dmErrors = {
   ),
   validatorMissing: config(
     20056,
-    (index: number, name: string) => `mysql-instance(${index})'s validator config ${name} not exist in validators`,
+    (index: number, name: string) => `mysql-instance(${index})'s validator config ${name} is not defined in validators`,
     taskFile("validator-config-name"),
   ),
   startTimeTooLate: config(
     20057,
     (time: string) => `start-time ${time} is too late, no binlog location matches it`,
-    "Please check the `--start-time` is expected or try again later.",
+    "Please check `--start-time`, or try again later.",
     { level: "high" },
   ),
-  loaderDir: config(20058, (dir: string) => `loader's dir ${dir} is invalid`, "Please check the `dir` config in task configuration file.", {
+  loaderDir: config(20058, (dir: string) => `loader's dir ${dir} is invalid`, "Please check the `dir` setting in the task file.", {
     level: "high",
   }),
   safeModeDuration: config(
     20060,
-    (text: string, problem: string) => `safe-mode-duration '${text}' parsed failed: ${problem}`,
+    (text: string, problem: string) => `safe-mode-duration '${text}' is invalid: ${problem}`,
     taskFile("safe-mode-duration"),
   ),
   safeModeConflict: config(20061, () => "safe-mode(true) conflicts with safe-mode-duration(0s)", taskFile("safe-mode")),
@@ -356,7 +360,7 @@ export const dmErrors = {
   columnMapping: config(
     20064,
     () => "column-mapping is not supported since v6.6.0",
-    "Please use extract-table/extract-schema/extract-source to handle data conflict when merge tables.",
+    "Please use extract-table/extract-schema/extract-source to avoid conflicts when merging tables.",
   ),
   analyze: config(
     20065,
@@ -391,13 +395,13 @@ export const dmErrors = {
   }),
   sameTableNames: check(
     26001,
-    (names: readonly string[]) => `same table name in case-insensitive ${list(names)}`,
+    (names: readonly string[]) => `table names differ only in case: ${list(names)}`,
     "Please check the tables, or set `case-sensitive: true`.",
   ),
   checkDsn: check(
     26002,
     (user: string, host: string, port: number) => `failed to open DSN ${user}:***@${host}:${port}`,
-    "Please check the database config in configuration file.",
+    "Please check the database settings in the configuration file.",
     { level: "high" },
   ),
   checkFailed: check(
@@ -409,9 +413,25 @@ export const dmErrors = {
     (source: string, mode: string) => `${source} has GTID_MODE = ${mode} instead of ON`,
     "Please check the upstream or turn `enable-gtid` off.",
   ),
+  zoneDependentColumn: check(
+    26101,
+    (column: string) => `generated column ${column} may depend on the session's time zone, and the target computes it in UTC`,
+    "Unless all writers of the source use UTC, please make it a plain column in the target before the table is copied.",
+  ),
+  unprintableMember: check(
+    26102,
+    (column: string) => `a member of ${column} contains "?", which is also how the source prints an emoji`,
+    "Unless it is a real question mark, please create the table in the target first, with the correct members.",
+  ),
+  counterMayLag: check(
+    26103,
+    (column: string) =>
+      `the AUTO_INCREMENT counter of ${column} may fall behind the source's: the table has another unique key and does not use InnoDB`,
+    "Please create the table in the target with InnoDB, or compare the counters before you switch over.",
+  ),
 
   // ── relay ──
-  relayMasterSwitch: relayUnit(30034, () => "can only switch relay's master server when GTID enabled", "Please enable GTID."),
+  relayMasterSwitch: relayUnit(30034, () => "the relay can switch to another server only if GTID is enabled", "Please enable GTID."),
   relayPurging: relayUnit(30036, () => "relay log purge is running", "Please try again later."),
   relayPurgeForbidden: relayUnit(
     30037,
@@ -420,14 +440,14 @@ export const dmErrors = {
   ),
   relayFakeRotate: relayUnit(
     30044,
-    () => "receive fake rotate event with different server_id",
-    "Please use `resume-relay` command if upstream database has changed",
+    () => "received a fake rotate event with a different server_id",
+    "Please use `resume-relay` if the source server has changed.",
   ),
 
   // ── dump, load ──
   dumpRun: dumpUnit(
     32001,
-    (output: string) => `mydumper/dumpling runs with error, with output (may empty): ${output}`,
+    (output: string) => `the dump failed: ${output}`,
     "Please check the source and the `mydumpers` config, then `resume-task`.",
   ),
   dumpGlobalLock: dumpUnit(
@@ -443,7 +463,7 @@ export const dmErrors = {
   loadCheckpointMismatch: functional(
     34018,
     () => "inconsistent checkpoints between loader and target database",
-    "If you want to redo the whole task, please check that you have not forgotten to add -remove-meta flag for start-task command.",
+    "To redo the whole task, use `start-task --remove-meta`.",
   ),
   loadRun: loadUnit(
     34019,
@@ -456,30 +476,30 @@ export const dmErrors = {
   shardGroupNewTable: syncUnit(
     36005,
     (table: string) => `table ${table} may not join a group in the middle of its DDL`,
-    "Please solve the lock first; see `shard-ddl-lock`.",
+    "Please resolve the lock first; see `shard-ddl-lock`.",
     { level: "medium" },
   ),
   shardGroupDropTable: syncUnit(
     36006,
     (table: string) => `table ${table} may not leave a group in the middle of its DDL`,
-    "Please solve the lock first; see `shard-ddl-lock`.",
+    "Please resolve the lock first; see `shard-ddl-lock`.",
     { level: "medium" },
   ),
   shardDdlSequence: syncUnit(
     36008,
-    (got: string, expected: string) => `detect inconsistent DDL sequence from source ${got}, right DDL sequence should be ${expected}`,
-    "Please use `show-ddl-locks` command for more details.",
+    (got: string, expected: string) => `inconsistent DDL sequence from source ${got}, expected ${expected}`,
+    "Please use `shard-ddl-lock` for details.",
   ),
   safeModeCounter: syncUnit(36012, (value: number) => `the safe mode counter would be ${value}`),
   statementInBinlog: binlogErrors.statementFormat,
   eventFilter: syncUnit(
     36015,
     (event: string, where: string) => `event ${event} on ${where}`,
-    "Please check the `filters` config in task configuration file.",
+    "Please check the `filters` setting in the task file.",
   ),
   operatorNoSchema: syncUnit(
     36024,
-    (sql: string) => `injected DDL ${sql} without schema name not valid`,
+    (sql: string) => `injected DDL ${sql} has no schema name`,
     "Please write table names with their schema.",
     { level: "low" },
   ),
@@ -488,12 +508,12 @@ export const dmErrors = {
   }),
   onlineRenameReal: syncUnit(
     36044,
-    (sql: string) => `rename the real table to a gh-ost temporary table not supported: ${sql}`,
+    (sql: string) => `cannot rename the real table to a gh-ost temporary table: ${sql}`,
     "Please wait until gh-ost or pt-osc is done, or turn `online-ddl` off.",
   ),
   onlineRenameOther: syncUnit(
     36045,
-    (sql: string) => `rename gh-ost temporary table to other temporary table ${sql} not supported`,
+    (sql: string) => `cannot rename a gh-ost temporary table to another temporary table: ${sql}`,
     "Please wait until gh-ost or pt-osc is done.",
   ),
   onlineMetadata: syncUnit(
@@ -503,28 +523,23 @@ export const dmErrors = {
   ),
   updateWhileSharding: syncUnit(
     36058,
-    (tables: string) => `try update config when some tables' (${tables}) sharding DDL not synced not supported`,
-    "Please solve the lock first; see `shard-ddl-lock`.",
+    (tables: string) => `cannot update the configuration while shard DDL is pending for tables ${tables}`,
+    "Please resolve the lock first; see `shard-ddl-lock`.",
   ),
   ddlJob: syncUnit(
     36061,
-    (sql: string) => `fail to handle ddl job for ${sql}`,
+    (sql: string) => `cannot replicate the schema change ${sql}`,
     "Please check the cause; `binlog skip` or `binlog replace` handles a DDL that the target refuses.",
   ),
   optimisticShardDdl: syncUnit(
     36062,
-    (sqls: readonly string[], problem: string) =>
-      `fail to handle shard ddl ${list(sqls)} in optimistic mode, because schema conflict detected, conflict error: ${problem}`,
-    "Please use `shard-ddl-lock` command for more details.",
+    (sqls: readonly string[], problem: string) => `shard DDL ${list(sqls)} causes a schema conflict in optimistic mode: ${problem}`,
+    "Please use `shard-ddl-lock` for details.",
   ),
-  operatorNotDdl: syncUnit(
-    36064,
-    () => "only support replace or inject with DDL currently",
-    "Please give DDL statements with schema names.",
-  ),
+  operatorNotDdl: syncUnit(36064, () => "replace and inject accept only DDL statements", "Please give DDL statements with schema names."),
   operatorMissing: syncUnit(
     36065,
-    (position: string) => `error operator not exist, position: ${position}`,
+    (position: string) => `no error operator is set at position ${position}`,
     "`binlog list` shows the operators that are set.",
     { level: "low" },
   ),
@@ -536,8 +551,8 @@ export const dmErrors = {
   binlogEvent: binlogErrors.getEvent,
   safeModeNeeded: syncUnit(
     36071,
-    () => "your `safe-mode-duration` in task.yaml is set to 0s, the task can't be re-processed without safe mode currently",
-    "Please stop and re-start this task. If you want to start task successfully, you need set `safe-mode-duration` greater than 0s.",
+    () => "your `safe-mode-duration` in task.yaml is set to 0s, but the task needs safe mode to resume",
+    "Please stop the task, set `safe-mode-duration` to more than 0s, and start it again.",
   ),
   /** Not an upstream code: the fence refused a worker that lost its source. */
   fenced: syncUnit(
@@ -573,7 +588,7 @@ export const dmErrors = {
   ),
   transactionGone: syncUnit(
     36103,
-    (what: string) => `the rows of ${what} are in no binlog file that the source still has`,
+    (what: string) => `the rows of ${what} were in a binlog file that the source has purged`,
     "Please copy the tables that it changed again, or skip it with `binlog skip` if it changed none that matter.",
     { scope: "upstream" },
   ),
@@ -585,34 +600,34 @@ export const dmErrors = {
     () => "grpc request error",
     "Please check that the dm-worker is up with `list-member`; a source whose worker is gone moves to a free one by itself.",
   ),
-  masterParseFlags: master(38010, (problem: string) => `parse config flag set: ${problem}`, "Please see `dm-master --help`.", {
+  masterParseFlags: master(38010, (problem: string) => `invalid command line: ${problem}`, "Please see `dm-master --help`.", {
     level: "medium",
   }),
   masterConfigToml: master(
     38011,
-    (problem: string) => `config toml transform: ${problem}`,
-    "Please check the configuration file has correct TOML format.",
+    (problem: string) => `invalid configuration file: ${problem}`,
+    "Please check that the configuration file is valid TOML.",
     { level: "medium" },
   ),
   masterInvalidFlag: master(38012, (text: string) => `'${text}' is an invalid flag`, "Please see `dm-master --help`.", { level: "medium" }),
-  masterTimeout: master(38014, (text: string) => `parse rpc timeout str: ${text}`, masterFile("rpc-timeout"), { level: "medium" }),
+  masterTimeout: master(38014, (text: string) => `invalid rpc-timeout: ${text}`, masterFile("rpc-timeout"), { level: "medium" }),
   shardDdlDifferent: master(
     38016,
-    (lock: string, ddls: string) => `sharding ddls in ddl lock ${lock} is different with ${ddls}`,
-    "Please use `show-ddl-locks` command for more details.",
+    (lock: string, ddls: string) => `the statements in DDL lock ${lock} differ from ${ddls}`,
+    "Please use `shard-ddl-lock` for details.",
   ),
   emitOpportunity: master(
     38018,
-    (source: string) => `fail to get emit opportunity for source ${source}`,
-    "Please try again later: too many requests wait for this worker.",
+    (source: string) => `request limit reached for source ${source}`,
+    "Please try again later: too many requests are waiting for this worker.",
   ),
-  lockMissing: master(38019, (id: string) => `lock with ID ${id} not found`, "Please use show-ddl-locks command to see lock id."),
+  lockMissing: master(38019, (id: string) => `lock with ID ${id} not found`, "Please use `shard-ddl-lock` to list the locks."),
   lockResolving: master(38020, (what: string) => what, "Please use `shard-ddl-lock` to see the lock."),
   lockOwner: master(
     38022,
     (owner: string, sources: readonly string[]) =>
       `owner ${owner} is not waiting for a lock, but sources ${list(sources)} are waiting for the lock`,
-    "Please choose a source that waits, with `-o`.",
+    "Please choose a waiting source with `-o`.",
   ),
   lockOwnerNotDone: master(
     38024,
@@ -621,47 +636,43 @@ export const dmErrors = {
   ),
   lockPartlyResolved: master(
     38025,
-    (id: string) => `DDL lock ${id} owner ExecuteDDL successfully, so DDL lock removed, but some dm-workers ExecuteDDL fail`,
+    (id: string) => `DDL lock ${id} was removed because its owner ran the DDL, but some dm-workers failed`,
     "Please check the tasks with `query-status`.",
   ),
   workerClientMissing: master(
     38029,
-    (source: string) => `${source} relevant worker-client not found`,
-    "Please use list-member command to see if the some workers are offline.",
+    (source: string) => `${source} has no reachable dm-worker`,
+    "Please use `list-member` to see whether any workers are offline.",
   ),
-  workerError: master(
-    38032,
-    (problem: string) => `some error occurs in dm-worker: ${problem}`,
-    "Please execute `query-status` to check status.",
-  ),
+  workerError: master(38032, (problem: string) => `dm-worker reported an error: ${problem}`, "Please check with `query-status`."),
   workerTimeout: master(
     38033,
-    (name: string) => `request to dm-worker ${name} is timeout, but request may be successful`,
-    "Please execute `query-status` to check status.",
+    (name: string) => `request to dm-worker ${name} timed out, but may have succeeded`,
+    "Please check with `query-status`.",
   ),
   masterAddress: master(38035, (text: string) => `master-addr ${text} is invalid`, masterFile("master-addr")),
   startEtcd: master(
     38038,
-    () => "fail to start embed etcd",
-    "Please check all dm-master of `initial-cluster` in configuration file is up, and check the log for a detailed error.",
+    () => "cannot start the embedded metadata store",
+    "Please check that every dm-master in `initial-cluster` is running, and see the log for details.",
   ),
-  joinEtcd: master(38040, (problem: string) => `fail to join embed etcd: ${problem}`, "Please check configs in master configuration file."),
+  joinEtcd: master(38040, (problem: string) => `cannot join the cluster: ${problem}`, "Please check the master's configuration file."),
   advertiseAddress: master(38042, (text: string) => `advertise-addr ${text} is invalid`, masterFile("advertise-addr")),
   notLeader: master(
     38043,
-    () => "master is not leader, and can't forward request to leader",
+    () => "this master is not the leader and cannot forward the request to it",
     "Please use `list-member` to see the leader, or try again when one is elected.",
   ),
   unexpectedResult: master(
     38045,
-    () => "fail to get expected result",
+    () => "the request has not taken effect yet",
     "The request is stored and will be carried out. Please check with `query-status`.",
     { level: "medium" },
   ),
   masterMissing: master(
     38048,
-    (name: string) => `dm-master with name ${name} not exists`,
-    "Please use list-member command to see masters.",
+    (name: string) => `dm-master with name ${name} does not exist`,
+    "Please use `list-member` to list the masters.",
     { level: "low" },
   ),
   offlineType: master(38049, (type: string) => `invalid offline type ${type}`, "Please use `--master` or `--worker`.", { level: "low" }),
@@ -669,18 +680,18 @@ export const dmErrors = {
   masterTls: master(
     38051,
     (problem: string) => `invalid TLS config: ${problem}`,
-    "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` config in master configuration file.",
+    "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` setting in the master's configuration file.",
   ),
   boundChanging: master(
     38052,
-    (source: string, what: string) => `bound of source ${source} is changing: ${what}`,
+    (source: string, what: string) => `source ${source} is being reassigned: ${what}`,
     "Please try again later.",
     { level: "low" },
   ),
   v1Sources: master(38053, (problem: string) => `upgrade from v1.0: ${problem}`, "Please check the `v1-sources-path`."),
   taskCannotStart: master(
     38058,
-    (task: string, reason: string) => `can not start task: ${task} reason: ${reason}`,
+    (task: string, reason: string) => `cannot start task ${task}: ${reason}`,
     "Please enable the source, or leave it out.",
   ),
   /** Ours. */
@@ -691,24 +702,18 @@ export const dmErrors = {
   ),
 
   // ── dm-worker ──
-  workerParseFlags: worker(40001, (problem: string) => `parse dm-worker config flag set: ${problem}`, "Please see `dm-worker --help`.", {
+  workerParseFlags: worker(40001, (problem: string) => `invalid command line: ${problem}`, "Please see `dm-worker --help`.", {
     level: "medium",
   }),
   workerInvalidFlag: worker(40002, (text: string) => `'${text}' is an invalid flag`, "Please see `dm-worker --help`.", { level: "medium" }),
   workerConfigToml: worker(
     40004,
-    (problem: string) => `toml decode file: ${problem}`,
-    "Please check the configuration file has correct TOML format.",
+    (problem: string) => `invalid configuration file: ${problem}`,
+    "Please check that the configuration file is valid TOML.",
     { level: "medium" },
   ),
-  sourceIdMissing: worker(
-    40005,
-    () =>
-      "dm-worker should bind a non-empty source ID which represents a MySQL/MariaDB instance or a replica group. \n notice: if you use old version dm-ansible, please update to newest version.",
-    sourceFile("source-id"),
-    { level: "medium" },
-  ),
-  sourceIdLong: worker(40006, (id: string) => `the length of source ID ${id} is more than max allowed value 32`, sourceFile("source-id"), {
+  sourceIdMissing: worker(40005, () => "source-id must not be empty", sourceFile("source-id"), { level: "medium" }),
+  sourceIdLong: worker(40006, (id: string) => `source ID ${id} is longer than 32 characters`, sourceFile("source-id"), {
     level: "medium",
   }),
   relayBinlogName: worker(40007, (name: string) => `binlog filename ${name} is invalid`, sourceFile("relay-binlog-name"), {
@@ -719,60 +724,56 @@ export const dmErrors = {
     (stage: string) => `current stage of the relay is ${stage}, invalid for the operation`,
     "Please check with `query-status -s <source>`.",
   ),
-  stageNotPaused: worker(40051, (stage: string) => `current stage is ${stage} but not paused, invalid`, "Please `pause-task` first."),
+  stageNotPaused: worker(40051, (stage: string) => `current stage is ${stage} but must be Paused`, "Please `pause-task` first."),
   updateUnit: worker(
     40052,
-    (unit: string) => `can only update task on sync unit, but current unit is ${unit}`,
+    (unit: string) => `a task can be updated only in the sync unit, but the current unit is ${unit}`,
     "Please wait until the full copy is done.",
   ),
   subtaskMissing: worker(40054, (name: string) => `sub task with name ${name} not found`, "Please use `query-status` to see tasks."),
   notSyncer: worker(
     40056,
-    (unit: string) => `such operation is only available for syncer, but now syncer is not running. current unit is ${unit}`,
+    (unit: string) => `this operation needs the sync unit, but the current unit is ${unit}`,
     "Please wait until the full copy is done.",
   ),
   noUnits: worker(40060, (mode: string) => `no suitable units for task mode ${mode}`, taskFile("task-mode")),
   relayCatchUp: worker(
     40067,
     (limit: string, loader: string, relay: string) =>
-      `waiting for relay to catch up with loader is timeout (exceeding ${limit}), loader: ${loader}, relay: ${relay}`,
+      `the relay did not catch up with the loader within ${limit}, loader: ${loader}, relay: ${relay}`,
     "Please check the relay with `query-status -s <source>`.",
   ),
-  relayPurgingSubtask: worker(40068, () => "relay log purger is purging, cannot start sub task", "Please try again later."),
+  relayPurgingSubtask: worker(40068, () => "cannot start a subtask while relay logs are being purged", "Please try again later."),
   workerAddress: worker(40069, (text: string) => `worker-addr ${text} is invalid`, workerFile("worker-addr")),
-  workerNoSource: worker(
-    40070,
-    () => "no mysql source is being handled in the worker",
-    "Please use `list-member` to see which worker handles the source.",
-  ),
+  workerNoSource: worker(40070, () => "this worker has no source", "Please use `list-member` to see which worker handles the source."),
   workerOtherSource: worker(
     40071,
     (name: string, started: string, wanted: string) =>
-      `mysql source worker ${name} has already started with source ${started}, but get a request with source ${wanted}`,
-    "Please try if restart could solve it.",
+      `mysql source worker ${name} has already started with source ${started}, but received a request for source ${wanted}`,
+    "Please restart the worker.",
   ),
   workerTls: worker(
     40076,
     (problem: string) => `invalid TLS config: ${problem}`,
-    "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` config in worker configuration file.",
+    "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` setting in the worker's configuration file.",
   ),
   workerJoin: worker(
     40077,
     (endpoints: readonly string[], problem: string) => `cannot join with master endpoints: ${list(endpoints)}, error: ${problem}`,
-    "Please check network connection of worker and check worker name is unique.",
+    "Please check the worker's network connection, and that its name is unique.",
   ),
   relayWait: worker(40078, (problem: string) => `wait for relay: ${problem}`, "Please check the relay with `query-status -s <source>`."),
   relayChanging: worker(
     40079,
     (name: string, last: string, next: string) =>
-      `relay config of worker ${name} is changed too frequently, last relay source ${last}:, new relay source ${next}`,
+      `relay config of worker ${name} changed too often, last relay source ${last}, new relay source ${next}`,
     "Please try again later",
     { level: "low" },
   ),
   routeConflict: worker(
     40080,
     (schema: string, table: string) => `table ${schema}.${table} matches more than one rule`,
-    "please check the route rules in the task config",
+    "Please check the routes in the task file.",
   ),
   updateRefused: worker(
     40081,
@@ -781,24 +782,24 @@ export const dmErrors = {
   ),
   validatorStage: worker(
     40082,
-    (stage: string) => `current validator stage is ${stage} but not paused, invalid`,
+    (stage: string) => `current validator stage is ${stage} but must be Paused`,
     "Please stop the validator first.",
   ),
 
   /** A number of our own: TiDB DM has no error for it. */
-  boundUnknown: worker(40101, (what: string) => `the bound of this worker does not fit: ${what}`, "Please restart the worker."),
+  boundUnknown: worker(40101, (what: string) => `this worker's source assignment is invalid: ${what}`, "Please restart the worker."),
 
   // ── high availability, validation, tracker ──
   metastoreTxn: ha(
     42501,
-    (what: string) => `fail to do etcd txn operation: ${what}`,
+    (what: string) => `metadata store transaction failed: ${what}`,
     "Please check dm-master's node status and the network between this node and dm-master",
   ),
   validatorMissingForTask: validator(43006, (task: string, source: string) => `validator not found for task ${task} with source ${source}`),
   validatorTooMuch: validator(
     43008,
     (sizeCurrent: number, sizeMax: number, countCurrent: number, countMax: number) =>
-      `too much pending data, stop validator. row size(curr/max): ${sizeCurrent}/${sizeMax}, row count(curr/max): ${countCurrent}/${countMax}`,
+      `the validator stopped because too much data is pending: row size(curr/max): ${sizeCurrent}/${sizeMax}, row count(curr/max): ${countCurrent}/${countMax}`,
     "Please raise `max-pending-row-size` or `max-pending-row-count`, then `validation start`.",
     { scope: "internal" },
   ),
@@ -817,54 +818,58 @@ export const dmErrors = {
   }),
   workerExists: scheduler(
     46003,
-    (worker_: string) => `dm-worker with name ${worker_} already exists`,
+    (name: string) => `dm-worker with name ${name} already exists`,
     "Please choose another name, or `offline-member` the old one.",
   ),
   workerMissing: scheduler(
     46004,
-    (name: string) => `dm-worker with name ${name} not exists`,
-    "Please use list-member command to see workers.",
+    (name: string) => `dm-worker with name ${name} does not exist`,
+    "Please use `list-member` to list the workers.",
   ),
   workerOnline: scheduler(46005, (name: string) => `dm-worker with name ${name} is still online`, "Please shut it down first."),
   workerTransformation: scheduler(
     46006,
-    (name: string, from: string, to: string) => `invalid stage transformation for dm-worker ${name}, from ${from} to ${to}`,
+    (name: string, from: string, to: string) => `invalid stage transition for dm-worker ${name}, from ${from} to ${to}`,
   ),
   sourceExists: scheduler(46007, (id: string) => `source config with ID ${id} already exists`),
-  sourceMissing: scheduler(46008, (id: string) => `source config with ID ${id} not exists`),
+  sourceMissing: scheduler(46008, (id: string) => `source config with ID ${id} does not exist`),
   sourcesNotBound: scheduler(
     46009,
-    (ids: readonly string[]) => `sources ${list(ids)} have not bound`,
+    (ids: readonly string[]) => `sources ${list(ids)} are not bound to a worker`,
     "Please start another dm-worker: each handles one source.",
     { class: "dm-master" },
   ),
   sourceHasTasks: scheduler(
     46010,
-    (id: string, tasks: readonly string[]) => `source with name ${id} need to operate has existing tasks ${list(tasks)}`,
+    (id: string, tasks: readonly string[]) => `source with name ${id} still has tasks ${list(tasks)}`,
     "Please `stop-task` first.",
     { class: "dm-master" },
   ),
-  relaySourcesMissing: scheduler(46012, (ids: readonly string[]) => `sources ${list(ids)} need to update expectant relay stage not exist`),
+  relaySourcesMissing: scheduler(
+    46012,
+    (ids: readonly string[]) => `sources ${list(ids)} do not exist, so their relay stage cannot be changed`,
+  ),
   subtasksMixed: scheduler(46013, (tasks: readonly string[]) => `subtasks of several tasks ${list(tasks)} cannot be added at once`),
   subtasksExist: scheduler(
     46014,
     (task: string, sources: readonly string[]) => `subtasks with name ${task} for sources ${list(sources)} already exist`,
-    "Please use `query-status` command to see tasks.",
+    "Please use `query-status` to see tasks.",
   ),
-  stageInvalid: scheduler(46015, (stage: string) => `invalid expectant subtask stage ${stage}`, "", { class: "dm-master" }),
+  stageInvalid: scheduler(46015, (stage: string) => `invalid requested subtask stage ${stage}`, "", { class: "dm-master" }),
   subtasksMissing: scheduler(
     46016,
-    (task: string) => `subtasks with name ${task} need to be operate not exist`,
-    "Please use `query-status` command to see tasks.",
+    (task: string) => `subtasks with name ${task} do not exist`,
+    "Please use `query-status` to see tasks.",
     { class: "dm-master" },
   ),
-  sourcesMissing: scheduler(46017, (ids: readonly string[]) => `sources ${list(ids)} need to be operate not exist`, "", {
+  sourcesMissing: scheduler(46017, (ids: readonly string[]) => `sources ${list(ids)} do not exist`, "", {
     class: "dm-master",
   }),
-  taskMissing: scheduler(46018, (task: string) => `task with name ${task} not exist`, "Please use `query-status` command to see tasks."),
+  taskMissing: scheduler(46018, (task: string) => `task with name ${task} does not exist`, "Please use `query-status` to see tasks."),
   transferUnit: scheduler(
     46019,
-    (tasks: readonly string[], source: string) => `running tasks ${list(tasks)} to be transferred on source ${source} should in sync unit`,
+    (tasks: readonly string[], source: string) =>
+      `running tasks ${list(tasks)} to be transferred on source ${source} must be in the sync unit`,
     "Please wait until the full copy is done, or `pause-task`.",
     { level: "high" },
   ),
@@ -878,38 +883,38 @@ export const dmErrors = {
   relayWorkersBound: scheduler(
     46021,
     (workers: readonly string[], sources: readonly string[]) =>
-      `these workers ${list(workers)} have bound for another sources ${list(sources)} respectively`,
-    "Please `start-relay` on free or same source workers.",
+      `these workers ${list(workers)} are bound to other sources ${list(sources)} respectively`,
+    "Please `start-relay` on workers that are free or bound to this source.",
     { level: "high" },
   ),
   relayWorkersWrong: scheduler(
     46022,
     (workers: readonly string[], sources: readonly string[]) =>
-      `these workers ${list(workers)} have started relay for another sources ${list(sources)} respectively`,
+      `these workers ${list(workers)} have started relay for other sources ${list(sources)} respectively`,
     "Please correct sources in `stop-relay`.",
     { level: "high" },
   ),
   sourceHasRelay: scheduler(
     46023,
-    (id: string, workers: string) => `source with name ${id} need to operate has existing relay workers ${workers}`,
+    (id: string, workers: string) => `source with name ${id} still has relay workers ${workers}`,
     "Please `stop-relay` first.",
     { level: "high" },
   ),
   latchInUse: scheduler(
     46024,
-    (what: string, resource: string) => `when ${what}, resource ${resource} is in use by other client`,
+    (what: string, resource: string) => `when ${what}, resource ${resource} is in use by another client`,
     "Please try again later.",
     { level: "low" },
   ),
   sourceUpdate: scheduler(
     46025,
-    (id: string) => `source ${id} can only update when relay and tasks are not running`,
+    (id: string) => `source ${id} cannot be updated while its relay or tasks are running`,
     "Please stop its relay and tasks first.",
     { level: "low" },
   ),
   transferRelay: scheduler(
     46027,
-    (worker_: string, source: string) => `worker ${worker_} relays another source ${source}`,
+    (name: string, source: string) => `worker ${name} relays another source ${source}`,
     "Please `stop-relay` first.",
   ),
   startRelayWorkers: scheduler(
@@ -944,29 +949,26 @@ export const dmErrors = {
     "Please check them with `query-status`, then try again.",
     { level: "low" },
   ),
-  workerNotFree: scheduler(46033, (name: string) => `dm-worker with name ${name} not free`, "", { level: "low" }),
+  workerNotFree: scheduler(46033, (name: string) => `dm-worker with name ${name} is not free`, "", { level: "low" }),
   updateRunning: scheduler(
     46035,
-    (task: string, source: string) => `subtask with name ${task} source name ${source} can only update when no running tasks for now`,
+    (task: string, source: string) => `subtask with name ${task} on source ${source} cannot be updated while it is running`,
     "",
     { level: "low" },
   ),
 
   // ── dmctl, openapi ──
   dmctlConnect: dmctl(48001, (endpoints: string) => `can't connect to ${endpoints}`, "Please check your network connection."),
-  dmctlTls: dmctl(48002, () => "invalid TLS config", "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` config in command line.", {
+  dmctlTls: dmctl(48002, () => "invalid TLS config", "Please check the `ssl-ca`, `ssl-cert` and `ssl-key` flags.", {
     level: "medium",
   }),
   dmctlConfig: dmctl(48003, (problem: string) => `invalid dmctl config: ${problem}`, "Please see `dmctl --help`."),
-  openapiCommon: openapi(
-    49001,
-    (problem: string) => `some unexpected errors have occurred, please check the detailed error message: ${problem}`,
-  ),
+  openapiCommon: openapi(49001, (problem: string) => `the request failed: ${problem}`),
   openapiTaskSource: openapi(49002, (source: string) => `data source '${source}' of the task is not known`, "Please create it first."),
   notSet: define({ code: 50000, class: "not-set", scope: "not-set", level: "high", message: (problem: string) => problem }),
 } as const;
 
-/** Any thrown value as a coded error: a server that is away is always 10001, what else has no code of its own gets 50000. */
+/** Any thrown value as a coded error: an unreachable server is always 10001, and anything else without a code is 50000. */
 export function asCodedError(error: unknown): CodedError {
   if (isCodedError(error)) return error;
   if (error instanceof MysqlConnectionError) return dmErrors.databaseDriver([], error);

@@ -32,7 +32,7 @@ describe("the next step after a server's refusal", () => {
         code: 10001,
         class: "database",
         scope,
-        workaround: expect.stringContaining("tries again by itself"),
+        workaround: expect.stringContaining("retries automatically"),
       });
   });
   test("an unknown refusal still says what to do, and what no server said stays as it is", () => {

@@ -1,13 +1,13 @@
-/** What the one who reads a failure can do about it, where the server's own error number tells more than the product's code does. */
+/** Advice for failures where the server's error number is more specific than our own code. */
 import type { CodedError } from "@skein/base";
 import { MysqlConnectionError, MysqlServerError } from "@skein/mysql";
 import { dmErrors } from "./errors.ts";
 
-const makeRoom = "Please make room on the server's disk or raise its size limit; the task continues by itself or by `resume-task`.";
-const grant =
-  "Please grant the account the privilege that the server names, then `resume-task`. `check-task` lists the missing privileges.";
+const makeRoom =
+  "Please make room on the server's disk or raise its size limit; if the task does not resume automatically, use `resume-task`.";
+const grant = "Please grant the account the privilege named in the error, then `resume-task`. `check-task` lists the missing privileges.";
 const login =
-  "Please check the user and password at the server, then `resume-task`. To change them in the configuration: `stop-task`, `operate-source stop` and `create` if it is the source's, then `start-task`, which continues from the checkpoint.";
+  "Please check the user and password on the server, then `resume-task`. To change them in the configuration: `stop-task`, `operate-source stop` and `create` (for a source account only), then `start-task`, which continues from the checkpoint.";
 const startAgain =
   "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
 
@@ -16,16 +16,17 @@ const steps: ReadonlyMap<number, string> = new Map([
   [1021, makeRoom],
   [1044, grant],
   [1045, login],
-  [1062, "Please check whether something else writes to the target; remove the row that is in the way, then `resume-task`."],
+  [1062, "Please check whether something else writes to the target; remove the conflicting row, then `resume-task`."],
   [1114, makeRoom],
   [1142, grant],
   [1143, grant],
-  [1146, "Please create the table at the target, or skip the statement with `binlog skip`; then `resume-task`."],
-  [1153, "Please raise `max_allowed_packet` at the server, then `resume-task`."],
+  [1146, "Please create the table in the target, or skip the statement with `binlog skip`; then `resume-task`."],
+  [1153, "Please raise `max_allowed_packet` on the server, then `resume-task`."],
   [1205, "Please look for the session that holds the lock, then `resume-task`."],
   [1227, grant],
   [1236, startAgain],
   [1290, "Please make the server writable (`read_only`), then `resume-task`."],
+  [1785, "Please convert the table in the target with `ALTER TABLE … ENGINE=InnoDB`, then `resume-task`."],
   [1836, "Please make the server writable (`read_only`), then `resume-task`."],
   [3675, makeRoom],
 ]);
@@ -34,13 +35,13 @@ const otherwise = "Please fix the problem that the server reports, then `resume-
 const overridden: ReadonlySet<number> = new Set([10001, 36069]);
 
 const comesBack =
-  "Nothing, if the server comes back: the worker tries again by itself. Otherwise please check that it runs, and its address in the configuration.";
-/** What a server says that shuts down, has just started, or ends a connection. */
+  "The worker retries automatically. If the error persists, please check that the server is running and that its configured address is correct.";
+/** Errors from a server that is shutting down, has just started, or closed the connection. */
 const awayErrors: ReadonlySet<number> = new Set([1053, 1077, 1079, 1158, 1159, 1160, 1161, 1927, 2006, 2013, 3159, 4031]);
-/** Codes that a unit gives to whatever fails in a statement or a stream: a server that is away is 10001 instead, wherever it was noticed. */
+/** Catch-all codes for failed statements and streams. They become 10001 if the server is unreachable. */
 const generalCodes: ReadonlySet<number> = new Set([10001, 10005, 10006, 36069, 50000]);
 
-/** The same error with the next step for what the server said; one that has its own keeps it. */
+/** Adds advice that fits the server's error, unless the error already has its own. */
 export function withNextStep(error: CodedError): CodedError {
   let cause: unknown = error.cause;
   while (cause instanceof Error && !(cause instanceof MysqlServerError || cause instanceof MysqlConnectionError)) cause = cause.cause;

@@ -40,7 +40,7 @@ describe("source.yaml", () => {
   });
 
   test.each([
-    ["from: {host: a}", 40005, "non-empty source ID"],
+    ["from: {host: a}", 40005, "source-id must not be empty"],
     [`source-id: ${"x".repeat(33)}\nfrom: {host: a}`, 40006, "x".repeat(33)],
     ["source-id: a\nfrom: {host: a}\nfoo: 1", 20003, "foo: unknown key"],
     ["source-id: a\nfrom: {host: a, port: many}", 20003, 'from.port: "many"'],
@@ -147,27 +147,27 @@ describe("task.yaml", () => {
     expect(message(() => parseTask(yaml))).toContain(`[code=${code}:`);
   });
 
-  const inTask = (field: string) => `Workaround: Please check the \`${field}\` config in task configuration file`;
+  const inTask = (field: string) => `Workaround: Please check the \`${field}\` setting in the task file`;
   test.each([
     [edit("name: t1", ""), `must specify a unique task name, ${inTask("name")}.`],
     [
       edit("task-mode: all", "task-mode: x"),
-      `please specify right task-mode, support \`full\`, \`incremental\`, \`all\`, \`dump\`, \`load\`, \`load&sync\`, ${inTask("task-mode")}.`,
+      `task-mode must be one of \`full\`, \`incremental\`, \`all\`, \`dump\`, \`load\`, \`load&sync\`, ${inTask("task-mode")}.`,
     ],
-    [base.replace(/mysql-instances:\n.*\n/, ""), `must specify at least one mysql-instances, ${inTask("mysql-instances")}.`],
+    [base.replace(/mysql-instances:\n.*\n/, ""), `mysql-instances must have at least one entry, ${inTask("mysql-instances")}.`],
     [
       edit("mysql-instances:\n", "mysql-instances:\n  - {source-id: src-1}\n"),
-      `mysql-instance (0) and (1) have same source-id (src-1), ${inTask("mysql-instances")}.`,
+      `mysql-instance (0) and (1) have the same source-id (src-1), ${inTask("mysql-instances")}.`,
     ],
-    [edit("[r1]", "[r9]"), `mysql-instance(0)'s route-rules r9 not exist in routes, ${inTask("route-rules")}.`],
-    [edit("list: b1", "list: b9"), `mysql-instance(0)'s list b9 not exist in block allow list, ${inTask("block-allow-list")}.`],
+    [edit("[r1]", "[r9]"), `mysql-instance(0)'s route-rules r9 is not defined in routes, ${inTask("route-rules")}.`],
+    [edit("list: b1", "list: b9"), `mysql-instance(0)'s list b9 is not defined in block allow list, ${inTask("block-allow-list")}.`],
     [
       `${base}shard-mode: foo\n`,
       `shard mode foo not supported, ${inTask("shard-mode")}, which can be set to \`pessimistic\`/\`optimistic\`.`,
     ],
     [
       edit(", route-rules: [r1]", ""),
-      "The configurations as following [r1] are set in global configuration but instances don't use them, Workaround: Please check the configuration files.",
+      "the configurations [r1] are defined, but no instance uses them, Workaround: Please check the configuration files.",
     ],
     [`${base}timezone: SYSTEM\n`, `'SYSTEM' or 'Local' time_zone is not supported, ${inTask("timezone")}.`],
     [

@@ -56,9 +56,9 @@ test.each([
   ['\nmax-txn-ops = "7"', 'm.toml:3: max-txn-ops: "7" is text; write 7'],
   ['rpc-timout = "1s"', "unknown configuration options: rpc-timout: m.toml:2: rpc-timout: unknown key; do you mean `rpc-timeout`?"],
   ['rpc-timeout = "soon"', "[code=38014:class=dm-master:scope=internal:level=medium], Message: m.toml:2: rpc-timeout: "],
-  ["rpc-timeout = 30", 'm.toml:2: rpc-timeout: parse rpc timeout str: "30" has no unit; write "30ms" or "30s"'],
+  ["rpc-timeout = 30", 'm.toml:2: rpc-timeout: invalid rpc-timeout: "30" has no unit; write "30ms" or "30s"'],
   ['join = "b"', "m.toml:2: join: "],
-  ["name = ", "config toml transform: m.toml:2: "],
+  ["name = ", "invalid configuration: m.toml:2: "],
 ])("%s is refused with its place", (file, message) => {
   expect(master(file)).toEqual({ kind: "refuse", message: expect.stringContaining(message) });
 });
@@ -66,7 +66,7 @@ test.each([
 test("a flag that is wrong is not laid at the file's door", () => {
   expect(master('log-level = "info"', ["-L", "loud"])).toEqual({
     kind: "refuse",
-    message: 'config toml transform: command line: log-level: "loud" is none of debug, info, warn, error, fatal',
+    message: 'invalid configuration: command line: log-level: "loud" is none of debug, info, warn, error, fatal',
   });
 });
 

@@ -331,7 +331,7 @@ function launch<T extends TSchema, C>(
     if (!(error instanceof ConfigError)) throw error;
     if (error.problems[0]?.kind === "encoding") return { kind: "refuse", message: dmErrors.configMissingFile([error.message]).message };
     const unknown = error.problems.filter(({ kind }) => kind === "unknown-key").map(({ path }) => path);
-    const what = unknown.length > 0 ? `${unknownKeysText}: ${unknown.join(", ")}` : "config toml transform";
+    const what = unknown.length > 0 ? `${unknownKeysText}: ${unknown.join(", ")}` : "invalid configuration";
     return { kind: "refuse", message: `${what}: ${error.message}` };
   }
 }

@@ -132,7 +132,7 @@ describe("task.yaml", () => {
 
   test("a block that stands in its instance is named, too", () => {
     expect(() => admit(task("", ", syncer: {safe-mode-duration: 60}"))).toThrow(
-      `safe-mode-duration '60' parsed failed: "60" has no unit; write "60ms" or "60s", RawCause: pay.yaml:5: mysql-instances[0].syncer.safe-mode-duration`,
+      `safe-mode-duration '60' is invalid: "60" has no unit; write "60ms" or "60s", RawCause: pay.yaml:5: mysql-instances[0].syncer.safe-mode-duration`,
     );
   });
 

@@ -89,7 +89,7 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
     signal: AbortSignal,
   ): Promise<CommonWorkerResponse> => {
     const worker = workerOf(leader.state, source) ?? "";
-    if (worker === "") return { result: false, msg: `${source} relevant worker-client not found`, source, worker: "" };
+    if (worker === "") return { result: false, msg: `${source} has no reachable dm-worker`, source, worker: "" };
     const done = (result: boolean, msg = ""): CommonWorkerResponse => ({
       result,
       msg,

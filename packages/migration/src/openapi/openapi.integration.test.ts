@@ -200,7 +200,7 @@ describe("a master's HTTP", () => {
     expect((await api("POST", "/tasks/oat/start", {})).body).toMatchObject({
       error_code: 38058,
       error_msg: expect.stringContaining(
-        "[code=38058:class=dm-master:scope=internal:level=high], Message: can not start task: oat reason: source: oa-1 is not enabled",
+        "[code=38058:class=dm-master:scope=internal:level=high], Message: cannot start task oat: source: oa-1 is not enabled",
       ),
     });
     expect((await api("POST", "/sources/oa-1/enable")).status).toBe(200);

@@ -27,7 +27,7 @@ export function syncControlCommands(
     const answers = await Promise.all(
       sources.map(async (source): Promise<CommonWorkerResponse> => {
         const worker = workerOf(leader.state, source);
-        if (worker === null) return { result: false, msg: `source ${source} relevant worker-client not found`, source, worker: "" };
+        if (worker === null) return { result: false, msg: `source ${source} has no reachable dm-worker`, source, worker: "" };
         try {
           const answer = (await questions.ask(leader.state, source, method, make(source), signal)) as unknown as CommonWorkerResponse;
           return { ...answer, source, worker };
