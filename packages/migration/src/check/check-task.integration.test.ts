@@ -77,6 +77,20 @@ describe.each([
     });
   });
 
+  test("columns that may differ in the target get a coded warning", async () => {
+    await server.sql(`CREATE DATABASE risky; CREATE TABLE risky.t (
+      id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, at TIMESTAMP NULL, wall DATETIME,
+      day DATE AS (DATE(at)) STORED, on_read DATE AS (DATE(at)), wall_day DATE AS (DATE(wall)) STORED,
+      mood ENUM('ok 😀'), answer SET('what?') CHARSET latin1) ENGINE=MyISAM CHARSET utf8mb4`);
+    const task = subtask({ blockAllowList: only("risky"), routes: [{ ...route("t", "risky"), targetTable: "prepared" }] });
+    const warnings = async () =>
+      [...(await problemsOf(task)).join().matchAll(/code=(\d+).*?`t`\.`(\w+)`/g)].map(([, code, column]) => `${code} ${column}`);
+    expect(await warnings()).toEqual(["26103 id", "26101 day", "26102 mood"]);
+    await server.sql(`CREATE TABLE target_db.prepared (
+      id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, at TIMESTAMP NULL, day DATE, mood ENUM('ok 😀')) CHARSET utf8mb4`);
+    expect(await warnings()).toEqual([]);
+  });
+
   test("missing privileges are named", async () => {
     const found = await problemsOf(subtask({}, { user: "low", password: "low" }));
     expect(found).toContain(

@@ -23,6 +23,7 @@ import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
+import { valueRisks } from "./core/value-risks.ts";
 import { open, readGrants, readSource, readTables, routedTables, type Source, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
@@ -390,6 +391,7 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
             if (own.definition === null) problems.push(...fail(`structure of ${quoteTable(own.schema, own.table)}: ${own.problem}`));
             else {
               problems.push(...tableProblems(own.definition, charsets));
+              for (const risk of valueRisks(own.definition, existing[index]?.definition ?? null)) problems.push(...warn(risk.message));
               const columns = extracted.map(({ column }) => column);
               problems.push(...targetProblems(own.definition, existing[index]?.definition ?? null, { schema, table }, columns));
             }

@@ -1,7 +1,8 @@
 /** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
+import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -42,8 +43,8 @@ async function prepare(source: DatabaseServer, target: DatabaseServer, { prepare
   return testSubtask(source, target, { meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } });
 }
 
-async function catchUp(config: SubtaskConfig): Promise<void> {
-  const running = start(config);
+async function catchUp(config: SubtaskConfig, inWorld = world): Promise<void> {
+  const running = start(config, "w1", inWorld);
   try {
     await synced(running, config);
   } finally {
@@ -131,6 +132,13 @@ const withinMariadb: Record<string, History> = {
     logged: "",
     stopsWith: 10006,
   },
+  "a prepared table keeps an emoji member and a local date": {
+    prepared: "CREATE TABLE t (e ENUM('ok 😀'), at TIMESTAMP NULL, day DATE)",
+    copied: `CREATE TABLE t (e ENUM('ok 😀'), at TIMESTAMP NULL, day DATE AS (DATE(at)) STORED);
+      SET time_zone = '+09:00'; INSERT INTO t (e, at) VALUES (1, '2025-01-01 01:00')`,
+    logged: "SET time_zone = '+09:00'; INSERT INTO t (e, at) VALUES (1, '2025-01-02 01:00')",
+  },
+  "a binary default that the server cannot print": { copied: "CREATE TABLE t (b BINARY(2) DEFAULT x'ff80')", logged: "", stopsWith: 10006 },
   "an update through a MERGE table": {
     copied: `CREATE TABLE a (k INT) ENGINE=MyISAM; CREATE TABLE b LIKE a; INSERT INTO a VALUES (1);
       CREATE TABLE m (k INT) ENGINE=MERGE UNION=(a,b) INSERT_METHOD=LAST`,
@@ -179,6 +187,62 @@ const toMysql: Record<string, History> = {
 
 test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
 test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));
+
+const betweenFamilies: Record<string, History> = {
+  "JSON NOT NULL for old rows": { copied: twoRows, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
+  "numbers become an ENUM of digits": {
+    copied: "CREATE TABLE t (v INT); INSERT INTO t VALUES (1)",
+    logged: "ALTER TABLE t MODIFY v ENUM('2','1')",
+    stopsWith: 36061,
+  },
+  "JSON and ENUM changes that leave no doubt": {
+    copied: `${twoRows}; CREATE TABLE e (v INT)`,
+    logged: "ALTER TABLE t ADD j JSON, ADD l JSON NOT NULL DEFAULT ('[]'); ALTER TABLE e ADD j JSON NOT NULL, MODIFY v ENUM('2','1')",
+  },
+};
+test.each(Object.entries(betweenFamilies))("between families: %s", async (_name, history) => {
+  await check(mariadb, mysql, history);
+  await check(mysql, other, history);
+});
+
+test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", async (family) => {
+  const target = family === "mysql" ? mysql : other;
+  const endings = ["KEY (id))", "KEY (id), UNIQUE (u))", "PRIMARY KEY (id), UNIQUE (u))"];
+  if (family === "mariadb") endings.push("KEY (id)) ENGINE=MyISAM");
+  const forEach = (sql: (table: string, ending: string) => string) => endings.map((ending, at) => sql(`d.t${at}`, ending)).join(";");
+  await check(mariadb, target, {
+    copied: forEach((t, ending) => `CREATE TABLE ${t} (id INT AUTO_INCREMENT, u INT, ${ending}; INSERT INTO ${t} VALUES (1, 1)`),
+    logged: forEach((t) => `BEGIN; INSERT INTO ${t} VALUES (50, 2); DELETE FROM ${t} WHERE id = 50; UPDATE ${t} SET u = 2; COMMIT`),
+  });
+  for (const server of [mariadb, target]) await server.sql(forEach((t) => `INSERT INTO ${t} (u) VALUES (3)`));
+  expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
+});
+
+test("a new column that depends on the time zone is reported once", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (at TIMESTAMP NULL)",
+    logged: "ALTER TABLE t ADD day DATE AS (DATE(at)) STORED; ALTER TABLE t ADD n INT",
+  });
+  const warn = vi.fn<Logger["warn"]>();
+  const log: Logger = { ...silentLogger, warn, with: () => log };
+  await catchUp(config, { ...world, log });
+  expect(warn.mock.calls.flatMap(([, fields]) => fields?.["error"] ?? [])).toMatchObject([{ code: 26101 }]);
+});
+
+test("from MySQL: a hidden generated key stops the task", async () => {
+  await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF");
+  try {
+    const copied = "SET sql_generate_invisible_primary_key = ON; CREATE TABLE t (a BIGINT)";
+    await check(mysql, other, { copied, logged: "INSERT INTO t VALUES (9)", stopsWith: 36027 });
+  } finally {
+    await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = DEFAULT");
+  }
+});
+
+test("from MySQL 8.0: a functional index stops the task", async () => {
+  await using source = await startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } });
+  await check(source, mysql, { copied: "CREATE TABLE t (a INT, KEY ((a + 1)))", logged: "INSERT INTO t VALUES (1)", stopsWith: 36027 });
+});
 
 test("to MySQL: long texts stay unique", async () => {
   await check(mariadb, mysql, {

@@ -18,6 +18,7 @@ import {
   sqlModeNames,
   statementTables,
 } from "@skein/mysql";
+import { addedRisks } from "../check/core/value-risks.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
@@ -86,7 +87,9 @@ export class DdlHandler {
     if (instead?.kind === "skip") log.info("statement is skipped on request", { position: start.offset, file: start.file });
     else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
     else outcomes.push(await this.#statement(event, sqlMode, signal));
-    return merge(outcomes);
+    const outcome = merge(outcomes);
+    for (const error of outcome.changes.flatMap(addedRisks)) log.warn("data may differ in the target", { error });
+    return outcome;
   }
 
   async #defaults(signal: AbortSignal): Promise<SessionDefaults> {

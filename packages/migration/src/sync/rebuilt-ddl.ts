@@ -29,9 +29,10 @@ import {
 import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
-import { bytesOf, nameLiteral, textLiteral } from "../target/core/meta-tables.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
+import { familyDifference } from "./core/family-differences.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
@@ -234,7 +235,7 @@ export class RebuiltDdl {
     });
     await this.#options.beforeExecute();
     const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
-    if (statement.kind === "alterTable") await this.#refuseNumbersFromTexts(statement, names[0], event, signal);
+    if (statement.kind === "alterTable") await this.#refuseDifferentValues(statement, names[0], event, signal);
     if (statement.kind === "alterTable" && this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
     const changes = this.#track(statement, event);
     const sql = this.#print(statement, await this.#adapted(routed, before, signal), event, isSpelledOut);
@@ -292,27 +293,22 @@ export class RebuiltDdl {
     return (await charsets.difference(name, to, signal)) !== null;
   }
 
-  /** MariaDB makes 12 of '12.5', MySQL 13. */
-  async #refuseNumbersFromTexts(alter: AlterTable, place: PlaceName | undefined, event: QueryEvent, signal: AbortSignal): Promise<void> {
+  async #refuseDifferentValues(alter: AlterTable, place: PlaceName | undefined, event: QueryEvent, signal: AbortSignal): Promise<void> {
     const { router, tracker, target, flavor } = this.#options;
     if (place === undefined || this.#dialect === flavor) return;
     const before = tracker.table(place.schema, place.name);
     const to = router.route(place.schema, place.name);
     for (const change of alter.changes) {
-      if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;
-      const name = change.kind === "changeColumn" ? change.from : change.column.name;
-      const old = before?.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
-      if (old === undefined || !/char$|text$/.test(old.type.name) || !change.column.type.name.endsWith("int")) continue;
+      const difference = familyDifference(change, before);
+      if (difference === null) continue;
       const { rows } = await target.query(
-        `SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} WHERE ${nameLiteral(old.name)} NOT REGEXP ${textLiteral("^-?[0-9]+$")} LIMIT 1`,
+        `SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition} LIMIT 1`,
         signal,
       );
       if (rows.length === 0) continue;
       throw dmErrors.ddlJob(
         [event.sql.slice(0, 500)],
-        new Error(
-          `texts of ${old.name} that are not whole numbers would be converted differently than in the source; change the column in the target by hand, and use \`binlog skip\``,
-        ),
+        new Error(`${difference.problem}; change the column in the target by hand, and use \`binlog skip\``),
       );
     }
   }

@@ -7,11 +7,12 @@
  * In every lane rows are removed before rows are put.
  */
 import type { ByteString, Row } from "@skein/mysql";
+import { advanceCounter } from "./advance-counter.ts";
 import { countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { serialStatements } from "./serial-statements.ts";
-import { passingStatements, StatementGroups, type StatementLimits } from "./statement-groups.ts";
+import { StatementGroups, type StatementLimits } from "./statement-groups.ts";
 import { keyOf } from "./table-key.ts";
 import type { TablePlan } from "./table-plan.ts";
 
@@ -46,8 +47,10 @@ interface LaneWork {
   readonly serial: readonly SerialChange[];
   readonly counted: ReadonlyMap<TablePlan, CountedChanges>;
   /** Rows that came and went, of which the target has to see the number. */
-  readonly passing: Entry[];
+  readonly passing: PassingRow[];
 }
+
+type PassingRow = Pick<Entry, "plan" | "image">;
 
 interface Item {
   readonly entry: Entry;
@@ -79,6 +82,15 @@ export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
       const bound = findBound(items);
       for (const item of items) (bound.has(item.entry) ? ordered.items : free).push(item);
     }
+  }
+  for (const [plan, { rows }] of changes.counted) {
+    if (plan.counterIndex < 0) continue;
+    const passing = new PassingNumber();
+    for (const { row, count } of rows.values()) {
+      if (count === 0) passing.see({ plan, image: row });
+      else passing.put(plan, row);
+    }
+    if (passing.highest !== null) ordered.passing.push(passing.highest);
   }
   // Tables without a key are right only when their transaction also holds how far they are, so one is made of all.
   if (isOnce) ordered.items.push(...free.splice(0));
@@ -141,14 +153,14 @@ function sourceTables({ items, serial, counted }: LaneWork): SourceTable[] {
  * none of them again; so must the target, should it take the source's place.
  */
 class PassingNumber {
-  #highest: { readonly entry: Entry; readonly number: number | bigint } | null = null;
+  #highest: { readonly entry: PassingRow; readonly number: number | bigint } | null = null;
   #put: number | bigint = 0;
 
-  get highest(): Entry | null {
+  get highest(): PassingRow | null {
     return this.#highest !== null && this.#highest.number > this.#put ? this.#highest.entry : null;
   }
 
-  see(entry: Entry): void {
+  see(entry: PassingRow): void {
     const number = numberIn(entry.plan, entry.image);
     if (number !== null && (this.#highest === null || number > this.#highest.number)) this.#highest = { entry, number };
   }
@@ -252,7 +264,7 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     }
   }
   const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(serial, limits, isRepeat)];
-  const seen = passing.flatMap(({ plan, image }) => passingStatements(plan, image));
+  const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
   return [...countedInserts(counted, limits), ...rest, ...seen];
 }
 

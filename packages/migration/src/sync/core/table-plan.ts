@@ -63,6 +63,8 @@ export interface TablePlan {
   readonly image: (row: Row) => string;
   /** Number of the source's column that the target counts on from (AUTO_INCREMENT); -1 when there is none. */
   readonly counterIndex: number;
+  /** Changes to the target table can be rolled back to a savepoint. */
+  readonly hasSavepoints: boolean;
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
   readonly plainInserts: boolean;
   /**
@@ -169,6 +171,7 @@ export function planTable(
       uniques.length === 0,
     image: imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0)),
     counterIndex: columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1,
+    hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb",
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
     isStrict: !takesSameValues(source, target, new Set(extracted.map(({ column }) => column.toLowerCase()))),
