@@ -1,4 +1,4 @@
-/** `./skein playground`: a region store of real processes to play with, and `ctl` to harm it from a second terminal. */
+/** `./skein playground`: a region store of real processes to play with, and `ctl` to inject faults from a second terminal. */
 import { join, resolve } from "node:path";
 import { TaskGroup, type World } from "@skein/base";
 import { logEnd, makePrivateFolder } from "@skein/servers";
@@ -166,7 +166,7 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   screen.say(`look inside: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
   if (cluster.network.whyNoPartition !== null) screen.say(`${ctl} partition is not available: ${cluster.network.whyNoPartition}`);
   screen.say(
-    `harm it from a second terminal: ${ctl} ${hasCentres ? "cut | heal | kill east | promote west | rejoin east" : "kill store-1"}`,
+    `control it from a second terminal: ${ctl} ${hasCentres ? "cut | heal | kill east | promote west | rejoin east" : "kill store-1"}`,
   );
   await using group = new TaskGroup(signal);
   group.spawn((running) => show(context, cluster, watcher, screen, running));

@@ -298,6 +298,17 @@ class RegionCheck {
     );
   }
 
+  /** A voter rule for the peer's store is about to get a peer. Until then this may be the only voter in its data centre. */
+  #isAwaitingVoter(peer: Peer): boolean {
+    const store = this.#context.view.store(peer.storeId);
+    return this.#fit.fits.some((fit) => {
+      const { role, count, constraints } = fit.rule;
+      if (role === "learner" || fit.peers.length >= count || store === null || !matches(store, constraints)) return false;
+      const choice = this.#chooseStore(fit, null);
+      return choice.store !== null || choice.isTemporary;
+    });
+  }
+
   #fixRole(fit: RuleFit, peer: Peer): RuleSuggestion | null {
     const { rule } = fit;
     const isLeader = peer.id === this.#region.leaderPeerId;
@@ -324,6 +335,7 @@ class RegionCheck {
       return this.#lead(kind, rule, to, `rule ${ruleName(rule)} wants a follower on store ${peer.storeId}, and it leads`);
     }
     if (rule.role === "learner" && peer.role !== "learner") {
+      if (this.#isAwaitingVoter(peer)) return null;
       const kind = "fix-demote-voter";
       const leader = isLeader ? this.#newLeader(peer) : null;
       if (isLeader && leader === null)
