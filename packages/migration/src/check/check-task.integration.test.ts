@@ -91,6 +91,12 @@ describe.each([
     expect(await warnings()).toEqual([]);
   });
 
+  test("a misspelt database gets a warning", async () => {
+    expect(await problemsOf(subtask({ blockAllowList: only("shpo", "SHOP_*", "target_db") }))).toEqual([
+      expect.stringMatching(/^warn [^;]*do-dbs: "shpo" matches no database[^"]*$/),
+    ]);
+  });
+
   test("missing privileges are named", async () => {
     const found = await problemsOf(subtask({}, { user: "low", password: "low" }));
     expect(found).toContain(

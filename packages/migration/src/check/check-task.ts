@@ -24,7 +24,7 @@ import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detai
 import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { valueRisks } from "./core/value-risks.ts";
-import { open, readGrants, readSource, readTables, routedTables, type Source, variable } from "./source-facts.ts";
+import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedSchemas, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -385,6 +385,10 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
         const problems: CheckProblem[] = [];
         const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
         for (const source of sources) {
+          for (const pattern of await unmatchedSchemas(source, signal))
+            problems.push(
+              ...warn(`do-dbs: "${pattern}" matches no database at ${addressOf(source)}; check its spelling and the account's privileges`),
+            );
           const routed = routedTables(source);
           const existing = await readTables(target, routed, signal);
           for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {

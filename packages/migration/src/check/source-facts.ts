@@ -76,6 +76,18 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   return { subtask, connection, tables, shadowTables, grants: await readGrants(connection, signal) };
 }
 
+/** Entries of `do-dbs` that match no database that the account can see. */
+export async function unmatchedSchemas({ subtask, connection }: Source, signal: AbortSignal): Promise<string[]> {
+  const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
+  return (subtask.blockAllowList?.doDbs ?? []).filter((pattern) => {
+    const filter = createTableFilter(
+      { doDbs: [pattern], ignoreDbs: [], doTables: [], ignoreTables: [] },
+      { caseSensitive: subtask.caseSensitive },
+    );
+    return !rows.some(([schema]) => filter.schemaAllowed(schema ?? ""));
+  });
+}
+
 /** Some at a time. */
 export async function readTables(
   connection: Connection,
