@@ -16,7 +16,11 @@ export const packageCommand: Command = {
       if (!names.includes(name)) throw new UsageError(`unknown package: ${name}; choose from: ${names.join(", ")}`);
     const outFolder = values.out ?? join(checkoutFolder, ".cache", "packages");
     return async () => {
-      await world.disk.makeFolder(outFolder, { mode: 0o777 }); // restricted by the user's umask
+      try {
+        await world.disk.makeFolder(outFolder, { mode: 0o777 }); // restricted by the user's umask
+      } catch (cause) {
+        throw new Error(`cannot create ${outFolder}; choose another folder with --out`, { cause });
+      }
       for await (const path of makeArchives(world, positionals.length > 0 ? positionals : names, outFolder)) {
         const facts = await world.disk.stat(path);
         io.out(`${path} (${((facts?.sizeBytes ?? 0) / 2 ** 20).toFixed(0)} MiB)`);
