@@ -114,7 +114,7 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
   const listed = await pdCtl(cluster, "store", "--jq", '.stores[].store | select(.state_name != "Up") | {id, address, state_name}');
   expect(listed.match(/"Disconnected"/g)).toHaveLength(3);
   const plan = await unsafe(cluster, `${failed} --dry-run`);
-  expect(plan).toMatch(new RegExp(`MAY LOSE WRITES \\["62", "63"\\)\n.* the voter on store ${ids[0]} .*; 0 entries behind`));
+  expect(plan).toMatch(new RegExp(`MAY LOSE WRITES \\["62", "63"\\)\n.* the voter on store ${ids[0]} .*; any later writes are lost`));
   expect(plan).toMatch(new RegExp(`MAY LOSE WRITES \\["64", ""\\)\n.* the learner on store ${ids[1]} `));
   expect(plan).toContain('LOST ["63", "64")');
   expect(await client.pd.getStores()).toHaveLength(5);
@@ -131,7 +131,7 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
   await untilFinished(cluster);
   expect(JSON.parse(await unsafe(cluster, "history 1"))).toMatchObject({
     ranges: [
-      { outcome: "may lose writes", start_key: "62", missing_entries: 0 },
+      { outcome: "may lose writes", start_key: "62", missing_entries: null },
       { outcome: "may lose writes", start_key: "64" },
       { outcome: "lost", start_key: "63", end_key: "64", approximate_bytes: 2 ** 20 },
     ],

@@ -259,7 +259,7 @@ test("the placement driver forgets splits that only the failed stores had", asyn
   await cluster.sim.complete(leader.split(id, [rowOf("k060"), rowOf("k070")]));
   await cluster.until("the new regions have reported", () => driver.pd.cluster.regionCount === 4);
   const manifest = await recover(setting, fail(setting, cluster.machines.slice(0, 2), "crash"));
-  expect(manifest).toMatchObject([{ missing_entries: 0 }, { region_id: id, missing_entries: expect.toSatisfy((count) => count > 0) }]);
+  expect(manifest).toMatchObject([{ missing_entries: null }, { region_id: id, missing_entries: expect.toSatisfy((count) => count > 0) }]);
   await check(setting, [], before);
   expect(driver.pd.cluster.regionCount).toBe(2);
 });

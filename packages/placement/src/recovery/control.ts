@@ -89,11 +89,11 @@ function lossText(loss: Loss): string {
   const keys = `["${loss.start_key}", "${loss.end_key}")${loss.tables === null ? "" : `, table ids ${tablesText(loss.tables)}`}`;
   if (loss.outcome === "lost") {
     const size =
-      loss.approximate_bytes === null ? "size unknown" : `about ${formatSize(loss.approximate_bytes)}, ${loss.approximate_keys} keys`;
+      loss.approximate_bytes === null ? "size unknown" : `about ${formatSize(loss.approximate_bytes)}, ${loss.approximate_keys} keys when last measured`;
     return `LOST ${keys}\n  no replica is left (${size}); an empty region replaces it`;
   }
   const missing = loss.missing_entries;
-  const lag = missing === null ? "the old leader's position is unknown" : `${missing} entries behind the old leader's last heartbeat`;
+  const lag = missing === null ? "any later writes are lost (number unknown)" : `at least ${missing} later log entries are lost`;
   const survivor = `the ${loss.is_learner ? "learner" : "voter"} on store ${loss.store_id}`;
   return `MAY LOSE WRITES ${keys}\n  region ${loss.region_id} continues from ${survivor} at index ${loss.last_index}; ${lag}`;
 }

@@ -169,6 +169,11 @@ export class Run {
     const { cluster, stores, world, leaderSinceMs } = this.#pd;
     const waitMs = Math.min(reconnectMs, leaderSinceMs + reconnectMs - cluster.nowMs);
     if (failed.size > this.#journal.removedStores.length && waitMs > 0) await world.clock.sleep(waitMs, signal);
+    // The history must name the stores that auto-detect gave up.
+    const { failedStores } = this.#record;
+    const detected = [...failed].filter((id) => !failedStores.includes(id) && !this.#journal.removedStores.includes(id));
+    if (this.#record.isAutoDetect && detected.length > 0)
+      this.#record = await this.#journal.save({ ...this.#record, failedStores: [...failedStores, ...detected] }, {});
     signal.throwIfAborted();
     for (const id of failed) if (cluster.store(id) !== null) await stores.bury(id, true);
     await this.#journal.addRemovedStores(failed);
@@ -188,6 +193,8 @@ export class Run {
 
   async #end(error: string | null, lead: AbortSignal): Promise<void> {
     const details = lossSummary(await this.#journal.manifest(this.#record, isInSummary));
+    if (this.#record.pages.losses > 0)
+      details.push(`Writes may be lost. To list the key ranges: pd-ctl unsafe remove-failed-stores history ${this.#record.id}`);
     if (error !== null) {
       details.push(...(this.exchange.progress().details ?? []));
       if (this.#withoutQuorum.length > 0) details.push(`Regions still without a quorum include: ${idList(this.#withoutQuorum)}`);

@@ -101,6 +101,7 @@ test("a run pauses splits, buries stores once it has a plan, and bans them for g
     ["Unsafe recovery enters demote failed voter stage", ["region 10 demotes peers { id:1004 store_id:4 }, { id:1005 store_id:5 }"]],
     ["Unsafe recovery finished", undefined],
   ]);
+  expect((await show()).at(-1)?.details?.at(-1)).toMatch(/^Writes may be lost.* history 1$/);
   expect(await client.askBatchSplit(repaired, 1)).toHaveLength(1);
   expect((await pd.http("DELETE", "/stores/remove-tombstone")).status).toBe(200);
   await pd.restart();
@@ -185,6 +186,7 @@ test("auto-detect gives up stores that the placement driver does not know", asyn
   await http("POST", "", { "auto-detect": true });
   await round([testRegion(10, "", "", [1, 7, 8])]);
   expect((await planFor(1)).force_leader).toMatchObject({ failed_stores: [7, 8], enter_force_leaders: [10] });
+  expect(await http("GET", "/history")).toMatchObject([{ auto_detect: true, failed_stores: [7, 8] }]);
 });
 
 test("survivors learn of removed stores even when all regions are healthy; the history keeps the last 32 runs", async () => {

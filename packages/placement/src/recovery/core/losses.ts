@@ -20,7 +20,7 @@ export interface RewoundRange extends AffectedRange {
   readonly last_index: number;
   /** Entries of the survivor that it did not know to be committed. They take effect. */
   readonly unconfirmed_entries: number;
-  /** A lower bound, from the old leader's last heartbeat; null when this placement driver received none. */
+  /** A lower bound, from the old leader's last heartbeat; null when unknown. Never 0: writes may have followed that heartbeat. */
   readonly missing_entries: number | null;
 }
 
@@ -67,7 +67,7 @@ export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown): Rew
     is_learner: ownPeer(best)?.role === "learner",
     last_index: best.lastIndex,
     unconfirmed_entries: best.lastIndex - best.commit,
-    missing_entries: committed === 0 ? null : Math.max(0, committed - best.lastIndex),
+    missing_entries: committed > best.lastIndex ? committed - best.lastIndex : null,
   };
 }
 
