@@ -89,7 +89,9 @@ function lossText(loss: Loss): string {
   const keys = `["${loss.start_key}", "${loss.end_key}")${loss.tables === null ? "" : `, table ids ${tablesText(loss.tables)}`}`;
   if (loss.outcome === "lost") {
     const size =
-      loss.approximate_bytes === null ? "size unknown" : `about ${formatSize(loss.approximate_bytes)}, ${loss.approximate_keys} keys when last measured`;
+      loss.approximate_bytes === null
+        ? "size unknown"
+        : `about ${formatSize(loss.approximate_bytes)}, ${loss.approximate_keys} keys when last measured`;
     return `LOST ${keys}\n  no replica is left (${size}); an empty region replaces it`;
   }
   const missing = loss.missing_entries;

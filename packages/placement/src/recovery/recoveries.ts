@@ -1,7 +1,7 @@
 /** Unsafe recovery while this member leads: checks requests, makes dry runs, and starts or resumes one run at a time. */
 import { createHash } from "node:crypto";
 import type { Input } from "@skein/rpc";
-import { isDisconnected } from "../cluster/core/store-state.ts";
+import { disconnectedAfterMs, isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
 import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
@@ -29,10 +29,14 @@ export interface DryRun {
 /** Two store heartbeats, and less than pd-ctl waits for an answer. */
 const dryRunMsMax = 25_000;
 
+const unregistered = (id: StoreId) => `store ${id} is running but not registered; restart it so that it registers, then retry`;
+
 export class Recoveries {
   readonly journal: Journal;
   readonly #pd: PdServices;
   readonly #lead: AbortSignal;
+  /** The last heartbeats of running stores that a restored placement driver has forgotten. Auto-detect must not give them up. */
+  readonly #unknownStores = new Map<StoreId, number>();
   #run: Run | null = null;
   /** Of the request that is being answered. */
   #admitted: Exchange | null = null;
@@ -103,6 +107,18 @@ export class Recoveries {
     return (this.#run?.exchange ?? this.#admitted)?.answer(storeId, report) ?? null;
   }
 
+  noteUnknownStore(storeId: StoreId): void {
+    this.#expireUnknownStores();
+    this.#unknownStores.set(storeId, this.#pd.cluster.nowMs);
+    if (this.journal.runs.at(-1)?.isAutoDetect === true) this.#run?.stop(unregistered(storeId));
+  }
+
+  #expireUnknownStores(): void {
+    const { cluster } = this.#pd;
+    for (const [id, heardMs] of this.#unknownStores)
+      if (cluster.store(id) !== null || cluster.nowMs - heardMs > disconnectedAfterMs) this.#unknownStores.delete(id);
+  }
+
   async #admit<T>(failure: Failure, work: (exchange: Exchange) => Promise<T>): Promise<T> {
     if (this.#run !== null || this.#admitted !== null) throw recoveryErrors.isRunning([]);
     this.#check(failure);
@@ -119,6 +135,9 @@ export class Recoveries {
   #check({ failedStores, isAutoDetect }: Failure): void {
     const { cluster } = this.#pd;
     if (failedStores.length === 0 && !isAutoDetect) throw recoveryErrors.invalidInput(["no store specified"]);
+    this.#expireUnknownStores();
+    const [running] = this.#unknownStores.keys();
+    if (isAutoDetect && running !== undefined) throw recoveryErrors.invalidInput([unregistered(running)]);
     for (const id of failedStores) {
       if (this.journal.removedStores.includes(id)) continue;
       const store = cluster.store(id)?.meta;

@@ -189,6 +189,19 @@ test("auto-detect gives up stores that the placement driver does not know", asyn
   expect(await http("GET", "/history")).toMatchObject([{ auto_detect: true, failed_stores: [7, 8] }]);
 });
 
+test("auto-detect does not give up an unknown store that still sends heartbeats", async () => {
+  const advice = expect.stringContaining("store 7 is running but not registered");
+  const start = (path = "") => http("POST", path, { "auto-detect": true });
+  await expect(heartbeat(7)).rejects.toThrow("not found");
+  expect([await start("/plan"), await start()]).toEqual([advice, advice]);
+  skippedMs += 30_000;
+  expect(await start()).toBe("Request has been accepted.");
+  await expect(heartbeat(7)).rejects.toThrow("not found");
+  await untilStatus({ state: "failed", error: advice });
+  await client.putStore(testStore(7));
+  expect(await start()).toBe("Request has been accepted.");
+});
+
 test("survivors learn of removed stores even when all regions are healthy; the history keeps the last 32 runs", async () => {
   for (let id = 1; id <= 33; id++) {
     await http("POST", "", { stores });

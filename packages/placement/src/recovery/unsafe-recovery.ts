@@ -31,6 +31,7 @@ export function createUnsafeRecovery(): UnsafeRecovery {
     answerStoreHeartbeat: ({ stats, store_report }, answer) => {
       answer.recoveryPlan = recoveries?.answerHeartbeat(stats?.store_id ?? 0, store_report) ?? null;
     },
+    onUnknownStoreHeartbeat: (id) => recoveries?.noteUnknownStore(id),
     isStoreBanned: (id) => recoveries?.journal.removedStores.includes(id) === true,
     refuseSplit: () => (isRunning() ? pdErrors.schedulingHalted.message() : null),
     metrics: () =>

@@ -24,6 +24,8 @@ export interface PdComponent {
   onRegionHeartbeat?(region: RegionView): RegionAction | null;
   /** After the stats of a store's heartbeat were taken; `stats` as they came, with the peers' reads. */
   onStoreHeartbeat?(store: StoreView, stats: pdpb.StoreStats): void;
+  /** Before the heartbeat of a store without a record is refused. */
+  onUnknownStoreHeartbeat?(id: StoreId): void;
   /** May change the answer to a store's heartbeat (replication mode, recovery plans); called for those with a report, too. */
   answerStoreHeartbeat?(request: pdpb.StoreHeartbeatRequest, answer: StoreHeartbeatAnswer): void;
   /** True for a store that must be treated as a tombstone even after its record is gone. */

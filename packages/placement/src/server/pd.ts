@@ -497,6 +497,7 @@ export class Pd implements PdServices, StoreAdmin, OperatorSink {
     const id = stats?.store_id ?? 0;
     this.#refuseBanned(id);
     const meta = this.cluster.storeMeta(id);
+    if (stats !== null && meta === null) for (const component of this.components) component.onUnknownStoreHeartbeat?.(id);
     if (stats === null || meta === null) throw pdErrors.storeNotFound([id]);
     if (meta.state === "tombstone") throw new HeaderRefusal("STORE_TOMBSTONE", "store is tombstone");
     this.#silent.delete(id);
