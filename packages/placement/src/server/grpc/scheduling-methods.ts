@@ -19,7 +19,7 @@ export function schedulingMethods(pd: Pd, { header, unary }: Calls): PdHandlers 
       if (why !== null) throw new HeaderRefusal("UNKNOWN", why);
     }
     if (count < 1 || count > 10_000) throw new HeaderRefusal("UNKNOWN", `invalid split count ${count}`);
-    const known = pd.cluster.regionByKey(region.start_key);
+    const known = pd.cluster.lastRegionByKey(region.start_key);
     if (known === null) throw new HeaderRefusal("UNKNOWN", `region ${region.id} is not known`);
     const epoch = region.region_epoch;
     if (epoch === null || epoch.version < known.meta.epoch.version || epoch.conf_ver < known.meta.epoch.confVer)
