@@ -53,6 +53,16 @@ export async function listeningPorts(world: World, pid: number): Promise<number[
     .sort((a, b) => a - b);
 }
 
+/** Whether any process has `text` in its command line. */
+export async function isAnyRunningWith(world: World, text: string): Promise<boolean> {
+  for (const name of await world.disk.list("/proc")) {
+    if (!/^\d+$/.test(name)) continue;
+    const line = await world.disk.readFile(`/proc/${name}/cmdline`).catch(() => null); // it has just ended
+    if (line !== null && Buffer.from(line).includes(text)) return true;
+  }
+  return false;
+}
+
 async function textOf(world: World, file: string): Promise<string> {
   return Buffer.from(await world.disk.readFile(file)).toString("latin1");
 }

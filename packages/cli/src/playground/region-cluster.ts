@@ -1,7 +1,7 @@
 /** pd-servers and tikv-servers as an operator starts them: real processes, each on its host of a playground's network. */
 import { join } from "node:path";
 import { type Child, causeText, freePort, isPortFree, type World } from "@skein/base";
-import { checkoutFolder, logEnd } from "@skein/servers";
+import { checkoutFolder, isAnyRunningWith, logEnd } from "@skein/servers";
 import { type KeptAddresses, noAddresses } from "./core/saved.ts";
 import { labelText, type Topology } from "./core/topology.ts";
 import { createNetwork, type NetworkKind, type PlaygroundHost, type PlaygroundNetwork } from "./network.ts";
@@ -70,6 +70,7 @@ export interface RegionCluster extends AsyncDisposable {
 
 const program = (name: string) => join(checkoutFolder, "bin", name);
 const readyTimeoutMs = 90_000;
+const etcdEndMsMax = 10_000;
 const askTimeoutMs = 2_000;
 const answerBytesMax = 64 * 1024 * 1024;
 
@@ -268,7 +269,16 @@ class Cluster implements RegionCluster {
   async [Symbol.asyncDispose](): Promise<void> {
     // stores first: they would complain about a placement driver that is gone
     for (const each of [...this.stores, ...this.pds]) await each.kill("SIGKILL");
+    await this.#untilEtcdHasEnded();
     await this.network[Symbol.asyncDispose]();
+  }
+
+  /** The etcd of a killed pd-server outlives it for a moment, and may still write to its folder. */
+  async #untilEtcdHasEnded(): Promise<void> {
+    const { clock } = this.#world;
+    const deadlineMs = clock.monotonicMs() + etcdEndMsMax;
+    for (const { dataFolder } of this.pds)
+      while (clock.monotonicMs() < deadlineMs && (await isAnyRunningWith(this.#world, `${dataFolder}/`))) await clock.sleep(20);
   }
 
   #file(name: string): string {
