@@ -53,6 +53,7 @@ test("west is promoted with every write acknowledged in sync, and east rejoins",
   expect(dryRun).toMatch(/^0: [^]*COMPLETE IF east stopped before [^]*removing pd-1, pd-2 for good[^]*nothing was changed/);
   expect(unconfirmed).toMatch(/^1: [^]*Not confirmed/);
   expect(existsSync(join(west.dataFolder, "DR_PROMOTE"))).toBe(false);
+  expect(await pdCtl("dr status --why")).toMatch(/^1: [^]*dr promote <surviving centre> --dry-run/);
 
   expect(await pdCtl("dr promote west --yes")).toMatch(/^0: [^]*Make pd-3 the only[^]*Success! west serves all keys[^]*COMPLETE IF/);
   await expectNoLoss();

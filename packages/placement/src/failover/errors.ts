@@ -9,7 +9,7 @@ export const failoverErrors = {
   stillAlive: failover(
     63402,
     (who: string) =>
-      `[PD:dr:ErrStillAlive]still answering: ${who}. A promotion would split the cluster in two. Stop them first, or let the cluster recover`,
+      `[PD:dr:ErrStillAlive]still answering: ${who}. A promotion would split the cluster in two. Check that you named the surviving centre. If you did, stop these processes first, or let the cluster recover`,
     "Please switch the lost centre off. Without a quorum, also stop all pd-servers but one in the surviving centre.",
   ),
   survivorsDown: failover(

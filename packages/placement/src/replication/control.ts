@@ -1,8 +1,11 @@
 /** The `dr` commands of pd-ctl. */
-import { type Command, failureText } from "../control/command.ts";
+import { type Command, CommandFailed, failureText } from "../control/command.ts";
 import { failoverCommands } from "../failover/control.ts";
 import type { DrStatus } from "./core/reports.ts";
 import { statusText } from "./core/status-text.ts";
+
+const noLeaderAdvice =
+  "\nNo placement driver leads. If the primary centre is gone, `dr promote <surviving centre> --dry-run` shows what has survived.";
 
 const statusCommand: Command = {
   usage: "status",
@@ -15,7 +18,8 @@ const statusCommand: Command = {
     if (context.args.length > 0) return context.usage();
     if (context.flag("json") === "true") return context.get("dr/status");
     const answer = await context.request("GET", "dr/status");
-    if (answer.status !== 200) return context.print(`Failed to get the DR status: ${failureText(answer)}`);
+    if (answer.status !== 200)
+      throw new CommandFailed(`Failed to get the DR status: ${failureText(answer).trim()}${answer.status === 503 ? noLeaderAdvice : ""}`);
     context.print(statusText(JSON.parse(answer.text) as DrStatus, context.flag("why") === "true"));
   },
 };
