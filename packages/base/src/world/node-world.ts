@@ -150,7 +150,8 @@ export const nodeDisk: Disk = {
       const facts = await stat(path);
       return { kind: facts.isFile() ? "file" : facts.isDirectory() ? "folder" : "other", sizeBytes: facts.size, modifiedMs: facts.mtimeMs };
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === "ENOENT" || code === "ENOTDIR") return null;
       throw error;
     }
   },
