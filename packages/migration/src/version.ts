@@ -1,7 +1,7 @@
 import { builtFrom } from "@skein/base";
 
 /** The text of `-V` and of `/status`: six labelled lines and an empty one, as scripts know them. */
-export const releaseVersion = "v8.5.0-skein-0.1.0";
+export const releaseVersion = "v8.5.0-skein-0.2.0";
 
 export function versionText(): string {
   const { commit, time } = builtFrom();
