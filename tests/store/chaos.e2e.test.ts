@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { nodeWorld, seededRandom } from "@skein/base";
 import { planTopology, startRegionCluster } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";
-import { checkRegisters, checkSnapshotIsolation, describeKeyVerdict, findLongFork, seeds } from "@skein/sim";
+import { checkRegisters, checkSnapshotIsolation, describeKeyVerdict, findLongFork, isLong, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import { createClocks } from "./clocks.ts";
 import { heal, type NemesisAction, nemesis } from "./nemesis.ts";
@@ -18,7 +18,6 @@ import { mountSmallDisks } from "./small-disks.ts";
 import { audit, bankSum, lostTransfers, prepareTransactions, splitPoints, workOnTransactions } from "./transactions.ts";
 
 const world = nodeWorld();
-const isLong = Number(process.env["SKEIN_SEEDS_FACTOR"] ?? "1") > 1;
 /** Of the harm: in the long run three times this, ten minutes and more; starting and checking take a quarter of a minute each. */
 const workMs = isLong ? 3.5 * 60_000 : 30_000;
 const pace = isLong ? { harmMs: 6_000, restMs: 1_500 } : { harmMs: 2_400, restMs: 500 };

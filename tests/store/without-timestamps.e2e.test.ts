@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { planTopology, type RegionCluster, type RegionProcess, startRegionCluster } from "@skein/cli";
 import { createPdClient } from "@skein/placement/client";
+import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
 import { descendants } from "./process-clock.ts";
 
 const world = nodeWorld();
-const isLong = Number(process.env["SKEIN_SEEDS_FACTOR"] ?? "1") > 1;
 const rounds = isLong ? 8 : 1;
 /**
  * A lease of 5 s, counted from the leader's last word, and what a busy machine adds. With the leases of etcd alone, which a new leader

@@ -1,14 +1,18 @@
+const factor = Number(process.env["SKEIN_SEEDS_FACTOR"] ?? "1");
+
+/** Whether this is `./skein test --long`. */
+export const isLong = factor > 1;
+
 /**
- * Seeds of a test: fixed ones that always run, and fresh ones that differ from run to run. `SKEIN_SEED=123` runs just that one.
- * A fraction of a fresh seed is one in the long run only (`./skein test --long`): runs of many seconds each.
+ * Seeds of a test. The default run always uses the same ones, so that its result depends on the code alone. The long run multiplies
+ * `fresh`, which may be a fraction for slow tests, and draws those seeds anew each time. `SKEIN_SEED=123` runs just that one.
  * Put the seed into the test's name: `test.each(seeds({ fixed: 20, fresh: 5 }))("…, seed %i", …)`.
  */
 export function seeds(counts: { readonly fixed: number; readonly fresh?: number }): number[] {
   const only = process.env["SKEIN_SEED"];
   if (only !== undefined) return [Number(only)];
-  const factor = Number(process.env["SKEIN_SEEDS_FACTOR"] ?? "1");
   const fixed = Array.from({ length: counts.fixed }, (_, index) => index + 1);
-  const base = Date.now() % 1_000_000_000;
+  const base = isLong ? Date.now() % 1_000_000_000 : 0;
   const fresh = Array.from(
     { length: Math.round((counts.fresh ?? 0) * factor) },
     (_, index) => 1_000_000 + ((base + index * 7919) % 1_000_000_000),
