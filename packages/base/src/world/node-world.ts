@@ -287,7 +287,7 @@ function startChild(command: string, args: readonly string[], options: SpawnOpti
     ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
     env: { ...process.env, ...options.env },
     detached: options.detached ?? false,
-    stdio: output === undefined ? "pipe" : ["ignore", output, output],
+    stdio: options.inheritStdio === true ? "inherit" : output === undefined ? "pipe" : ["ignore", output, output],
   });
   if (output !== undefined) closeSync(output);
   if (options.detached === true)

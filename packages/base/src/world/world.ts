@@ -137,6 +137,8 @@ export interface SpawnOptions {
   readonly outputFile?: string;
   /** The child outlives this process. */
   readonly detached?: boolean;
+  /** The child uses the standard input and output of this process, as an editor or a console must. */
+  readonly inheritStdio?: boolean;
 }
 
 export interface Child {

@@ -1,0 +1,1 @@
+export { homeFolder, storageFolder } from "./home/home.ts";
