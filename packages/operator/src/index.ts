@@ -1,1 +1,5 @@
-export { homeFolder, storageFolder } from "./home/home.ts";
+export { lockFile } from "./home/file-lock.ts";
+export { sha256Of } from "./home/files.ts";
+export { isVersion } from "./home/version.ts";
+export { editMirror, initMirror, isMirror } from "./mirror/editor.ts";
+export { localPlatform } from "./mirror/repository.ts";

@@ -1,0 +1,85 @@
+/** RSA-PSS keys and signatures in TiUP's encoding. */
+import { constants, createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, sign, verify } from "node:crypto";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { Disk } from "@skein/base";
+import { stringify } from "safe-stable-stringify";
+import { tiupErrors } from "../errors/tiup-errors.ts";
+import { listIfPresent, readText, sha256Of, writeText } from "../home/files.ts";
+import type { Envelope, Manifest, PublicKey, Signers } from "./core/manifests.ts";
+
+const algorithm = { keytype: "rsa", scheme: "rsassa-pss-sha256" };
+const padding = constants.RSA_PKCS1_PSS_PADDING;
+
+/** Sorted keys and no white space. */
+const canonicalJson = (value: object): string => stringify(value) ?? "";
+
+export interface Key {
+  readonly id: string;
+  readonly public: PublicKey;
+  /** Null if the file held only the public half. */
+  readonly private: KeyObject | null;
+}
+
+function keyOf(key: KeyObject): Key {
+  const isPrivate = key.type === "private";
+  const pem = (isPrivate ? createPublicKey(key) : key).export({ type: "spki", format: "pem" }).toString();
+  const half = { ...algorithm, keyval: { public: pem } };
+  return { id: sha256Of(canonicalJson(half)), public: half, private: isPrivate ? key : null };
+}
+
+export const generateKey = async (): Promise<Key> => keyOf((await promisify(generateKeyPair)("rsa", { modulusLength: 2048 })).privateKey);
+
+export async function readKey(disk: Disk, path: string): Promise<Key> {
+  try {
+    const { keyval } = JSON.parse(await readText(disk, path)) as { keyval: { private?: string; public: string } };
+    if (keyval.private === undefined) return keyOf(createPublicKey(keyval.public));
+    return keyOf(
+      createPrivateKey({ key: Buffer.from(keyval.private.replaceAll(/-----.*?-----/g, ""), "base64"), format: "der", type: "pkcs1" }),
+    );
+  } catch (cause) {
+    // A syntax error quotes the file, which holds a secret.
+    throw tiupErrors.badKey([path], cause instanceof SyntaxError ? "it is not JSON" : cause);
+  }
+}
+
+export async function readPrivateKeys(disk: Disk, folder: string): Promise<Key[]> {
+  const names = (await listIfPresent(disk, folder)).filter((name) => name.endsWith(".json"));
+  return (await Promise.all(names.map((name) => readKey(disk, join(folder, name))))).filter((key) => key.private !== null);
+}
+
+export function writeKey(disk: Disk, path: string, key: Key): Promise<void> {
+  if (key.private === null) return writeText(disk, path, `${canonicalJson(key.public)}\n`);
+  // TiUP stores PKCS #1 under the label of PKCS #8.
+  const pem = key.private.export({ type: "pkcs1", format: "pem" }).toString().replaceAll("RSA PRIVATE", "PRIVATE");
+  return writeText(disk, path, `${canonicalJson({ ...algorithm, keyval: { private: pem } })}\n`, 0o600);
+}
+
+/** All of these keys must sign. */
+export const signersOf = (keys: readonly Key[]): Signers => ({
+  keys: Object.fromEntries(keys.map((key) => [key.id, key.public])),
+  threshold: keys.length,
+});
+
+/** The text of the manifest's file, or null if `keys` has too few of the signers' private keys. */
+export function signManifest(signed: Manifest, signers: Signers, keys: readonly Key[]): string | null {
+  const payload = Buffer.from(canonicalJson(signed));
+  const signatures = Object.keys(signers.keys).flatMap((keyid) => {
+    const key = keys.find(({ id }) => id === keyid)?.private ?? null;
+    return key === null ? [] : [{ keyid, sig: sign("sha256", payload, { key, padding }).toString("base64") }];
+  });
+  return signatures.length < signers.threshold ? null : canonicalJson({ signatures, signed });
+}
+
+export function isSignedBy({ signed, signatures }: Envelope, signers: Signers): boolean {
+  const payload = Buffer.from(canonicalJson(signed));
+  const hasSigned = ([id, { keyval }]: [string, PublicKey]) =>
+    signatures.some(
+      ({ keyid, sig }) => keyid === id && verify("sha256", payload, { key: keyval.public, padding }, Buffer.from(sig, "base64")),
+    );
+  try {
+    return Object.entries(signers.keys).filter(hasSigned).length >= signers.threshold;
+  } catch {
+    return false; // a malformed key
+  }
+}
