@@ -1,0 +1,105 @@
+import { type IncomingMessage, request } from "node:http";
+import { type TlsFiles, unlessAborted, type World } from "@skein/base";
+import { hostErrors } from "../errors/host-errors.ts";
+
+export interface MemberRequest {
+  readonly method?: "POST" | "DELETE";
+  readonly path: string;
+  readonly body?: unknown;
+  /** The text of a failure that means the work is already done. */
+  readonly tolerate?: RegExp;
+  /** Monitoring servers speak plain HTTP even in a cluster with TLS. */
+  readonly plain?: boolean;
+}
+
+export interface MemberHttp {
+  /**
+   * Returns the first successful response of one of the `host:port` addresses, as `decode` reads it. A read goes to all of them
+   * at once, so dead members cost no time; a change goes to one after the other.
+   */
+  ask<T>(addresses: readonly string[], request: MemberRequest, decode: (text: string) => T): Promise<T>;
+}
+
+export interface MemberHttpOptions {
+  /** For each address, from connecting to the end of the response. */
+  readonly timeoutMs: number;
+  readonly tls?: TlsFiles | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+const responseBytesMax = 64 * 1024 * 1024;
+const connectMsMax = 2000;
+
+export function createMemberHttp(world: World, options: MemberHttpOptions): MemberHttp {
+  return {
+    ask: async (addresses, asked, decode) => {
+      const done = new AbortController();
+      const signal = AbortSignal.any([done.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+      const askOne = async (address: string) => {
+        const { status, text } = await send(world, address, asked, { ...options, signal });
+        try {
+          if (status >= 400 && !asked.tolerate?.test(text)) throw new Error(`HTTP ${status}: ${text.trim().slice(0, 500)}`);
+          return decode(text);
+        } catch (error) {
+          throw hostErrors.memberRefused([address, `${asked.method ?? "GET"} ${asked.path}`], error);
+        }
+      };
+      try {
+        return await (asked.method === undefined ? Promise.any(addresses.map(askOne)) : firstInTurn(addresses, askOne));
+      } catch (error) {
+        options.signal?.throwIfAborted();
+        const failures: unknown[] = (error as AggregateError).errors;
+        throw failures.find(hostErrors.memberRefused.is) ?? hostErrors.memberUnreachable([addresses.join(", ")], failures[0]);
+      } finally {
+        done.abort();
+      }
+    },
+  };
+}
+
+async function firstInTurn<T>(addresses: readonly string[], ask: (address: string) => Promise<T>): Promise<T> {
+  const failures: unknown[] = [];
+  for (const address of addresses) {
+    try {
+      return await ask(address);
+    } catch (error) {
+      failures.push(error);
+    }
+  }
+  throw new AggregateError(failures);
+}
+
+async function send(world: World, address: string, asked: MemberRequest, options: MemberHttpOptions & { signal: AbortSignal }) {
+  const late = new AbortController();
+  const signal = AbortSignal.any([late.signal, options.signal]);
+  using cleanup = new DisposableStack();
+  const timer = world.clock.timer(options.timeoutMs, () => late.abort(new Error(`timed out after ${options.timeoutMs / 1000} s`)));
+  cleanup.defer(() => timer.cancel());
+  const colon = address.lastIndexOf(":");
+  const socket = await world.network.connect({
+    host: address.slice(0, colon).replaceAll(/[[\]]/g, ""),
+    port: Number(address.slice(colon + 1)),
+    timeoutMs: connectMsMax,
+    signal,
+    ...(options.tls === undefined || asked.plain ? {} : { tls: options.tls }),
+  });
+  cleanup.defer(() => socket.destroy());
+  const response = new Promise<IncomingMessage>((resolve, reject) => {
+    const headers = { host: address, "content-type": "application/json" };
+    request({ method: asked.method, path: asked.path, headers, createConnection: () => socket }, resolve)
+      .on("error", reject)
+      .end(JSON.stringify(asked.body));
+  });
+  return await unlessAborted(response.then(read), signal);
+}
+
+async function read(response: IncomingMessage): Promise<{ status: number; text: string }> {
+  const parts: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const part of response as AsyncIterable<Buffer>) {
+    sizeBytes += part.length;
+    if (sizeBytes > responseBytesMax) throw new Error(`the response exceeds ${responseBytesMax} bytes`);
+    parts.push(part);
+  }
+  return { status: response.statusCode ?? 0, text: Buffer.concat(parts).toString() };
+}

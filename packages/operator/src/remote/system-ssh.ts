@@ -1,0 +1,98 @@
+/** The machine's own `ssh`, with the user's configuration (jump hosts, Kerberos). One login serves all commands. */
+import { dirname, join } from "node:path";
+import { type CodedError, causeText, unlessAborted, type World } from "@skein/base";
+import { hostErrors } from "../errors/host-errors.ts";
+import { type Connection, type Login, labelOf, processOf } from "./connection.ts";
+import { hostKeyChanged } from "./known-hosts.ts";
+
+export interface SystemOptions {
+  readonly knownHostsFile: string | undefined;
+  readonly connectTimeoutMs: number;
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+export async function connectSystem(world: World, login: Login, options: SystemOptions, signal: AbortSignal): Promise<Connection> {
+  const program = options.env["TIUP_SSH_PATH"] || "ssh";
+  // Not below TIUP_HOME: the path of a socket is limited to about 100 bytes.
+  const folder = join(options.env["XDG_RUNTIME_DIR"] || "/tmp", `tiup-ssh-${Buffer.from(world.random.bytes(8)).toString("hex")}`);
+  await world.disk.makeFolder(folder);
+  if (options.knownHostsFile !== undefined) await world.disk.makeFolder(dirname(options.knownHostsFile));
+  const target = ["-T", "-S", join(folder, "control"), ...argumentsOf(login, options), "--", login.host];
+  // Detached, so that Ctrl-C reaches only the operator. `cat` ends the login when this process dies.
+  const child = world.processes.spawn(program, ["-M", "-o", "ControlPersist=no", ...target, "echo; exec cat"], {
+    detached: true,
+    env: await environmentOf(world, login, folder),
+  });
+  const master = processOf(child);
+  let messages = "";
+  master.stderr.on("data", (part: Buffer) => {
+    messages = (messages + part.toString()).slice(-4000);
+  });
+  const close = async () => {
+    master.abandon();
+    await world.disk.remove(folder, { recursive: true });
+  };
+  const ready = new Promise((resolve, reject) => {
+    master.stdout.once("data", resolve);
+    child.exited.then(
+      () => reject(loginError(login, options, messages.trim())),
+      (error: unknown) => reject(hostErrors.noSshProgram([program, causeText(error)])),
+    );
+  });
+  try {
+    await unlessAborted(ready, signal);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  const isConnected = async () => (await world.processes.run(program, ["-O", "check", ...target])).code === 0;
+  return {
+    closed: master.exitCode.then(() => {}),
+    close,
+    start: async (command) => {
+      const started = processOf(world.processes.spawn(program, ["-o", "ControlMaster=no", ...target, command], { detached: true }));
+      // 255 is either the command's exit code or ssh's own failure.
+      return { ...started, exitCode: started.exitCode.then(async (code) => (code === 255 && !(await isConnected()) ? null : code)) };
+    },
+  };
+}
+
+function argumentsOf({ port, user, credential }: Login, { knownHostsFile = "/dev/null", connectTimeoutMs }: SystemOptions): string[] {
+  const settings = [
+    `UserKnownHostsFile=${JSON.stringify(knownHostsFile.replaceAll("%", "%%"))}`,
+    "StrictHostKeyChecking=accept-new",
+    "HashKnownHosts=no",
+    "UpdateHostKeys=no",
+    "LogLevel=ERROR",
+    `ConnectTimeout=${Math.ceil(connectTimeoutMs / 1000)}`,
+    "ServerAliveInterval=5",
+    "ServerAliveCountMax=4",
+    "NumberOfPasswordPrompts=1",
+    ...(credential.kind === "password" ? ["PubkeyAuthentication=no"] : ["PasswordAuthentication=no", "KbdInteractiveAuthentication=no"]),
+  ];
+  return [
+    ...settings.flatMap((setting) => ["-o", setting]),
+    ...(credential.kind === "key" ? ["-o", "IdentitiesOnly=yes", "-i", credential.file] : []),
+    // The default port is left to the user's configuration.
+    ...(port === 22 ? [] : ["-p", String(port)]),
+    "-l",
+    user,
+  ];
+}
+
+/** A secret reaches ssh through the environment, which other users cannot read. */
+async function environmentOf(world: World, { credential }: Login, folder: string): Promise<Record<string, string>> {
+  if (credential.kind === "agent") return { SSH_AUTH_SOCK: credential.socket };
+  const secret = credential.kind === "password" ? credential.password : credential.passphrase;
+  if (secret === undefined) return {};
+  const askpass = join(folder, "askpass");
+  await world.disk.writeFileAtomic(askpass, "#!/bin/sh\nexec printenv TIUP_SSH_SECRET\n", { mode: 0o700 });
+  // OpenSSH before 8.4 uses the program only if DISPLAY is set.
+  return { SSH_ASKPASS: askpass, SSH_ASKPASS_REQUIRE: "force", DISPLAY: "none", TIUP_SSH_SECRET: secret.reveal() };
+}
+
+function loginError(login: Login, { knownHostsFile }: SystemOptions, messages: string): CodedError {
+  if (knownHostsFile !== undefined && messages.includes("HOST IDENTIFICATION HAS CHANGED")) return hostKeyChanged(login, knownHostsFile);
+  if (messages.includes("Permission denied (")) return hostErrors.loginRefused([labelOf(login), login.credential.kind], messages);
+  return hostErrors.unreachable([labelOf(login)], messages);
+}
