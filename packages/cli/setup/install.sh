@@ -13,6 +13,8 @@ has() {
     mysql-8) [ -x "$cache/$1/bin/mysqld" ] ;;
     mysql-9) has_mysql_9 ;;
     mariadb-11) [ -x "$cache/$1/usr/sbin/mariadbd" ] ;;
+    host-image) [ -x "$cache/$1/usr/sbin/sshd" ] ;;
+    openssh-client) has_program ssh ;;
     mariadb-server-core) has_program mariadbd ;;
     mariadb-client-core) has_program mariadb ;;
     mariadb-client) has_program mariadb-dump ;;

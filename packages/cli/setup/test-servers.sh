@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sourced by ./skein: unpacks database servers of other releases into .cache/, without root and without changing the machine.
-test_servers='mysql-9 mariadb-11'
+test_servers='mysql-9 mariadb-11 host-image'
 [ "$(uname -m)" != x86_64 ] || test_servers="$test_servers mysql-8"
 
 # A failure is only logged; the caller checks what is still missing.
@@ -16,6 +16,11 @@ install_test_server() {
       ;;
     mariadb-11) unpack "$1" from_debian trixie mariadb-server-core ;;
     mysql-8) unpack "$1" mysql_8_from_maven ;;
+    # The root file system of the operator's test hosts; tests/operator/hosts/configure.sh replaces the packages' own scripts.
+    host-image)
+      unpack "$1" from_debian bookworm \
+        '?or(?essential,?name("^(systemd|systemd-sysv|systemd-container|libpam-systemd|dbus|openssh-server|sudo|iproute2|procps|mawk)$"))'
+      ;;
   esac
 }
 
