@@ -1,0 +1,84 @@
+/** What rendering needs to know about a cluster, and the addresses of its members. */
+import { addressOf } from "../topology/instances.ts";
+import type { Instance, Role, Texts, Topology } from "../topology/types.ts";
+
+export interface RenderedFile {
+  /** Absolute, on the instance's host. */
+  readonly path: string;
+  readonly content: string;
+  readonly mode: number;
+}
+
+/** PEM texts. */
+export interface KeyPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** Files of the control machine that the topology refers to. */
+export interface RenderInputs {
+  /** By the value of `config_file`. */
+  readonly files: ReadonlyMap<string, string>;
+  /** By the value of `rule_dir`: file name → content. */
+  readonly rules: ReadonlyMap<string, Texts>;
+  /** The same by `dashboard_dir`. */
+  readonly dashboards: ReadonlyMap<string, Texts>;
+  /** By instance id. */
+  readonly certificates: ReadonlyMap<string, KeyPair & { readonly ca: string }>;
+}
+
+export interface Scene {
+  readonly name: string;
+  readonly topology: Topology;
+  readonly inputs: RenderInputs;
+  /** Running members that a new master or placement driver joins. */
+  readonly join: readonly Instance[];
+  all(role: Role): readonly Instance[];
+}
+
+/** How one instance is run. */
+export interface Launch {
+  /** Unquoted. */
+  readonly args: readonly string[];
+  /** By path below the deploy directory. */
+  readonly files?: Texts;
+  /** Shell lines that run first, in the deploy directory. */
+  readonly prepare?: readonly string[];
+  /** Otherwise its output is its log. */
+  readonly writesOwnLog?: boolean;
+}
+
+export const generatedNotice = "# Written by tiup, which overwrites changes. Use edit-config and reload instead.\n";
+
+export function listenHost({ topology }: Scene, { spec, host }: Instance): string {
+  return spec.listen_host ?? topology.global.listen_host ?? (host.includes(":") ? "::" : "0.0.0.0");
+}
+
+export function listenAddress(scene: Scene, instance: Instance, port = instance.port): string {
+  return addressOf(listenHost(scene, instance), port);
+}
+
+export function urlOf({ global }: Topology, address: string): string {
+  return `${global.enable_tls ? "https" : "http"}://${address.replace(/^https?:\/\//, "")}`;
+}
+
+export function peerUrlOf(topology: Topology, instance: Instance): string {
+  return urlOf(topology, textOf(instance, "advertise_peer_addr") ?? addressOf(instance.host, instance.spec.peer_port as number));
+}
+
+export function tlsPathsOf({ deployDir, role }: Instance): KeyPair & { readonly ca: string } {
+  return { ca: `${deployDir}/tls/ca.crt`, cert: `${deployDir}/tls/${role}.crt`, key: `${deployDir}/tls/${role}.pem` };
+}
+
+export function textOf({ spec }: Instance, key: string): string | undefined {
+  const value = spec[key];
+  return typeof value === "string" ? value : undefined;
+}
+
+/** `--name=value` for each value that is set, then `overrides`. A flag in both appears once, as the programs require. */
+export function flags(values: Readonly<Record<string, string | number | true | undefined>>, overrides: readonly string[] = []): string[] {
+  const extra = overrides.flatMap((arg) => /^(--[\w.-]+) +(.*)$/.exec(arg)?.slice(1) ?? [arg]);
+  const overridden = new Set(extra.map((arg) => /^--(?:no-)?([\w.-]+)/.exec(arg)?.[1]));
+  const own = Object.entries(values).filter(([name, value]) => value !== undefined && !overridden.has(name));
+  return [...own.map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`)), ...extra];
+}
