@@ -14,7 +14,7 @@ pwconv
 grpconv
 systemd-sysusers 2>/dev/null
 for stage in auth account password session session-noninteractive; do
-  echo "${stage%-*} required pam_unix.so" >"/etc/pam.d/common-$stage"
+  echo "${stage%-*} required pam_unix.so nodelay" >"/etc/pam.d/common-$stage"
 done
 echo 'session optional pam_systemd.so' >>/etc/pam.d/common-session
 touch /etc/environment /etc/default/locale
