@@ -44,7 +44,19 @@ export async function startTestHosts(count: number): Promise<TestHosts> {
   const initOf = (address: string) => pidIn(`${numberOf(address)}/payload/init.scope`);
   const namespace = `/proc/${await pidIn("network")}/ns/net`;
   const on = async (address: string, script: string) =>
-    enter(["-t", await initOf(address), "-a", "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "bash", "-ec", script]);
+    enter([
+      "-t",
+      await initOf(address),
+      "-a",
+      "env",
+      "-i",
+      "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+      "HOME=/root",
+      "bash",
+      "--norc",
+      "-ec",
+      script,
+    ]);
   const setConnected = async (address: string, connected: boolean) => {
     await enter([
       `--net=${namespace}`,

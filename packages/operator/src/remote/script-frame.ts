@@ -36,5 +36,5 @@ printf '%s\\n' "$password" | sudo -k -S -p '' true || exit
 function frame(script: string): Frame {
   // The braces make a script that arrived only in part a syntax error, so none of it runs.
   const input = `{ ${script}\n}`;
-  return { command: `bash -c 'eval "$(head -c ${Buffer.byteLength(input)})"'`, input };
+  return { command: `bash --norc -c 'eval "$(head -c ${Buffer.byteLength(input)})"'`, input };
 }
