@@ -1,0 +1,64 @@
+/** How a command reaches hosts and members. */
+import { userInfo } from "node:os";
+import { join } from "node:path";
+import { operationErrors } from "../errors/operation-errors.ts";
+import { createMemberHttp } from "../members/member-http.ts";
+import { findCredential } from "../remote/credentials.ts";
+import { createHostPool, type HostPool, type SshClient } from "../remote/host-pool.ts";
+import { keyFileOf } from "../run/cluster-store.ts";
+import type { Account, Context } from "./command.ts";
+
+type Basics = Pick<Context, "world" | "env" | "flags" | "prompts">;
+
+/** Connections stay open until `resources` is disposed. A trial of a cluster that does not exist records no host keys. */
+export function createAccess(
+  basics: Basics,
+  isTrial: boolean,
+  resources: AsyncDisposableStack,
+): Pick<Context, "host" | "account" | "http"> {
+  const { world, env, flags } = basics;
+  let pool: HostPool | undefined;
+  let account: Promise<Account> | undefined;
+  return {
+    account: () => (account ??= findAccount(basics)),
+    host: (cluster, at, as = { user: cluster.meta.user, credential: { kind: "key", file: keyFileOf(cluster) } }) => {
+      pool ??= resources.use(
+        createHostPool(world, {
+          client: chosenClient(basics) ?? cluster.meta.topology.global.ssh_type,
+          knownHostsFile: isTrial || cluster.folder === "" ? undefined : join(cluster.folder, "ssh", "known_hosts"),
+          connectTimeoutMs: flags.number("ssh-timeout") * 1000,
+          commandTimeoutMs: flags.number("wait-timeout") * 1000,
+          env,
+        }),
+      );
+      return pool.get({ host: at.manageHost, port: at.sshPort, ...as });
+    },
+    http: async ({ folder, meta }, timeoutMs) => {
+      if (!meta.topology.global.enable_tls) return createMemberHttp(world, { timeoutMs });
+      const read = (name: string) =>
+        world.disk.readFile(join(folder, "tls", name)).catch((error: unknown) => {
+          throw operationErrors.readFailed([join(folder, "tls", name)], error);
+        });
+      return createMemberHttp(world, {
+        timeoutMs,
+        tls: { ca: await read("ca.crt"), cert: await read("client.crt"), key: await read("client.pem") },
+      });
+    },
+  };
+}
+
+/** Undefined leaves the choice to the topology. */
+export function chosenClient({ flags, env }: Pick<Basics, "flags" | "env">): SshClient | undefined {
+  const isNative = flags.has("native-ssh") ? flags.bool("native-ssh") : /^(true|1|enable)$/i.test(env["TIUP_NATIVE_SSH"] ?? "");
+  if (isNative) return "system";
+  return flags.has("ssh") ? (flags.text("ssh") as SshClient) : undefined;
+}
+
+async function findAccount({ world, env, flags, prompts }: Basics): Promise<Account> {
+  const user = flags.text("user") || userInfo().username;
+  const usePassword = flags.bool("password");
+  // A local shell ignores the credential, except for a password that sudo asks for.
+  if (chosenClient({ flags, env }) === "none" && !usePassword) return { user, credential: { kind: "agent", socket: "" } };
+  const askSecret = (prompt: string) => prompts.askSecret(prompt);
+  return { user, credential: await findCredential(world, { usePassword, identityFile: flags.text("identity_file"), env, askSecret }) };
+}

@@ -1,0 +1,51 @@
+/** Takes a journalled operation to one of its two ends: completed or undone. */
+import type { Disk } from "@skein/base";
+import { operationErrors } from "../errors/operation-errors.ts";
+import { asCoded, reasonOf } from "./failure.ts";
+import { endJournal, type Journal, type Position, savePosition } from "./journal.ts";
+import { type Runner, runPlan } from "./runner.ts";
+
+export interface Course {
+  readonly direction: Position["direction"];
+  readonly rollsBackOnFailure: boolean;
+  /** The full command line for `resume` or `rollback`. */
+  readonly commandFor: (verb: string) => string;
+}
+
+export async function runOperation(runner: Runner, disk: Disk, folder: string, journal: Journal, course: Course): Promise<void> {
+  let current = journal;
+  const walk = async (direction: Position["direction"]) => {
+    await runPlan(runner, journal.plan, turned(current, direction), async (position) => {
+      await savePosition(disk, folder, position);
+      current = { ...journal, position };
+    });
+    await endJournal(disk, folder);
+  };
+  const unfinished = (error: unknown) => {
+    const undo = isCommitted(current) ? "" : ` or undo it with \`${course.commandFor("rollback")}\``;
+    const advice = `The operation is unfinished. Complete it with \`${course.commandFor("resume")}\`${undo}.`;
+    if (operationErrors.interrupted.is(error)) return error.with({ workaround: advice });
+    return asCoded(error).with({ workaround: `${asCoded(error).workaround}\n${advice} If a host is lost for good, add --force.` });
+  };
+  try {
+    await walk(course.direction);
+  } catch (error) {
+    if (!course.rollsBackOnFailure || runner.signal.aborted || isCommitted(current)) throw unfinished(error);
+    runner.progress.warn(`Rolling back, because: ${reasonOf(error).split("\n", 1)[0]}`);
+    await walk("back").catch((second: unknown) => {
+      runner.progress.warn(`The rollback stopped: ${reasonOf(second)}`);
+      throw unfinished(error);
+    });
+    throw asCoded(error).with({ workaround: `The operation was rolled back. ${asCoded(error).workaround}` });
+  }
+}
+
+/** The position from which the operation continues in `direction`. */
+export function turned(journal: Journal, direction: Position["direction"]): Position {
+  if (direction === "back" && isCommitted(journal)) throw operationErrors.committed([journal.command]);
+  return journal.position.direction === direction ? journal.position : { direction, stage: journal.position.stage, done: [] };
+}
+
+function isCommitted({ plan, position }: Journal): boolean {
+  return plan.slice(0, position.stage + 1).some(({ commits }) => commits);
+}
