@@ -4,6 +4,9 @@ cache=${root:?}/.cache
 setup_log=$cache/setup.log
 # Lists the packages of an apt-get that did not finish: their programs may exist without their libraries.
 unfinished=$cache/apt-unfinished
+npm_version=11.19.1
+npm_sum=cedb312b1b7f92421a02cfb68b4194e88f8346651dacd6acc5364a25ef5309d4a32b19616a1ff8aff865e7280c0fa5c0835a99f5cd93368991e2a80ec9da75d2
+own_npm=$cache/npm-$npm_version
 
 has() {
   if [ -e "$unfinished" ] && is_among "$1" "$(cat "$unfinished")"; then
@@ -23,6 +26,7 @@ has() {
     iproute2) has_program ip ;;
     vde-switch) has_program vde_switch ;;
     vde-wirefilter) has_program wirefilter ;;
+    ca-certificates) has_program update-ca-certificates || ! has_program apt-get ;;
     procps) has_program ps ;;
     golang-go) has_program go ;;
     default-jdk-headless) has_program javac ;;
@@ -37,29 +41,67 @@ has_program() { command -v "$1" >/dev/null || [ -x "${SKEIN_SBIN:-/usr/sbin}/$1"
 
 # These print lists with a space before each name.
 missing_of() {
-  for need in $1; do has "$need" || printf ' %s' "$need"; done
+  missing=''
+  for need in $1; do is_among "$need" "$missing" || has "$need" || missing="$missing $need"; done
+  printf %s "$missing"
 }
 missing_packages_of() {
   for need in $(missing_of "$1"); do is_among "$need" "${test_servers:?}" || printf ' %s' "$need"; done
 }
 
-# provide_runtime REQUIRED puts Node and the libraries' programs on the PATH.
+# provide_runtime REQUIRED EARLY puts Node, npm and the libraries' programs on the PATH, and sets tools_path to their
+# folders. If they have to be downloaded, the Debian packages among EARLY are installed in the meantime.
 provide_runtime() {
   if ! find_node || ! has_libraries; then
     can_write || die "not ready: Node or the libraries are missing, and $root is not writable; run ./skein setup as its owner"
+    downloader=$(choose_downloader)
     # Before any download, so that the user has to ask for root only once.
-    can_use_apt || require "$(missing_packages_of "npm $1")"
+    can_use_apt || require "$(missing_packages_of "$downloader $1")"
     lock
-    install_packages npm
-    has npm || require "npm $1"
-    find_node || install_node "$cache"
+    install_packages "$downloader"
+    [ -z "$(missing_of "$downloader")" ] || require "$downloader $1"
+    # Nothing flows through this pipe. It runs both sides at once and, unlike `&`, lets Ctrl-C reach both.
+    install_packages "$2" | install_runtime
     find_node
-    has_libraries || install_libraries
     unlock
   fi
   # shellcheck disable=SC2154 # set by find_node
-  export PATH="${node%/*}:$root/node_modules/.bin:$PATH"
+  tools_path=${node%/*}:$root/node_modules/.bin
+  has npm || tools_path=$tools_path:$own_npm/commands
+  export PATH="$tools_path:$PATH"
 }
+
+# Debian's npm pulls in almost 400 packages, so it is installed only for settings that curl would not honour.
+choose_downloader() {
+  if has npm || [ -n "$(npm_setting '(.*:)?(_auth|_authToken|_password|certfile)|(https.)?proxy|ca(\[\])?|cert|strict.ssl')" ]; then
+    echo npm
+  else
+    case $(npm_setting registry)$(npm_setting cafile) in *[\$~]*) echo npm ;; *) echo curl ca-certificates ;; esac
+  fi
+}
+
+install_runtime() {
+  find_node || install_node "$cache"
+  find_node
+  has npm || [ -d "$own_npm" ] || install_npm
+  has_libraries || PATH=$PATH:$own_npm/commands install_libraries
+}
+
+# Like Debian's npm, this one reads /etc/npmrc and trusts the system's certificates.
+install_npm() (
+  make_scratch "$cache"
+  unpack_package npm "$npm_version" "$npm_sum"
+  commands=${scratch:?}/package/commands
+  mkdir "$commands"
+  cat >"$commands/npm" <<'END'
+#!/bin/sh
+export NODE_USE_SYSTEM_CA=1 npm_config_globalconfig="${npm_config_globalconfig:-${NPM_CONFIG_GLOBALCONFIG:-/etc/npmrc}}"
+exec "${0%/*}/../bin/${0##*/}-cli.js" "$@"
+END
+  chmod +x "$commands/npm" "$scratch"/package/bin/*-cli.js
+  ln -s npm "$commands/npx"
+  mv -T "$scratch/package" "$own_npm"
+)
 
 # provide_tools REQUIRED OPTIONAL
 provide_tools() {
@@ -123,7 +165,7 @@ has_libraries() (
 # Not `npm ci`, which rejects a lockfile that lacks packages of other platforms. The versions are the lockfile's either way.
 install_libraries() {
   say "installing the libraries into node_modules/"
-  PATH=${node%/*}:$PATH npm_install "the libraries" --prefix "$root" --include=dev --ignore-scripts
+  PATH=${node%/*}:$PATH run_npm "the libraries" install --prefix "$root" --include=dev --ignore-scripts
 }
 
 # Installs as many as it can; the caller checks what is still missing.

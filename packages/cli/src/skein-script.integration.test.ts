@@ -1,4 +1,4 @@
-/** The real `./skein` on a make-believe machine, whose apt-get, npm and Node only record what they are asked to do. */
+/** The real `./skein` on a fake machine, whose apt-get, curl, npm and Node only record what they are asked to do. */
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,20 +25,26 @@ const fakes = {
   for name; do
     case $name in
       install | -* | *=*) continue ;;
-      mariadb-server-core) program=mariadbd ;; mariadb-client-core) program=mariadb ;; etcd-server) program=etcd ;; *) program=$name ;;
+      ca-certificates) program=update-ca-certificates ;;
+      mariadb-server-core) program=mariadbd; [ ! -p "$M/meeting" ] || : >"$M/meeting" ;;
+      mariadb-client-core) program=mariadb ;; etcd-server) program=etcd ;; *) program=$name ;;
     esac
     echo "$name" >>"$M/installed"
-    cp "$M/fakes/npm" "$M/path/$program"
+    cp "$M/fakes/$program" "$M/path" || cp "$M/fakes/npm" "$M/path/$program"
   done
   [ ! -e "$M/kill-apt" ] || { mv "$M/kill-apt" "$M/dpkg-interrupted"; kill -TERM 0; }`,
+  curl: `[ ! -e "$M/offline" ] || { echo "curl: (6) Could not resolve https://ann:secret@mirror.example/node"; exit 6; }
+  while [ "$1" != -o ]; do shift; done
+  echo "$4" >>"$M/urls"
+  cp "$M/package.tgz" "$2"
+  case $4 in */npm-*) echo own-npm ;; *) echo node ;; esac >>"$M/installed"
+  [ ! -e "$M/kill-curl" ] || { rm "$M/kill-curl"; kill -TERM 0; }`,
   npm: `[ ! -e "$M/offline" ] || { echo "npm error EAI_AGAIN https://ann:secret@mirror.example/node"; exit 1; }
-  while [ "$1" != --prefix ]; do shift; done
-  mkdir -p "$2/node_modules"
-  case $4 in
-    node-linux-*) bin=$2/node_modules/$(echo "$4" | sed 's/@.*//')/bin; mkdir -p "$bin"; cp "$M/fakes/node" "$bin"; echo node ;;
-    *) echo libraries ;;
-  esac >>"$M/installed"
-  [ ! -e "$M/kill-npm" ] || { rm "$M/kill-npm"; kill -TERM 0; }`,
+  while [ "$1" != pack ] && [ "$1" != install ]; do shift; done
+  case $1 in
+    pack) cp "$M/package.tgz" "$3/$(echo "$6" | tr @ -).tgz"; echo node ;;
+    install) [ ! -p "$M/meeting" ] || cat "$M/meeting"; mkdir -p "$3/node_modules"; echo libraries ;;
+  esac >>"$M/installed"`,
   node: `case $1:$3 in
     --version:) echo v24.21.0 ;;
     -e:) [ -d node_modules ] ;;
@@ -56,7 +62,11 @@ beforeEach(async () => {
   for (const [name, text] of Object.entries(fakes)) await writeFile(join(machine, "fakes", name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const script = `cp -r --parents skein package.json bin ${helpFolder} packages/cli/setup bench/*.ts tests/house .ci "$2"
     cd "$1"; : >installed; cp fakes/id fakes/dpkg fakes/apt-get path
-    for tool in cat cp dirname env find flock grep head ln mkdir mv readlink rm sed tail tr uname; do ln -s "$(command -v $tool)" path; done`;
+    mkdir -p package/bin; cp fakes/node package/bin; cp fakes/npm package/bin/npm-cli.js; tar -czf package.tgz package
+    sed -i "s/_sum=[0-9a-f]*$/_sum=$(sha512sum package.tgz | cut -c -128)/" "$2/bin/node.sh" "$2/packages/cli/setup/install.sh"
+    for tool in cat chmod cp dirname env find flock grep gzip head ln mkdir mv readlink rm sed sha512sum tail tar tr uname; do
+      ln -s "$(command -v $tool)" path
+    done`;
   expect(await processes.run("sh", ["-ec", script, "sh", machine, checkout], { cwd: checkoutFolder })).toMatchObject({ code: 0 });
 });
 afterEach(async () => {
@@ -66,13 +76,20 @@ afterEach(async () => {
 
 /** In a process group of its own, which the fakes signal as `timeout` would. */
 function run(program: string, line: string, prefix: readonly string[] = []) {
-  const env = ["env", "-i", `M=${machine}`, `PATH=${machine}/path`, `SKEIN_SBIN=${machine}/path`];
+  const env = [
+    "env",
+    "-i",
+    `M=${machine}`,
+    `PATH=${machine}/path`,
+    `SKEIN_SBIN=${machine}/path`,
+    `NPM_CONFIG_GLOBALCONFIG=${machine}/npmrc`,
+  ];
   return processes.run("setsid", ["-w", ...prefix, ...env, join(checkout, program), ...line.split(" ").filter(Boolean)], { cwd: machine });
 }
 const skein = (line: string) => run("skein", line);
 const given = (fault: string) => writeFile(join(machine, fault), "");
 const installed = async () => (await readFile(join(machine, "installed"), "utf8")).split("\n").filter(Boolean);
-const runtime = ["npm", "node", "libraries"];
+const runtime = ["curl", "ca-certificates", "node", "own-npm", "libraries"];
 const mariadb = ["mariadb-server-core", "mariadb-client-core"];
 
 describe("without installing or writing anything", () => {
@@ -113,7 +130,7 @@ describe("without installing or writing anything", () => {
 
   test("a user without root gets one command for everything that is missing", async () => {
     await given("no-root");
-    const start = `skein: not ready: packages are missing; run as root: apt-get update && apt-get install --no-install-recommends npm ${mariadb.join(" ")}`;
+    const start = `skein: not ready: packages are missing; run as root: apt-get update && apt-get install --no-install-recommends curl ca-certificates ${mariadb.join(" ")}`;
     expect(await skein("demo")).toMatchObject({ code: 1, stderr: `${start}\n` });
     const { code, stderr } = await skein("setup --all");
     expect([code, stderr.startsWith(start), stderr.split("\n").length]).toEqual([1, true, 2]);
@@ -175,23 +192,54 @@ test("an interrupted apt-get is finished by the next run, even though its progra
 });
 
 test("an interrupted download leaves nothing behind", async () => {
-  await given("kill-npm");
+  await given("kill-curl");
   expect((await skein("setup")).code).not.toBe(0);
   expect(await readdir(join(checkout, ".cache"))).toEqual(["setup.log"]);
   expect((await skein("setup")).code).toBe(0);
 });
 
-test("a missing network is reported without the mirror's password", async () => {
-  await given("offline");
-  const { code, stderr } = await skein("setup");
-  expect(code).toBe(1);
-  expect(stderr).toContain("not ready: cannot reach the npm registry");
-  expect(stderr).not.toContain("secret");
+test("Debian's packages and the libraries are installed at the same time", async () => {
+  // apt-get and npm each block on this pipe until the other has opened it.
+  await processes.run("mkfifo", [join(machine, "meeting")]);
+  expect(await skein("demo")).toMatchObject({ code: 0, stdout: "ran demo\n" });
+});
+
+test("without npm, downloads come from the registry that npm would use", async () => {
+  await writeFile(join(machine, "npmrc"), "registry=https://global.example");
+  await writeFile(join(checkout, ".npmrc"), 'registry = "https://mirror.example/js/" ; ours\r\n#registry=x\r\n@team:registry=y\r\n');
+  await skein("setup");
+  expect(await readFile(join(machine, "urls"), "utf8")).toMatch(/^(https:\/\/mirror\.example\/js\/([\w-]+)\/-\/\2-[\d.]+\.tgz\n){2}$/);
+});
+
+describe.each([
+  ["curl", "", runtime],
+  ["Debian's npm, for a registry that needs a login", "//mirror.example/:_authToken=secret", ["npm", "node", "libraries"]],
+])("downloading with %s", (_name, npmrc, expected) => {
+  beforeEach(() => writeFile(join(machine, "npmrc"), npmrc));
+
+  test("installs nothing else", async () => {
+    expect((await skein("setup")).code).toBe(0);
+    expect(await installed()).toEqual(expected);
+  });
+
+  test("discards an archive with the wrong checksum", async () => {
+    await writeFile(join(machine, "package.tgz"), "\0", { flag: "a" });
+    expect(await skein("setup")).toMatchObject({ code: 1, stderr: expect.stringContaining("wrong checksum") });
+    expect(await readdir(join(checkout, ".cache"))).toEqual(["setup.log"]);
+  });
+
+  test("reports a missing network without the mirror's password", async () => {
+    await given("offline");
+    const { code, stderr } = await skein("setup");
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/not ready: cannot .* the npm registry.*check the network/);
+    expect(stderr).not.toContain("secret");
+  });
 });
 
 test("simultaneous runs install everything once", async () => {
   expect(await Promise.all([skein("demo"), skein("demo")])).toMatchObject([{ code: 0 }, { code: 0 }]);
-  expect(await installed()).toEqual([...runtime, ...mariadb]);
+  expect((await installed()).toSorted()).toEqual([...runtime, ...mariadb].toSorted());
 });
 
 test("env quotes the checkout's path", async () => {
