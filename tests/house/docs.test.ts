@@ -14,7 +14,7 @@ const anchor = (heading: string) =>
     .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
     .replaceAll(/\s/g, "-");
 
-test("links of the pages lead somewhere", () => {
+test("no page has a broken link", () => {
   const broken: string[] = [];
   for (const [path, text] of pages) {
     const prose = text.replaceAll(/```[\s\S]*?```/g, "").replaceAll(/`[^`\n]*`/g, "");
@@ -32,6 +32,18 @@ test("links of the pages lead somewhere", () => {
   expect(broken).toEqual([]);
 });
 
+test("shipped pages link only to files that are shipped too", () => {
+  const isShipped = (path: string) => /^(docs\/|(README\.md|CONTRIBUTING\.md|LICENSE|bench\/README\.md)$)/.test(path);
+  const outside = [...pages]
+    .filter(([path]) => isShipped(path))
+    .flatMap(([path, text]) =>
+      [...text.matchAll(/(?<!\\)\]\(([\w./-]+)[#)]/g)]
+        .filter(([, target = ""]) => !isShipped(join(dirname(path), target)))
+        .map(([, target]) => `${path}: ${target}`),
+    );
+  expect(outside).toEqual([]);
+});
+
 test("the README leads to every page", () => {
   const seen = new Set(["README.md"]);
   for (const path of seen)
@@ -39,16 +51,16 @@ test("the README leads to every page", () => {
   expect([...pages.keys()].filter((path) => path.startsWith("docs/") && !seen.has(path))).toEqual([]);
 });
 
-test("every error code is explained on a page", () => {
+test("error codes defined outside the error tables are documented too", () => {
   const page = pages.get("docs/errors.md") ?? "";
   const documented = new Set([...page.matchAll(/\b(\d{5})\b/g)].map(([, code]) => code));
   const undocumented: string[] = [];
-  for (const [path, text] of readSources(/^packages\/.*\/src\/.*(?<!\.test)\.ts$/))
+  for (const [path, text] of readSources(/^packages\/.*\/src\/.*(?<!\.test|errors)\.ts$/))
     for (const [, code = ""] of text.matchAll(/\bcode:\s*(\d{5})\b/g)) if (!documented.has(code)) undocumented.push(`${path}: ${code}`);
   expect(undocumented).toEqual([]);
 });
 
-describe("what is written stays readable by others", () => {
+describe("sources are portable and complete", () => {
   const sources = readSources(/\.(ts|md|ya?ml|json|toml|txt|html|css)$|^skein$|^bin\/|^\.ci\//);
 
   test("no file names a path, a host or a person's folder of the machine it was written on", () => {
@@ -66,13 +78,13 @@ describe("what is written stays readable by others", () => {
     expect(found).toEqual([]);
   });
 
-  test("nothing is left to do later, and no test is left out or alone", () => {
+  test("nothing is left to do later, and no test is skipped or focused", () => {
     const found: string[] = [];
     for (const [path, text] of sources) {
       if (!path.endsWith(".ts")) continue;
       if (new RegExp(`\\b(${["TO", "DO|FIX", "ME|XX", "X"].join("")})\\b`).test(text)) found.push(`${path}: a note of work to do`);
       if (/\b(test|it|describe|suite)(\.\w+)*\.(skip|only|todo|skipIf|fails)\b/.test(codeOnly(text)))
-        found.push(`${path}: a test is left out or alone`);
+        found.push(`${path}: a test is skipped or focused`);
     }
     expect(found).toEqual([]);
   });

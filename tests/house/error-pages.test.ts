@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { filePaths, root } from "./files.ts";
+import { filePaths, readSources, root } from "./files.ts";
 
 const page = join(root, "docs/errors.md");
 
@@ -48,14 +48,14 @@ function sample(definition: Definition): string {
   throw new Error(`the message of ${definition.code} cannot be shown with names in place of values`);
 }
 
-/** All coded errors of all packages, by code. */
-async function definitions(): Promise<Map<number, Set<Definition>>> {
+/** The coded errors of all packages whose name is wanted, by code. */
+async function definitions(isWanted: (name: string) => boolean = () => true): Promise<Map<number, Set<Definition>>> {
   const found = new Map<number, Set<Definition>>();
   for (const path of filePaths(/^packages\/.*\/src\/.*errors\.ts$/)) {
     const module = (await import(pathToFileURL(join(root, path)).href)) as Record<string, unknown>;
-    for (const table of Object.values(module))
-      for (const definition of typeof table === "object" && table !== null ? Object.values(table) : [table])
-        if (isDefinition(definition)) found.set(definition.code, (found.get(definition.code) ?? new Set()).add(definition));
+    for (const [tableName, table] of Object.entries(module))
+      for (const [name, definition] of Object.entries(typeof table === "object" && table !== null ? table : { [tableName]: table }))
+        if (isDefinition(definition) && (definition === table || isWanted(name))) found.set(definition.code, (found.get(definition.code) ?? new Set()).add(definition));
   }
   return found;
 }
@@ -74,13 +74,16 @@ test("docs/errors.md matches the definitions in the code (UPDATE=1 writes it)", 
       // Outside code spans, Markdown would take <table> for HTML and hide it.
       .replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length > 1 ? found : `\\${found}`))
       .trim();
-  const all = [...(await definitions()).values()].flatMap((same) => [...same]).toSorted((a, b) => a.code - b.code);
+  // The tables also reserve codes of TiDB DM that this build never raises.
+  const sources = [...readSources(/^packages\/.*\/src\/.*(?<!\.test)\.ts$/).values()].join("\n");
+  const used = new Set(sources.match(/(?<=[eE]rrors\s*\.)\w+/g));
+  const all = [...(await definitions((name) => used.has(name))).values()].flatMap((same) => [...same]).toSorted((a, b) => a.code - b.code);
   const text = [
     "# Errors",
     "",
     "An error prints as `[code=…:class=…:scope=…:level=…], Message: …, RawCause: …, Workaround: …`, without the parts that are empty.",
     "Codes keep their meaning from version to version: match on them, not on the text. `<…>` stands for a value. A dm-master reports",
-    "errors that it passes on under its own class. This page is generated from the code.",
+    "errors that it passes on under its own class. This page is generated from the code and lists the errors that this build can raise.",
     "",
     ...sections.flatMap(({ title, last }, index) => {
       const first = (sections[index - 1]?.last ?? 0) + 1;

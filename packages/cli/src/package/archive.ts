@@ -1,5 +1,5 @@
 /** Archives that run where they are unpacked: launchers, bundles, and a Node of their own. */
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, makePrivateFolder } from "@skein/servers";
 import { packageVersion } from "../release.ts";
@@ -68,7 +68,8 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   await copy([join(checkoutFolder, "LICENSE")], folder);
   if (name === wholeArchive) {
     // Error messages refer to the manual, which also contains the help texts.
-    await mustRun(world, "cp", ["-r", ...["package.json", "README.md", "docs"].map((file) => join(checkoutFolder, file)), folder]);
+    const manual = ["README.md", "CONTRIBUTING.md", "bench/README.md", "docs"];
+    await mustRun(world, "cp", ["-r", "--parents", "package.json", ...manual, resolve(folder)], { cwd: checkoutFolder });
   }
   const nodeLicence = join(process.execPath, "../../LICENSE");
   if ((await world.disk.stat(nodeLicence)) !== null) await copy([nodeLicence], join(lib, "LICENSE.node"));

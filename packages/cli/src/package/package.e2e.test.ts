@@ -65,7 +65,7 @@ test("every program reports its commit", async () => {
 
 test("the archive and the npm package contain the manual", async () => {
   for (const root of [join(host, "skein"), join(project, "node_modules/skein")])
-    for (const page of ["README.md", "docs/errors.md", "docs/migration/quick-start.md"])
+    for (const page of ["README.md", "CONTRIBUTING.md", "bench/README.md", "docs/errors.md", "docs/migration/quick-start.md"])
       expect(await readFile(join(root, page), "utf8")).toMatch(/^# /);
 });
 
@@ -150,7 +150,7 @@ test("npm installs the commands, and nothing that only a checkout needs", async 
   expect(await run("npx", ["--no", "--", "tikv-server", "-V"], project)).toContain(builtFrom().commit);
   expect(await readdir(join(project, "node_modules"))).toEqual([".bin", ".package-lock.json", "skein"]);
   const installed = await readdir(join(project, "node_modules/skein"), { recursive: true });
-  expect(installed.filter((file) => /(test|bench)(?!\.txt$)|src|(?<!\.d)\.m?ts$/.test(file))).toEqual([]);
+  expect(installed.filter((file) => /(test|bench)(?!\.txt$|\/README\.md$|$)|src|(?<!\.d)\.m?ts$/.test(file))).toEqual([]);
 });
 
 test("without Node or npm, a command says what it needs", async () => {
