@@ -17,7 +17,7 @@ export default defineConfig({
         handler: (id, importer = "") => {
           const [, name = "", entry = ""] = /^@skein\/([\w-]+)(\/\w+)?$/.exec(id) ?? [];
           const file = name === "" ? resolve(importer, "..", id.replace(/(\.d)?\.ts$/, ".d.ts")) : join(types, name, entry, "index.d.ts");
-          // what a file changes for everybody (`declare global`) is meant for this checkout
+          // `declare global` blocks apply only to this checkout
           return /^[./@]/.test(id) && (name !== "" || !id.startsWith("@"))
             ? { id: file, moduleSideEffects: false }
             : { id, external: true };

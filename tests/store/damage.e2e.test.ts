@@ -146,7 +146,7 @@ test("a table of a stopped store is damaged: it serves nothing of it, and its re
   await store.start();
   await untilHealed({ store, before });
   const said = await saidBy(store);
-  expect(said).toContain("the store's data was damaged, replicas are given up");
+  expect(said).toContain("the store's data was damaged; discarding the affected replicas");
   await expectRows();
   await expectTrusted(store);
 });
@@ -183,7 +183,7 @@ test("the Raft log of a stopped store is damaged: replicas that it may have touc
   await writeFile(join(folder, segment), bytes);
   await store.start();
   await untilHealed({ store, before });
-  expect(await saidBy(store)).toContain("the Raft log was damaged, replicas are given up");
+  expect(await saidBy(store)).toContain("the Raft log was damaged; discarding the affected replicas");
   await expectRows();
 });
 

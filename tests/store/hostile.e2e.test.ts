@@ -769,7 +769,7 @@ describe("a store's services", () => {
         context: await contextAt(Buffer.from("many")),
         split_keys: many.map(({ key }) => key),
       }),
-    ).toContain("the most");
+    ).toContain("the limit is");
     expect(bad).toEqual([]);
     await client.raw().deleteRange({ start: Buffer.from("many"), end: Buffer.from("many0") });
   }, 120_000);

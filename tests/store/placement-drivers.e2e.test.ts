@@ -113,7 +113,7 @@ test("three placement drivers: stores and clients go on when the leader is kille
         await transactions.advance(20);
         expect((await ctl("heal")).code).toBe(0);
         await untilStatus(child, /store-4 +\d+ +Up +runs/);
-      } else expect((await ctl("partition", "pd-1")).text).toContain("cannot cut off anybody");
+      } else expect((await ctl("partition", "pd-1")).text).toContain("cannot partition the network");
 
       await puts.advance(20);
       stop.abort();

@@ -118,7 +118,7 @@ describe("Semaphore", () => {
     await turn();
     expect(order).toEqual([]);
     first[Symbol.dispose]();
-    first[Symbol.dispose](); // releasing twice gives one place only
+    first[Symbol.dispose](); // releasing twice frees only one slot
     await Promise.all(others);
     expect(order).toEqual([1, 2, 3]);
     expect(semaphore.held).toBe(0);

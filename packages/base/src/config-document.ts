@@ -3,14 +3,14 @@
 export interface Place {
   /** From 1. */
   readonly line: number;
-  /** A value without quotes, as it stands in the file. */
+  /** An unquoted value, exactly as written in the file. */
   readonly typed?: string;
 }
 
 export interface ConfigDocument {
   readonly file: string;
   readonly value: unknown;
-  /** Lists are written as such, and a text is never one with commas. */
+  /** The format has list syntax, so strings are never split at commas. */
   readonly hasLists?: boolean;
   /** By the path of `ConfigProblem`; undefined when the file does not have it. */
   placeOf(path: string): Place | undefined;
@@ -22,7 +22,7 @@ export function joinPath(path: string, key: string | number): string {
   return path === "" ? key : `${path}.${key}`;
 }
 
-/** The line of a path, or of what it would stand in. */
+/** The line of a path, or of its closest existing parent. */
 export function lineOfPath(document: ConfigDocument | undefined, path: string): number | undefined {
   for (let at = path; at !== ""; at = at.slice(0, Math.max(at.lastIndexOf("."), at.lastIndexOf("["), 0))) {
     const place = document?.placeOf(at);
@@ -31,7 +31,7 @@ export function lineOfPath(document: ConfigDocument | undefined, path: string): 
   return undefined;
 }
 
-/** Of a value that comes from elsewhere than a file. */
+/** Wraps a value that does not come from a file. */
 export function withoutPlaces(value: unknown, file: string): ConfigDocument {
   return { file, value, placeOf: () => undefined };
 }

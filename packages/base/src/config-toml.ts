@@ -1,4 +1,4 @@
-/** TOML with the places of its values. Whole numbers of any size are read: what they mean is for their keys to say. */
+/** Parses TOML and records where each value is. Integers of any size are accepted; each key checks its own range. */
 import { parse, TomlError } from "smol-toml";
 import { type ConfigDocument, joinPath, type Place } from "./config-document.ts";
 import { ConfigError } from "./core/config-problem.ts";
@@ -23,8 +23,8 @@ function parseText(text: string, file: string): Table {
 }
 
 /**
- * The parser has no places. Each statement of a text that it took is a text that it takes, too: the statement ends with the first line
- * with which it can be read.
+ * The parser reports no positions. But every statement of a valid document is itself a valid document, so a statement ends at the first
+ * line where it parses.
  */
 function placesOf(text: string): ReadonlyMap<string, Place> {
   const places = new Map<string, Place>();
@@ -39,7 +39,7 @@ function placesOf(text: string): ReadonlyMap<string, Place> {
     while (parsed === null && ++first < lines.length) {
       const next = lines[first] as string;
       statement += `\n${next}`;
-      // only these can be the end of a value of several lines
+      // only these can end a multi-line value
       if (/["'\]}]/.test(next)) parsed = attempt(statement);
     }
     if (parsed === null) break;
@@ -64,7 +64,7 @@ function attempt(text: string): Table | null {
   }
 }
 
-/** The path that a header opens; `counts` has how many tables each list of them has by now. */
+/** The path that a header opens; `counts` holds the current length of each array of tables. */
 function sectionOf(header: Table, counts: Map<string, number>): string {
   let path = "";
   let at: unknown = header;

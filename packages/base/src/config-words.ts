@@ -23,7 +23,7 @@ export function words<const W extends string>(
   return Type.Union(members, { ...options, also: { ...table.also, ...options.also } });
 }
 
-/** The words of a key; null when it is none of that kind. A union of literals is one. */
+/** The values that an enumerated key (or a union of literals) allows; null for other keys. */
 export function wordsOf(schema: TSchema): Words | null {
   const members = (schema["anyOf"] as readonly TSchema[] | undefined) ?? (typeof schema["const"] === "string" ? [schema] : []);
   if (members.length === 0 || !members.every((member) => typeof member["const"] === "string")) return null;

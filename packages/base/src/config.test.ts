@@ -45,7 +45,7 @@ describe("parseYaml", () => {
   });
 
   test.each(["[", "{a: ", "- ", "? "])("a file of nothing but %j is refused before it is parsed", (part) => {
-    expect(() => parseYaml(part.repeat(1_000_000), "deep.yaml")).toThrow("deep.yaml: more than 500 levels stand in each other");
+    expect(() => parseYaml(part.repeat(1_000_000), "deep.yaml")).toThrow("deep.yaml: more than 500 levels of nesting");
   });
   test("a bomb of aliases is refused", () => {
     const levels = ["a: &a [x,x,x,x,x,x,x,x,x,x]"];
@@ -115,7 +115,7 @@ describe("the key decides the type", () => {
       bytes: size({ default: 1, minimum: 1 }),
     });
     expect(readYaml(schema, "mode: ''\npool: 0\nbytes: 2kb", "f")).toEqual({ mode: "b", pool: 16, bytes: 2048 });
-    expect(() => readYaml(schema, "pool: -1", "f")).toThrow("f:1: pool: -1 is under the least value, 1");
+    expect(() => readYaml(schema, "pool: -1", "f")).toThrow("f:1: pool: -1 is below the minimum, 1");
   });
   test("a number over what can be counted stands for no end", () => {
     expect(readToml(keys, "limit = 9223372036854775807", "f").limit).toBe(Number.MAX_SAFE_INTEGER);
@@ -146,7 +146,7 @@ describe("a problem names file, line, key, value, and what would be right", () =
   test.each([
     ['# first\ncount: "3"', 't.yaml:2: count: "3" is text; write 3'],
     ["count: 010", 't.yaml:1: count: "010" begins with 0: write 10, or 8 if it was meant to be octal'],
-    ["count: 500", "t.yaml:1: count: 500 is over the greatest value, 100"],
+    ["count: 500", "t.yaml:1: count: 500 is above the maximum, 100"],
     ["text: a\n\nflag: maybe", 't.yaml:3: flag: "maybe" is neither true nor false'],
     ["flag: 0", "t.yaml:1: flag: 0 is neither true nor false; write false"],
     ["mode: slow", 't.yaml:1: mode: "slow" is none of none, fast'],
@@ -154,20 +154,20 @@ describe("a problem names file, line, key, value, and what would be right", () =
     ["txet: a", "t.yaml:1: txet: unknown key; do you mean `text`?"],
     ["named:\n  a:\n    txt: b\n    text: c", "t.yaml:3: named.a.txt: unknown key; do you mean `text`?"],
     ["named:\n  a: {}", "t.yaml:2: named.a.text: is required"],
-    ["text: [a]", 't.yaml:1: text: ["a"] is a list, not a text'],
+    ["text: [a]", 't.yaml:1: text: ["a"] is a list, not a string'],
     ["count: 1\ncount: 2", /^t\.yaml:2: .*unique/],
-    ["texts: 'x{1,2}'", 't.yaml:1: texts: "x{1,2}" is no list; write ["x{1,2}"]'],
+    ["texts: 'x{1,2}'", 't.yaml:1: texts: "x{1,2}" is not a list; write ["x{1,2}"]'],
     ["list: {text: a}", 't.yaml:1: list: {"text":"a"} is a table, not a list; write `- ` before it'],
-    ["texts: [*]", 't.yaml:1: alias cannot be an empty string; a text that begins with * needs quotes: write "*"'],
-    ["texts: [*ord]", 't.yaml:1: texts[0]: `*ord` stands for nothing here; a text that begins with * needs quotes: write "*ord"'],
-    ["text: \u201cpw\u201d", 't.yaml:1: text: has typographic quotes, which would be a part of it: write "'],
-    ["text:\u00a0a\ncount: 1", /^t\.yaml:\d: .*; there is a no-break space, or a wide one, where a plain one belongs$/],
-    ["```yaml\ntext: a\n```", /^t\.yaml:1: .*; take the line with ``` out$/],
-    ["text: a\n---\ntext: b", "t.yaml:2: `---` begins a second document; write a file for each"],
-    ["named: a", 't.yaml:1: named: "a" stands where a table of keys belongs'],
-    ["- text: a", 't.yaml: [{"text":"a"}] stands where a table of keys belongs'],
-    ["free: {password: #pw\n}", "t.yaml:1: free.password: has no value, for # begins a comment: a text with # needs quotes"],
-    ["text: !pw", 't.yaml:1: unresolved tag: !pw; a text that begins with ! needs quotes: write "!pw"'],
+    ["texts: [*]", 't.yaml:1: alias cannot be an empty string; a string that starts with * needs quotes: write "*"'],
+    ["texts: [*ord]", 't.yaml:1: texts[0]: `*ord` is an undefined alias; a string that starts with * needs quotes: write "*ord"'],
+    ["text: \u201cpw\u201d", 't.yaml:1: text: has typographic quotes, which would become part of the value: write "'],
+    ["text:\u00a0a\ncount: 1", /^t\.yaml:\d: .*; replace the no-break space or wide space with a plain one$/],
+    ["```yaml\ntext: a\n```", /^t\.yaml:1: .*; remove the line with ```$/],
+    ["text: a\n---\ntext: b", "t.yaml:2: `---` starts a second document; put each in its own file"],
+    ["named: a", 't.yaml:1: named: "a" is not a table of keys'],
+    ["- text: a", 't.yaml: [{"text":"a"}] is not a table of keys'],
+    ["free: {password: #pw\n}", "t.yaml:1: free.password: has no value, because # starts a comment; quote strings that contain #"],
+    ["text: !pw", 't.yaml:1: unresolved tag: !pw; a string that starts with ! needs quotes: write "!pw"'],
     ["text: @pw", /^t\.yaml:1: .*write "@pw"$/],
   ])("%j", (text, message) =>
     expect(told(() => readYaml(keys, text, "t.yaml"))).toEqual(typeof message === "string" ? message : expect.stringMatching(message)),
@@ -186,7 +186,7 @@ describe("a problem names file, line, key, value, and what would be right", () =
   test("no password is shown", () => {
     const schema = Type.Object({ list: Type.Array(Type.Unknown()), password: Type.String() });
     expect(told(() => readYaml(schema, "list: {password: pw}\npassword: [pw]", "t.yaml"))).toBe(
-      't.yaml:1: list: {"password":"******"} is a table, not a list; write `- ` before it; t.yaml:2: password: is no text; put it in quotes',
+      't.yaml:1: list: {"password":"******"} is a table, not a list; write `- ` before it; t.yaml:2: password: is not a string; put it in quotes',
     );
   });
   test("the line of a key can be asked for", () => {

@@ -1,8 +1,7 @@
 /**
- * Config files: text → value with places → checked shape. Products turn a `ConfigProblem` into their own coded error.
+ * Config files: text → value with positions → validated shape. Products turn a `ConfigProblem` into their own coded error.
  *
- * A problem names the file, the line, the key path, the value and what would be right. Bombs are refused: texts and what aliases in YAML
- * stand for are limited.
+ * A problem names the file, line, key path, value and correction. Input size and YAML alias expansion are limited.
  */
 import { Kind, type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 import { Value, ValueErrorType } from "@sinclair/typebox/value";
@@ -32,7 +31,7 @@ export { stringifyToml, Type };
 
 const textLimit = 4 * 1024 * 1024;
 
-/** The value of a YAML text by its shape: the type of a key decides how its value is read. Throws a `ConfigError` with every problem. */
+/** Parses YAML against a schema: each key's type decides how its value is read. Throws a `ConfigError` with every problem. */
 export function readYaml<T extends TSchema>(schema: T, text: string, file: string): Static<T> {
   return readDocument(schema, openYaml(text, file));
 }
@@ -42,7 +41,7 @@ export function readToml<T extends TSchema>(schema: T, text: string, file: strin
   return readDocument(schema, openToml(text, file));
 }
 
-/** A YAML or JSON text with its places, for programs with a table of keys of their own. */
+/** Parses YAML or JSON with positions, for programs that have their own key table. */
 export function openYaml(text: string, file: string): ConfigDocument {
   refuseHuge(text, file);
   return yamlDocument(text, file);
@@ -63,7 +62,7 @@ export function lineOf(yaml: string, path: string): number | undefined {
   }
 }
 
-/** The value of a YAML text, each scalar by its look. Duplicate keys, unknown tags and aliases that stand for too much are problems. */
+/** Parses YAML, inferring scalar types. Rejects duplicate keys, unknown tags and excessive alias expansion. */
 export function parseYaml(text: string, file: string): unknown {
   return openYaml(text, file).value;
 }
@@ -78,7 +77,7 @@ function refuseHuge(text: string, file: string): void {
     throw new ConfigError([{ file, path: "", kind: "syntax", message: `${text.length} characters are over the limit of ${textLimit}` }]);
 }
 
-/** The same for a value that is no text: of a request, of flags. The input is not changed. */
+/** The same for an already parsed value, such as a request or flags. Does not modify the input. */
 export function checkShape<T extends TSchema>(schema: T, value: unknown, file: string): Static<T> {
   return readDocument(schema, withoutPlaces(value, file));
 }
@@ -92,7 +91,7 @@ export function readDocument<T extends TSchema>(schema: T, document: ConfigDocum
   const problems: ConfigProblem[] = [];
   const report = (path: string, kind: ConfigProblem["kind"], message: string) => {
     const line = lineOfPath(document, path);
-    const shown = isSecretKey(path) && message !== "is required" ? "is no text; put it in quotes" : message;
+    const shown = isSecretKey(path) && message !== "is required" ? "is not a string; put it in quotes" : message;
     problems.push({ file, ...(line === undefined ? {} : { line }), path, kind, message: shown });
   };
   const top = document.value === null || document.value === undefined ? {} : document.value;
@@ -105,7 +104,7 @@ export function readDocument<T extends TSchema>(schema: T, document: ConfigDocum
       report(path, "unknown-key", meant === null ? "unknown key" : `unknown key; do you mean \`${meant}\`?`);
     } else if (error.type === ValueErrorType.ObjectRequiredProperty) report(path, "value", "is required");
     else if (error.type === ValueErrorType.Object)
-      report(path, "type", `${previewValue(error.value)} stands where a table of keys belongs`);
+      report(path, "type", `${previewValue(error.value)} is not a table of keys`);
     else {
       const kind =
         error.message.startsWith("Expected") && !/(greater|less|match|length|union value)/.test(error.message) ? "type" : "value";
@@ -141,7 +140,7 @@ function conform(schema: TSchema, value: unknown, path: string, document: Config
     return copy;
   }
   if (schema[Kind] === "Array" && !(typeof value === "string" && document.hasLists !== true && take !== null)) {
-    const right = typeof value === "object" ? "a table, not a list; write `- ` before it" : `no list; write [${previewValue(value)}]`;
+    const right = typeof value === "object" ? "a table, not a list; write `- ` before it" : `not a list; write [${previewValue(value)}]`;
     report(path, "type", `${previewValue(value)} is ${right}`);
     return [];
   }
@@ -150,12 +149,12 @@ function conform(schema: TSchema, value: unknown, path: string, document: Config
     return take({ value, typed: document.placeOf(path)?.typed });
   } catch (error) {
     if (!(error instanceof ValueRefusal)) throw error;
-    report(path, / (under|over) the (least|greatest) value|none of/.test(error.message) ? "value" : "type", error.message);
+    report(path, / (below the minimum|above the maximum)|none of/.test(error.message) ? "value" : "type", error.message);
     return value;
   }
 }
 
-/** Nothing where a word belongs, and 0 for a count that has none of it, leave the default. */
+/** An empty enumerated value, or 0 for a count that must be positive, selects the default. */
 function isUnset(schema: TSchema, value: unknown): boolean {
   if (value === 0) return schema["isZeroDefault"] === true;
   return value === "" && wordsOf(schema)?.words.includes("") === false;
@@ -178,7 +177,7 @@ function takerOf(schema: TSchema): ((given: Given) => unknown) | null {
     case "Array":
       return (schema["items"] as TSchema)[Kind] === "String" ? takeList : null;
     case "Union":
-      // What may be a text is one as it was typed.
+      // If a string is allowed, keep the value exactly as written.
       return (schema["anyOf"] as readonly TSchema[]).some((member) => member[Kind] === "String")
         ? ({ value, typed }) => typed ?? value
         : null;
@@ -194,7 +193,7 @@ function memberOf(schema: TSchema, key: string): TSchema | undefined {
   return Object.values((schema["patternProperties"] as TProperties | undefined) ?? {})[0];
 }
 
-/** The keys that stand beside the one at `pointer`. */
+/** The siblings of the key at `pointer`. */
 function parentOf(schema: TSchema, pointer: string): TProperties {
   let at: TSchema | undefined = schema;
   for (const part of partsOf(pointer).slice(0, -1))
@@ -202,7 +201,7 @@ function parentOf(schema: TSchema, pointer: string): TProperties {
   return (at?.["properties"] as TProperties | undefined) ?? {};
 }
 
-/** One problem a path: the validator reports a missing key twice, as missing and as of the wrong type. */
+/** One problem per path: the validator reports a missing key twice, as missing and as having the wrong type. */
 function distinctPaths(problems: readonly ConfigProblem[]): readonly ConfigProblem[] {
   const seen = new Set<string>();
   return problems.filter((problem) => !seen.has(problem.path) && seen.add(problem.path));

@@ -28,7 +28,7 @@ export class Semaphore {
           reject(signal?.reason);
         };
         signal?.addEventListener("abort", onAbort, { once: true });
-        this.#waiters.push(wake); // the one who releases hands its place over, so `held` does not change
+        this.#waiters.push(wake); // the slot passes directly to the next waiter, so `held` does not change
       });
     } else this.#held++;
     let released = false;
@@ -56,7 +56,7 @@ export class Backoff {
     this.#currentMs = options.minMs;
   }
 
-  /** The present wait, without moving on. */
+  /** The current delay, without advancing. */
   get currentMs(): number {
     return this.#options.jitter ? this.#currentMs * (0.5 + this.#draw() / 2) : this.#currentMs;
   }
@@ -69,7 +69,7 @@ export class Backoff {
   reset(): void {
     this.#currentMs = this.#options.minMs;
   }
-  /** The present wait; the next one is longer. */
+  /** Returns the current delay and increases the next one. */
   next(): number {
     const ms = this.currentMs;
     this.forward();

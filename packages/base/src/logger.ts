@@ -31,7 +31,7 @@ const noop = () => {};
 export const silentLogger: Logger = { debug: noop, info: noop, warn: noop, error: noop, fatal: noop, with: () => silentLogger };
 
 export function createLogger(options: {
-  /** A function is asked at each line: a level that changes while the process runs. */
+  /** A function is called for each line, so the level can change at runtime. */
   readonly level: LogLevel | (() => LogLevel);
   readonly format: "text" | "json";
   readonly sink: LogSink;

@@ -1,13 +1,10 @@
-/**
- * The work's result, or the signal's reason when that comes first: for work that takes no signal. What becomes of it after that is
- * nobody's concern, so it must hold nothing that has to be closed.
- */
+/** Races work that takes no signal against one. After an abort the work is abandoned, so it must not hold anything that needs closing. */
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
   const onAbort = () => aborted.reject(signal.reason);
   signal.addEventListener("abort", onAbort, { once: true });
   if (signal.aborted) onAbort();
-  work.catch(() => {}); // it may fail when nobody waits for it any more
+  work.catch(() => {}); // it may reject after it was abandoned
   try {
     return await Promise.race([aborted.promise, work]);
   } finally {

@@ -1,4 +1,4 @@
-/** Runs over the items, at most `limit` at a time; the first failure ends it when those under way are done. */
+/** Processes at most `limit` items at a time. After the first failure, waits for those in flight and rejects. */
 export async function forEachOf<T>(items: Iterable<T>, limit: number, run: (item: T) => Promise<void>): Promise<void> {
   const iterator = items[Symbol.iterator]();
   const failures: unknown[] = [];

@@ -1,4 +1,4 @@
-/** The client of the region store: raw keys, transactions, snapshots, and what keeps garbage from growing. */
+/** The region store's client: raw keys, transactions, snapshots and garbage collection. */
 import { CodedError, isAbort, type TlsFiles, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
 import { tikvpb } from "@skein/store/wire";
@@ -20,24 +20,24 @@ export interface KvClientOptions {
   /** `host:port` of placement drivers. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
-  /** Instead of one that the client opens, and closes, itself. */
+  /** Used instead of one that the client would open and close itself. */
   readonly pd?: PdClient;
 }
 
 export interface TransactOptions extends TransactionOptions {
-  /** How often a transaction that lost against another is repeated. Default 30. */
+  /** How often a transaction is retried after a conflict. Default 30. */
   readonly repeatsMax?: number;
 }
 
 export interface SnapshotOptions {
-  /** Ends its reads, which reject with the signal's reason. */
+  /** Cancels its reads, which reject with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Reads at any replica, and not at leaders alone: as right, and one more hop between stores. Default false. */
+  /** Reads from any replica, not just leaders. Equally consistent, but adds a hop between stores. Default false. */
   readonly byReplica?: boolean;
 }
 
 export interface GcResult {
-  /** What the placement driver took: it may hold back for others, and never goes back. */
+  /** The safe point that the placement driver accepted. Other services may hold it back, and it never decreases. */
   readonly safePoint: bigint;
   readonly locksSettled: number;
 }
@@ -45,47 +45,48 @@ export interface GcResult {
 /** A store as this client sees it. */
 export interface StoreHealth {
   readonly address: string;
-  /** Whether the last that was heard of it was an answer. */
+  /** Whether the last contact succeeded. */
   readonly isHealthy: boolean;
   /** Requests that wait for answers. */
   readonly load: number;
 }
 
 /**
- * One cluster. Keys and values are bytes, timestamps the placement driver's: milliseconds since 1970 in all but the lowest 18 bits. What
- * moves (leaders, regions, stores) is followed, and waits are repeated until the patience of a call is over: calls then reject with
- * `timedOut`, whose cause is the last refusal. Errors are `kvErrors`, `pdClientErrors`, the reason of a signal,
- * or a TypeError or RangeError for an invalid argument.
+ * A client for one cluster. Keys and values are bytes. Timestamps come from the placement driver: Unix milliseconds, shifted left by 18
+ * bits. Calls follow leader, region and store changes and retry until their timeout, then reject with `timedOut`, whose cause is the last
+ * error. Errors are `kvErrors`, `pdClientErrors`, a signal's reason, or a TypeError or RangeError for an invalid argument.
  */
 export interface KvStoreClient extends AsyncDisposable {
-  /** Keys without transactions; in a cluster, one or the other is used. */
+  /** Non-transactional keys. Do not mix them with transactions in one cluster. */
   raw(options?: RawOptions): RawClient;
-  /** A transaction that reads as of now. Whoever began it ends it, by `commit` or `rollback`. */
+  /** Begins a transaction at the current timestamp. The caller must `commit` or `rollback`. */
   begin(options?: TransactionOptions): Promise<Transaction>;
-  /** Runs in a transaction that is committed after it, or rolled back when it throws; anew when it lost against another. */
+  /** Runs a function in a transaction: commits if it returns, rolls back if it throws, and retries after a conflict. */
   transact<T>(run: (transaction: Transaction) => Promise<T>, options?: TransactOptions): Promise<T>;
   /** At a timestamp; default: now. Rejects with `tooOld` for one before the safe point. */
   snapshot(timestamp?: bigint, options?: SnapshotOptions): Promise<Snapshot>;
-  /** Larger than all that were given before the call, to anybody. */
+  /** A timestamp greater than any issued to any client before the call. */
   timestamp(): Promise<bigint>;
   /** Splits regions at the keys; resolves when the stores have done it. */
   split(keys: readonly Uint8Array[], options?: { readonly isRaw?: boolean }): Promise<void>;
-  /** Settles all locks before `safePoint`, then tells the placement driver that older versions may be removed. */
+  /** Resolves all locks before `safePoint`, then tells the placement driver that older versions may be removed. */
   gc(safePoint: bigint): Promise<GcResult>;
   /** The stores that it has talked to. */
   stores(): readonly StoreHealth[];
   /** Waits for the background work of calls that have returned. */
   settled(): Promise<void>;
-  /** Waits as `settled` does; what is still asked for rejects with `closed`. */
+  /** Waits like `settled`; outstanding calls reject with `closed`. */
   close(): Promise<void>;
 }
 
-/** With the placement driver, for those who ask it for more. */
+/** Also exposes the placement driver's client. */
 export interface KvClient extends KvStoreClient {
   readonly pd: PdClient;
 }
 
-/** The placement driver gives no ids for a region that it has not heard of yet: a second or two, or it is another reason. */
+/**
+ * The placement driver allocates no ids for a region until it is reported, which takes a second or two. Longer failures have another cause.
+ */
 const splitRefusalsMax = 6;
 
 /** Opens no connection before the first call, so that call reports an unreachable cluster. */
@@ -107,9 +108,9 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
     background: (work) => {
       const watched = work
         .catch((error: unknown) => {
-          // Whoever meets the locks that stayed settles them.
+          // The next transaction to meet these locks resolves them.
           if (!isAbort(error) && !kvErrors.closed.is(error))
-            world.log.warn("locks of a transaction stay behind", { error: error instanceof CodedError ? error.detail : String(error) });
+            world.log.warn("a transaction's locks were left behind", { error: error instanceof CodedError ? error.detail : String(error) });
         })
         .finally(() => background.delete(watched));
       background.add(watched);
@@ -179,7 +180,7 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
           const answer = await (isRaw ? rawRequests : requests).call(region, tikvpb.tikv.methods.SplitRegion, request, patience);
           if (answer === moved) return group;
           if (answer.errors.length > 0) {
-            refused = kvErrors.refused(["a split", answer.errors[0]?.abort || "for no reason"]);
+            refused = kvErrors.refused(["a split", answer.errors[0]?.abort || "no reason given"]);
             return group;
           }
           regions.learn(answer.regions, region.replicas[region.leader]?.storeId ?? 0);

@@ -1,4 +1,4 @@
-/** `skein/kvclient`: the client for those who install Skein. They have no World to give; it takes Node's. */
+/** `skein/kvclient`: the entry point of the npm package, which supplies Node's World. */
 import { nodeWorld, type TlsFiles } from "@skein/base";
 import { createKvClient, type KvStoreClient } from "./kv-client.ts";
 

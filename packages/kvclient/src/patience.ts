@@ -1,4 +1,4 @@
-/** Waiting before something is tried again: how long depends on why; how long in all is the caller's budget. */
+/** Retry backoff. Each delay depends on the cause; the caller's budget limits the total. */
 import type { World } from "@skein/base";
 import { kvErrors } from "./errors.ts";
 
@@ -12,11 +12,11 @@ const curves = {
   region: { firstMs: 2, longestMs: 500 },
   /** A store does not answer. */
   store: { firstMs: 20, longestMs: 1500 },
-  /** A store says that it has too much to do. */
+  /** A store reports that it is busy. */
   busy: { firstMs: 50, longestMs: 3000 },
   /** The placement driver had no answer. */
   placement: { firstMs: 50, longestMs: 2000 },
-  /** A lock of another transaction stands in the way of a reader. */
+  /** Another transaction's lock is blocking a read. */
   lockFast: { firstMs: 2, longestMs: 1000 },
   /** … of a writer. */
   lock: { firstMs: 10, longestMs: 2000 },
@@ -54,10 +54,10 @@ export class Patience {
     this.signal.throwIfAborted();
   }
 
-  /** Waits no longer than until the signal aborts: then it rejects with the signal's reason, and what becomes of the work is not known. */
+  /** Rejects with the signal's reason as soon as it aborts; the outcome of the work is then unknown. */
   async race<T>(work: Promise<T>): Promise<T> {
     const { signal } = this;
-    // The client's own end ends its connections, and with them all that waits for an answer.
+    // Closing the client closes its connections, which rejects all pending requests.
     if (!ofCallers.has(signal)) return work;
     const { promise, reject } = Promise.withResolvers<never>();
     const stop = () => reject(signal.reason as Error);
@@ -94,7 +94,7 @@ export class Patience {
   }
 }
 
-/** Signals of which callers have a part. */
+/** Signals that include a caller's signal. */
 const ofCallers = new WeakSet<AbortSignal>();
 
 /** Aborts with the first of them. */

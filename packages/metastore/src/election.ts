@@ -48,7 +48,7 @@ export async function campaign(
   try {
     await waitForOlder(store, folder(options.prefix), key, revision, signal);
   } catch (error) {
-    // Whoever gives up must not lead later. If this fails too, the lease's end deletes the key.
+    // A candidate that gives up must not win later. If this fails too, the key expires with the lease.
     await store.delete({ key }).catch(() => {});
     throw error;
   }

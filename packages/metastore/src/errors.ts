@@ -47,13 +47,13 @@ export const metastoreErrors = {
     ...metastore,
     code: 61008,
     message: (endpoints: string) => `the metadata store at ${endpoints} cannot be reached`,
-    workaround: "Please check that a majority of its members runs and that the addresses are right.",
+    workaround: "Please check that a majority of its members are running and that the addresses are correct.",
   }),
   /** The request was sent and no answer came: it may or may not have been carried out. */
   outcomeUnknown: define({
     ...metastore,
     code: 61009,
-    message: (request: string) => `no answer to ${request} from the metadata store, it may have been carried out`,
+    message: (request: string) => `no answer to ${request} from the metadata store; it may have taken effect`,
     workaround: "Please read the state before trying again.",
   }),
   closed: define({ ...metastore, code: 61010, level: "medium", message: () => "the metadata store is closed" }),
@@ -63,7 +63,7 @@ export const metastoreErrors = {
     message: (path: string) => `the metadata file ${path} is used by another process`,
     workaround: "Please stop the other process, or give this one a data-dir of its own.",
   }),
-  /** After a failed write or sync nothing more is taken: what is on disk must be read anew. */
+  /** After a failed write or sync, all requests are rejected until the file is reopened. */
   storageFailed: define({
     ...metastore,
     code: 61012,

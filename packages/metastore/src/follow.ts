@@ -4,12 +4,12 @@ import { Backoff, unlessAborted } from "@skein/base";
 import { metastoreErrors } from "./errors.ts";
 import type { KeySelection, KeyValue, Metastore, Revision, WatchEvent } from "./metastore.ts";
 
-/** Either all that is there, or what has changed since the step before. */
+/** Either the full contents or the changes since the previous step. */
 export type FollowStep =
   | { readonly kind: "content"; readonly items: readonly KeyValue[]; readonly revision: Revision }
   | { readonly kind: "changes"; readonly events: readonly WatchEvent[]; readonly revision: Revision };
 
-/** Ends when the signal aborts. A store that is away is waited for; every other error is thrown. */
+/** Ends when the signal aborts. Waits while the store is unavailable, and throws any other error. */
 export async function* follow(
   world: World,
   store: Metastore,

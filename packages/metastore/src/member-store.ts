@@ -13,7 +13,7 @@ import { type EtcdMember, startEtcdMember } from "./etcd/etcd-member.ts";
 import type { Metastore } from "./metastore.ts";
 import { openMetastore } from "./open-metastore.ts";
 
-/** Who the member is, where its data lies, and with whom it is. URLs are `http://host:port`. */
+/** A member's identity, data folder and peers. URLs are `http://host:port`. */
 export interface MemberStoreOptions {
   readonly name: string;
   readonly dataDir: string;
@@ -31,7 +31,7 @@ export interface MemberStoreOptions {
   readonly requestBytesMax: number;
   /** What the files hold, and where they are. */
   readonly tls: { readonly files: TlsFiles; readonly ca: string; readonly cert: string; readonly key: string } | null;
-  /** Common names that other members may have; of several etcd takes the first only. */
+  /** Common names allowed for other members; etcd uses only the first. */
   readonly allowedCommonNames: readonly string[];
   /** Further flags of etcd, without dashes. */
   readonly flags: Readonly<Record<string, string>>;
@@ -40,9 +40,9 @@ export interface MemberStoreOptions {
   readonly errors: {
     readonly startFailed: (cause: unknown) => Error;
     readonly joinFailed: (problem: string, cause?: unknown) => Error;
-    /** The problem of a name that a member has already, whose data is not here. */
+    /** The error for a name that belongs to an existing member whose data is not here. */
     readonly takenText: string;
-    /** The problem of a cluster where another member has been added and has not come yet. */
+    /** The error for a cluster in which another member was added but has not started. */
     readonly unfinishedText: string;
   };
 }

@@ -18,7 +18,7 @@ export type LeaseId = bigint;
 export interface KeyValue {
   readonly key: string;
   readonly value: Uint8Array;
-  /** Revision of the write that made the key exist. */
+  /** The revision at which the key was created. */
   readonly createRevision: Revision;
   /** Revision of the last write. */
   readonly modRevision: Revision;
@@ -36,7 +36,7 @@ export interface RangeOptions {
   readonly limit?: number;
   /** As the store was then; throws `compacted` when that is gone. */
   readonly revision?: Revision;
-  /** Key order unless said; the order of creation shows who came first. */
+  /** Key order by default; creation order shows which came first. */
   readonly sortBy?: "key" | "createRevision";
   readonly descending?: boolean;
   /** Leaves `value` empty. */
@@ -65,13 +65,13 @@ export type Comparison =
   | { readonly key: string; readonly target: "lease"; readonly is: CompareOperator; readonly value: LeaseId };
 export type CompareOperator = "=" | "!=" | "<" | ">";
 
-/** What a transaction does. `previous` asks for what stood there before. */
+/** One operation of a transaction. `previous` returns the old value. */
 export type Operation =
   | { readonly op: "put"; readonly key: string; readonly value: Uint8Array | string; readonly lease?: LeaseId; readonly previous?: boolean }
   | { readonly op: "delete"; readonly select: KeySelection; readonly previous?: boolean }
   | { readonly op: "range"; readonly select: KeySelection; readonly options?: RangeOptions };
 
-/** Results stand in the order of the operations that ran. */
+/** Results are in the order of the operations that ran. */
 export type OperationResult =
   | { readonly op: "put"; readonly previous: KeyValue | null }
   | { readonly op: "delete"; readonly deleted: number; readonly previous: readonly KeyValue[] }
@@ -117,20 +117,20 @@ export interface WatchOptions {
   readonly onReady?: (revision: Revision) => void;
 }
 
-/** A time after which keys are deleted, unless it is begun anew. */
+/** A time to live for keys, which are deleted unless it is renewed. */
 export interface LeaseInfo {
   readonly id: LeaseId;
   /** Seconds granted; a store may grant more than was asked. */
   readonly ttlSeconds: number;
 }
 
-/** A lease with the time that is left of it, and its keys. */
+/** A lease with its remaining time and its keys. */
 export interface LeaseState extends LeaseInfo {
   readonly remainingSeconds: number;
   readonly keys: readonly string[];
 }
 
-/** The store itself: what it is, how far it is, and how large on disk. */
+/** The store's kind, revision and size on disk. */
 export interface MetastoreStatus {
   readonly kind: "embedded" | "etcd";
   readonly version: string;
@@ -156,7 +156,7 @@ export interface Metastore extends AsyncDisposable {
   /** Drops history older than `revision`. */
   compact(revision: Revision): Promise<void>;
   grantLease(ttlSeconds: number, id?: LeaseId): Promise<LeaseInfo>;
-  /** Starts the lease's time anew. Throws `leaseNotFound` when it has expired. */
+  /** Renews the lease. Throws `leaseNotFound` if it has expired. */
   keepAliveLease(id: LeaseId): Promise<LeaseInfo>;
   /** Deletes the lease and its keys in one revision. */
   revokeLease(id: LeaseId): Promise<void>;

@@ -9,7 +9,7 @@ import type { Metastore } from "./metastore.ts";
  */
 export type MetastoreLocation = ({ readonly kind: "embedded" } & EmbeddedOptions) | ({ readonly kind: "etcd" } & EtcdOptions);
 
-/** Rejects with `inUse`, `storageFailed` (embedded). An etcd that is away is found at the first call. */
+/** An embedded store rejects with `inUse` or `storageFailed`. An unreachable etcd is reported by the first call. */
 export async function openMetastore(world: World, location: MetastoreLocation): Promise<Metastore> {
   return location.kind === "embedded" ? openEmbeddedMetastore(world, location) : openEtcdMetastore(world, location);
 }

@@ -11,8 +11,8 @@ export interface Session extends AsyncDisposable {
   readonly lease: LeaseId;
   readonly ttlSeconds: number;
   /**
-   * On the World's monotonic clock: until then the lease holds for sure. A process that was frozen finds out by looking before it acts;
-   * `lost` may come after what had arrived meanwhile.
+   * The monotonic time until which the lease is certainly valid. Check it before acting: after a freeze, queued input may be handled before
+   * `lost` aborts.
    */
   readonly deadlineMs: number;
   /** Aborts when the lease is gone, may be gone, or is about to be revoked by `close`. Its reason is the error. */
@@ -21,12 +21,12 @@ export interface Session extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** A store that is away, perhaps for good, must not hold up a shutdown. */
+/** An unreachable store must not delay a shutdown. */
 const revokeMs = 500;
 
 /**
- * Grants a lease and keeps it: a keep-alive each third of its time, tried again each second while the store is away. `signal` ends the
- * wait for the grant; what is granted after that expires.
+ * Grants a lease and renews it every third of its TTL, retrying each second while the store is unreachable. `signal` cancels the wait for
+ * the grant; a lease granted after that expires.
  */
 export async function openSession(
   world: World,

@@ -223,7 +223,7 @@ async function initialise(
   options.signal?.throwIfAborted();
   if (result.code !== 0) {
     const said = `${result.stdout}${result.stderr}`.trimEnd().split("\n").slice(-20).join("\n");
-    throw serverErrors.startFailed([initialiser.command, `making a data folder ended with code ${result.code}`, said]);
+    throw serverErrors.startFailed([initialiser.command, `initialising the data folder failed with exit code ${result.code}`, said]);
   }
   await world.disk.remove(join(dataFolder, "auto.cnf")); // the server's identity: every copy needs its own
 }

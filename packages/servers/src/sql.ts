@@ -1,4 +1,4 @@
-/** A plain client of its own, so that what is checked is not checked with the code under test. */
+/** An independent SQL client, so that results are not checked with the code under test. */
 import { isUtf8 } from "node:buffer";
 import { type Connection, createConnection, type RowDataPacket } from "mysql2/promise";
 

@@ -58,7 +58,7 @@ export const storeErrors = {
   /** A warning. These upstream TiKV options configure parts that work differently here. */
   idleOptions: server(
     72308,
-    (file: string, keys: string) => `${file}: without effect in this store: ${keys}`,
+    (file: string, keys: string) => `${file}: ignored by this store: ${keys}`,
     "Nothing needs to be done. docs/region-store/configuration.md describes what this store does instead.",
   ),
   /** By checksums: what the store would read from there may be wrong. */

@@ -1,6 +1,6 @@
 /**
- * Commands as data, and the command line that they make: flags may stand anywhere, `-s a,b -s c`, `--flag=value`, `-xvalue`; what follows
- * a flag that takes a value is that value and no command. Messages and help have the layout of the upstream tools, which scripts and users expect.
+ * Declarative commands and their parser. Flags may appear anywhere: `-s a,b -s c`, `--flag=value`, `-xvalue`. The word after a flag that
+ * takes a value is never a command. Messages and help follow the layout of the upstream tools, which scripts and users expect.
  */
 export interface Flag {
   /** Without dashes. */
@@ -12,7 +12,7 @@ export interface Flag {
   readonly isHidden?: boolean;
 }
 
-/** What parsing and help need of a command; programs add what their commands get. */
+/** The part of a command that parsing and help need; each program adds its own handler. */
 export interface CommandShape {
   /** As it is typed after the parent's name: `check-task <config-file> [--error count]`. */
   readonly usage: string;
@@ -20,11 +20,11 @@ export interface CommandShape {
   /** Whole lines, as somebody would type them; shown by `--help`. */
   readonly examples?: readonly string[];
   readonly aliases?: readonly string[];
-  /** What to use instead; such a command is in no list. */
+  /** What to use instead. Deprecated commands are not listed. */
   readonly deprecated?: string;
   readonly isHidden?: boolean;
   readonly flags?: readonly Flag[];
-  /** Flags for all commands below, too. */
+  /** Flags that subcommands inherit. */
   readonly persistentFlags?: readonly Flag[];
   readonly subcommands?: readonly CommandShape[];
   /** Without one, it is a group and prints its help. */
@@ -36,7 +36,7 @@ export type FlagValues = ReadonlyMap<string, string | readonly string[]>;
 /** A mistake in the line itself. */
 export class CommandLineError extends Error {
   override readonly name = "CommandLineError";
-  /** The command whose usage helps, from the root on; empty where none does. */
+  /** The path to the command whose usage should be shown; empty if there is none. */
   readonly path: readonly CommandShape[];
   constructor(text: string, path: readonly CommandShape[] = []) {
     super(text);
@@ -45,14 +45,14 @@ export class CommandLineError extends Error {
 }
 
 export interface ParsedLine<Command extends CommandShape> {
-  /** From the root on; the last one is meant. */
+  /** The path from the root to the selected command. */
   readonly path: readonly Command[];
   readonly args: readonly string[];
   readonly flags: FlagValues;
   readonly isHelp: boolean;
 }
 
-/** Throws `CommandLineError`. A word that no command has is an argument. */
+/** Throws `CommandLineError`. A word that matches no command is an argument. */
 export function parseLine<Command extends CommandShape>(root: Command, argv: readonly string[]): ParsedLine<Command> {
   const path: Command[] = [root];
   const args: string[] = [];

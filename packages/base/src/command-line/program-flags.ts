@@ -16,7 +16,7 @@ export interface ParsedFlags {
   readonly rest: readonly string[];
 }
 
-/** Thrown for a flag that is not known or has no good value. */
+/** Thrown for an unknown flag or an invalid value. */
 export class FlagError extends Error {
   override readonly name = "FlagError";
 }

@@ -1,4 +1,4 @@
-/** The terminal of a console's process: what its launcher gives to it. */
+/** The terminal that a launcher passes to a console program. */
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
@@ -6,9 +6,9 @@ export interface Terminal {
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** A person sits at standard input. */
+  /** Standard input is interactive. */
   readonly isTerminal: boolean;
-  /** Lines of standard input; asks with `prompt` where a person sits there, who can go back to `earlier` lines (oldest first). */
+  /** Reads lines from standard input. If it is interactive, shows `prompt` and offers `earlier` (oldest first) as history. */
   readonly lines: (prompt: string, earlier?: readonly string[]) => AsyncIterable<string>;
 }
 
@@ -19,7 +19,7 @@ export function terminalOf(streams: {
   readonly env: Readonly<Record<string, string | undefined>>;
 }): Terminal {
   const isTerminal = streams.stdin.isTTY === true;
-  // Whoever reads may have seen enough (`pd-ctl store | head`): that is no failure of ours.
+  // A reader that closes the pipe early (`pd-ctl store | head`) is not an error.
   for (const stream of [streams.stdout, streams.stderr])
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (error.code !== "EPIPE") throw error;

@@ -3,12 +3,12 @@ export class AssertionError extends Error {
   override name = "AssertionError";
 }
 
-/** Holds or the process is wrong about its own state: stays on in production. */
+/** Checks an internal invariant. Stays enabled in production. */
 export function assert(condition: unknown, what: string): asserts condition {
   if (!condition) throw new AssertionError(what);
 }
 
 /** Ends a `switch` over a union: a new member does not compile until it is handled. */
 export function assertNever(value: never): never {
-  throw new AssertionError(`a case is not handled: ${JSON.stringify(value)}`);
+  throw new AssertionError(`unhandled case: ${JSON.stringify(value)}`);
 }

@@ -8,12 +8,12 @@
 
 declare global {
   interface Uint8Array<TArrayBuffer extends ArrayBufferLike> {
-    /** @deprecated It copies, but of a Buffer it is a view: take `copyBytes` of base for a copy, `subarray` for a view. */
+    /** @deprecated Copies a Uint8Array but aliases a Buffer. Use `copyBytes` for a copy, or `subarray` for a view. */
     slice(start?: number, end?: number): Uint8Array<ArrayBuffer>;
   }
 }
 
-/** Bytes of the caller's own: they neither change with the original nor keep the memory it is a part of. */
+/** An independent copy, which does not keep the source's backing buffer alive. */
 export function copyBytes(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array<ArrayBuffer> {
   return new Uint8Array(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end));
 }
@@ -224,7 +224,7 @@ export class ByteWriter {
   view(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }
-  /** What was written so far, as bytes of the caller's own. */
+  /** A copy of what has been written so far. */
   take(): Uint8Array {
     return copyBytes(this.#buffer, 0, this.#length);
   }
@@ -233,7 +233,7 @@ export class ByteWriter {
   }
 }
 
-/** Byte by byte; of two that begin alike the shorter one comes first. A loop: on short keys it beats a call into native code. */
+/** Lexicographic order; a prefix sorts first. On short keys, a loop beats a call into native code. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {

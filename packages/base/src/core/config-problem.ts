@@ -2,7 +2,7 @@
 
 export interface ConfigProblem {
   readonly file: string;
-  /** From 1; absent when the value comes from somewhere else than a file, or the key is not there. */
+  /** 1-based; absent if the value does not come from a file or the key is missing. */
   readonly line?: number;
   /** `purge.interval`, `mysql-instances[0].source-id`; "" when the text itself cannot be read. */
   readonly path: string;

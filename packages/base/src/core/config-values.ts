@@ -1,17 +1,17 @@
 /**
- * Single values of configuration files. The key decides the type, not the look of the value: each function takes what a person may
- * mean by it in one way only, and refuses the rest with what to write. The place is added by who knows it.
+ * Coerces individual configuration values. The key decides the type. Each function accepts unambiguous spellings and rejects the rest with
+ * a suggested correction; the caller adds the position.
  */
 import { parseDuration } from "./duration.ts";
 import { parseSize } from "./size.ts";
 
 export interface Given {
   readonly value: unknown;
-  /** As it stands in the file, when that is known and no quotes are around it: `012345`, where the value is 12345. */
+  /** The unquoted source text, if known: `012345` for the value 12345. */
   readonly typed?: string | undefined;
 }
 
-/** Why a value is not taken: `"3" is text; write 3`. */
+/** Why a value was rejected: `"3" is text; write 3`. */
 export class ValueRefusal extends Error {
   override readonly name = "ValueRefusal";
 }
@@ -24,7 +24,7 @@ export interface Range {
 export function takeText({ value, typed }: Given): string {
   if (typeof value === "string") return value;
   if (typed !== undefined && value !== null) return typed;
-  return refuse(value, isScalar(value) ? `is ${kindOf(value)}; write ${JSON.stringify(String(value))}` : `is ${kindOf(value)}, not a text`);
+  return refuse(value, isScalar(value) ? `is ${kindOf(value)}; write ${JSON.stringify(String(value))}` : `is ${kindOf(value)}, not a string`);
 }
 
 const booleans: Readonly<Record<string, boolean>> = { true: true, yes: true, on: true, false: false, no: false, off: false };
@@ -36,7 +36,7 @@ export function takeBoolean({ value }: Given): boolean {
   return refuse(value, `is neither true nor false${value === 0 || value === 1 ? `; write ${value === 1}` : ""}`);
 }
 
-/** Whole numbers that are too great for a counter stand for "without end". */
+/** Integers too large for a counter mean "unlimited". */
 export function takeInteger({ value, typed }: Given, range: Range = {}): number {
   if (typeof value === "bigint") {
     const nearest = value > 0n ? Number.MAX_SAFE_INTEGER : Number.MIN_SAFE_INTEGER;
@@ -90,17 +90,14 @@ export function takeWord<W extends string>({ value, typed }: Given, { words, als
   return found ?? refuse(value, `is none of ${words.map((word) => (word === "" ? '""' : word)).join(", ")}`);
 }
 
-/** A list, or its members with commas in one text; blanks around them do not count. */
+/** A list, or a comma-separated string. Items are trimmed. */
 export function takeList({ value }: Given): readonly string[] {
   const list = typeof value === "string" ? value.split(",") : value;
-  if (!Array.isArray(list)) return refuse(value, "is not a list of texts");
+  if (!Array.isArray(list)) return refuse(value, "is not a list of strings");
   return list.map((item: unknown) => takeText({ value: item }).trim()).filter((item) => item !== "");
 }
 
-/**
- * `host:port`, of one that is to be reached: without a scheme, and without a host it is this machine. "" is none. `port`: for an address
- * that has none.
- */
+/** A `host:port` to connect to. The scheme is dropped, the host defaults to this machine and the port to `port`. "" means unset. */
 export function takeAddress(given: Given, { port }: { readonly port?: number } = {}): string {
   const text = takeText(given)
     .trim()
@@ -115,12 +112,12 @@ export function takeAddress(given: Given, { port }: { readonly port?: number } =
 }
 
 function inRange(value: unknown, number: number, { min, max }: Range, shown: (limit: number) => string = String): number {
-  if (min !== undefined && number < min) refuse(value, `is under the least value, ${shown(min)}`);
-  if (max !== undefined && number > max) refuse(value, `is over the greatest value, ${shown(max)}`);
+  if (min !== undefined && number < min) refuse(value, `is below the minimum, ${shown(min)}`);
+  if (max !== undefined && number > max) refuse(value, `is above the maximum, ${shown(max)}`);
   return number;
 }
 
-/** A number in quotes, or with marks between its digits. */
+/** A quoted number, or one with digit separators. */
 function numberHint(value: unknown): string | null {
   const digits = typeof value === "string" ? value.trim().replace(/(?<=\d)[_,'](?=\d{3}\b)/g, "") : "";
   return /^[-+]?\d+(\.\d+)?$/.test(digits) ? `is text; write ${Number(digits)}` : null;
@@ -134,7 +131,7 @@ function kindOf(value: unknown): string {
   if (value === null) return "nothing";
   if (typeof value === "number" || typeof value === "bigint") return "a number";
   if (typeof value === "boolean") return "true or false";
-  return Array.isArray(value) ? "a list" : typeof value === "object" ? "a table" : "a text";
+  return Array.isArray(value) ? "a list" : typeof value === "object" ? "a table" : "a string";
 }
 
 function refuse(value: unknown, why: string): never {

@@ -16,7 +16,7 @@ export interface ErrorDefinition<Args extends readonly unknown[]> {
   readonly level: ErrorLevel;
   /** What happened, from the arguments that name the thing it happened to. */
   readonly message: (...args: Args) => string;
-  /** The next step of the person who reads it. */
+  /** What the reader should do next. */
   readonly workaround?: string;
 }
 

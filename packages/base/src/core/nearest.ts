@@ -1,4 +1,4 @@
-/** The word that was most likely meant, for a word that is not known; null when none is near. */
+/** The closest match for a misspelt word; null if nothing is close. */
 export function nearestWord(word: string, known: Iterable<string>): string | null {
   const plain = (text: string) => text.toLowerCase().replaceAll("_", "-");
   const given = plain(word);
@@ -11,7 +11,7 @@ export function nearestWord(word: string, known: Iterable<string>): string | nul
   return best;
 }
 
-/** Letters to add, drop, change or swap; `limit` when it is that or more. */
+/** Edit distance, including transpositions, capped at `limit`. */
 function editDistance(a: string, b: string, limit: number): number {
   if (Math.abs(a.length - b.length) >= limit) return limit;
   let [before, last] = [[] as number[], Array.from({ length: b.length + 1 }, (_each, at) => at)];

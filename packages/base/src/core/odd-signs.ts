@@ -1,18 +1,18 @@
-/** Signs that look like others: what editors, mails and web pages put in the place of blanks and quotes. */
+/** Lookalike characters that editors, mail clients and web pages substitute for spaces and quotes. */
 
-/** What a person cannot see in a line that cannot be read, as the end of a sentence; "" when there is nothing. */
+/** A hint about hard-to-see characters, to append to a syntax error; "" if there are none. */
 export function oddSignHint(text: string, line: number): string {
-  // what is odd in a line may be noticed in the next one
+  // the parser may not notice until the next line
   const lines = text
     .split("\n")
     .slice(Math.max(0, line - 2), line)
     .join("\n");
-  if (/[\u00a0\u202f\u2007\u3000]/.test(lines)) return "; there is a no-break space, or a wide one, where a plain one belongs";
+  if (/[\u00a0\u202f\u2007\u3000]/.test(lines)) return "; replace the no-break space or wide space with a plain one";
   if (/[\u201c-\u201f\u2018-\u201b]/.test(lines)) return '; there are typographic quotes: write "';
-  return /^\s*```/m.test(lines) ? "; take the line with ``` out" : "";
+  return /^\s*```/m.test(lines) ? "; remove the line with ```" : "";
 }
 
-/** `“pw”`: quotes that are part of the text, and were hardly meant to be. */
+/** `“pw”`: the quotes would become part of the value, which is almost certainly unintended. */
 export function isTypographicallyQuoted(text: string): boolean {
   return /^[\u201c-\u201f\u2018-\u201b][^]*[\u201c-\u201f\u2018-\u201b]$/.test(text);
 }

@@ -1,4 +1,4 @@
-/** Chance from a seed: the same seed and the same stream name give the same draws, whatever other streams do. */
+/** Seeded randomness: the same seed and stream name give the same numbers, regardless of other streams. */
 export interface Random {
   /** A stream of its own: its draws do not shift those of this one. */
   fork(name: string): Random;

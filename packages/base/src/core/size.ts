@@ -2,7 +2,7 @@
 
 const units = "KMGTPE";
 
-/** Bytes, or null when the text is no size. */
+/** Bytes, or null if the text is not a size. */
 export function parseSize(text: string): number | null {
   const match = /^\s*(\d+(?:\.\d+)?)\s*(?:([KMGTPE])i?B?|B(?:ytes?)?)?\s*$/i.exec(text);
   if (match === null) return null;

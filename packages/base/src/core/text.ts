@@ -1,6 +1,6 @@
 /**
- * The bytes of a user's text file as text, the same for all programs: UTF-8, or UTF-16 when its byte-order mark says so. Lines end with
- * `\n` afterwards, whatever they ended with. Other bytes are refused: a wrong guess of a code page would be a misread that nobody sees.
+ * Decodes a user's text file as UTF-8, or as UTF-16 if it has that byte-order mark, and normalises line endings to `\n`. Other encodings
+ * are rejected, because a wrongly guessed code page would corrupt values silently.
  */
 import { assert } from "./assert.ts";
 import { ConfigError } from "./config-problem.ts";
@@ -30,7 +30,7 @@ export function decodeText(bytes: Uint8Array, file: string): string {
   return refuse(lines.slice(0, zero).split("\n").length, "the file has a zero byte, as UTF-16 without a byte-order mark does");
 }
 
-/** Certificates and keys in PEM: as text when they are, and otherwise as they are, for comments between the blocks may have any bytes. */
+/** Decodes a PEM file as text if possible and otherwise leaves it as is, since comments between blocks may contain any bytes. */
 export function decodePem(bytes: Uint8Array, file: string): string {
   if (markedEncoding(bytes) !== null) return decodeText(bytes, file);
   const text = new TextDecoder().decode(bytes);
@@ -48,7 +48,7 @@ function markedEncoding(bytes: Uint8Array): "utf-16le" | "utf-16be" | "UTF-32" |
   return a === 0xfe && b === 0xff ? "utf-16be" : null;
 }
 
-/** Of bytes that are no UTF-8. A line feed is never a part of another character there, so lines can be looked at one by one. */
+/** Locates invalid UTF-8. A line feed is never part of another character, so lines can be checked one by one. */
 function firstWrongByte(bytes: Uint8Array): { readonly line: number; readonly before: string; readonly byte: number } {
   let [line, start] = [1, 0];
   for (; ; line++) {
@@ -61,7 +61,7 @@ function firstWrongByte(bytes: Uint8Array): { readonly line: number; readonly be
   }
 }
 
-/** The first byte of the first character that is none; -1 when all are. */
+/** The offset of the first invalid character, or -1. */
 function wrongByteOf(line: Uint8Array): number {
   if (isUtf8(line)) return -1;
   let length = 0;

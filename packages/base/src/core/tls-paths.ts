@@ -1,4 +1,4 @@
-/** The files of a server's TLS, and what a person calls them. */
+/** A server's TLS files, and their names in error messages. */
 import { ConfigError } from "./config-problem.ts";
 import { causeText } from "./errors.ts";
 

@@ -1,15 +1,15 @@
-/** What this program was built from, and where it lies: in a checkout, or in an installation that was packed from one. */
+/** The commit this program was built from, and whether it runs from a checkout or an installation. */
 import { execFileSync } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { join, resolve } from "node:path";
 
 export interface Build {
   readonly commit: string;
-  /** Of the commit, in UTC: `2026-01-31 23:59:59`. So the same commit gives the same bytes. */
+  /** The commit time in UTC (`2026-01-31 23:59:59`), which keeps builds reproducible. */
   readonly time: string;
 }
 
-/** The packer puts it into the bundles; a checkout has no such name. */
+/** Defined by the bundler; undefined in a checkout. */
 declare const SKEIN_BUILD: Build | undefined;
 
 /** False in a checkout, which has the sources, the tests and the tools of developers. */
@@ -31,7 +31,7 @@ export function isWritableCheckout(): boolean {
 const unknown: Build = { commit: "None", time: "None" };
 let known: Build | undefined = typeof SKEIN_BUILD === "undefined" ? undefined : SKEIN_BUILD;
 
-/** A checkout asks git, once and not before somebody wants to know. */
+/** In a checkout, asks git on first use. */
 export function builtFrom(): Build {
   known ??= askGit(skeinFolder());
   return known;
@@ -46,6 +46,6 @@ function askGit(folder: string): Build {
     const [commit = "", seconds] = text.trim().split(" ");
     return { commit, time: new Date(Number(seconds) * 1000).toISOString().slice(0, 19).replace("T", " ") };
   } catch {
-    return unknown; // no git, or one that refuses: the version is told without it
+    return unknown; // git is missing or failed: report the version without a commit
   }
 }

@@ -1,9 +1,6 @@
 import type { World } from "./world.ts";
 
-/**
- * Below those that Linux gives to outgoing connections (32768 and up), which come and go all the time: a port that one of them takes
- * between the choice and its use cannot be listened on.
- */
+/** Below Linux's ephemeral range (32768 and up), where an outgoing connection could take the port before it is used. */
 const lowest = 15_000;
 const highest = 32_000;
 const triesMax = 20;

@@ -6,8 +6,8 @@ import type { LogSink } from "../logger.ts";
 import { makeFolder } from "./make-folder.ts";
 
 /**
- * Appends to `path`; when it would grow over `bytesMax` (default 512 MiB) it is put aside as `<name>-<time>.log`. Lines that cannot be
- * written are lost: a full disk must not end the process by its log. Standard error says so, once.
+ * Appends to `path`, rotating it to `<name>-<time>.log` at `bytesMax` (default 512 MiB). Lines that cannot be written are dropped, so that
+ * a full log disk does not kill the process; this is reported once on standard error.
  */
 export function logFile(path: string, options: { readonly bytesMax?: number } = {}): LogSink {
   const bytesMax = options.bytesMax ?? 512 * 1024 * 1024;
@@ -15,7 +15,7 @@ export function logFile(path: string, options: { readonly bytesMax?: number } = 
   const open = () => openSync(path, "a", 0o640);
   let descriptor = open();
   let size = statSync(path).size;
-  /** The last line has no end: a part of it was written. */
+  /** The last line was only partly written. */
   let isTorn = false;
   let hasComplained = false;
 
@@ -38,7 +38,7 @@ export function logFile(path: string, options: { readonly bytesMax?: number } = 
         if (written < bytes.length) throw new Error("no room");
         hasComplained = false;
       } catch (error) {
-        if (!hasComplained) complain(`lines are missing in the log ${path}: ${causeText(error)}\n`);
+        if (!hasComplained) complain(`dropping lines from the log ${path}: ${causeText(error)}\n`);
         hasComplained = true;
       }
     },

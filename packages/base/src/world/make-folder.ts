@@ -2,8 +2,8 @@ import { mkdirSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * `mkdir -p`: makes the folder and those above it that are missing; one that is there stays as it is. Throws Node's error. Node's own
- * `recursive` never ends, and holds the process, where a folder cannot be made although the one above is there (as in /proc).
+ * Like `mkdir -p`; throws Node's error. Node's own `recursive` option loops forever if a folder cannot be created although its parent
+ * exists (as in /proc).
  */
 export function makeFolder(path: string, mode?: number): void {
   try {

@@ -1,4 +1,4 @@
-/** The World of a real process. The only file that touches Node's clock, chance, disk, sockets and children. */
+/** The World of a real process: the only file that touches Node's clock, randomness, disk, sockets and child processes. */
 import { spawn } from "node:child_process";
 import { randomBytes, randomFillSync } from "node:crypto";
 import { closeSync, openSync, writeSync } from "node:fs";
@@ -48,7 +48,7 @@ export const nodeClock: Clock = {
   afterTurn: (run) => void setImmediate(run),
 };
 
-/** Chance of the operating system; the pool spares a system call per draw. */
+/** Randomness from the operating system; the pool avoids a system call per number. */
 function systemRandom(): Random {
   const pool = new Uint32Array(256);
   let used = pool.length;
@@ -63,7 +63,7 @@ function systemRandom(): Random {
   return random;
 }
 
-/** So few bytes are copied into the system's cache sooner than a thread is woken to do it, and this one by that. */
+/** Writes this small reach the page cache faster than a round trip to the thread pool. */
 const promptWriteBytesMax = 32 * 1024;
 
 function diskFile(handle: FileHandle): DiskFile {

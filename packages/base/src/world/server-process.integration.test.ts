@@ -5,7 +5,7 @@ import { nodeWorld } from "./node-world.ts";
 
 const program = resolve(import.meta.dirname, "testing/server-process.main.ts");
 
-/** Signals it once it has said `until`, if given. */
+/** Sends the signal once the process has printed `until`, if given. */
 async function run(way: string, until?: string) {
   const child = nodeWorld().processes.spawn(process.execPath, [program, way]);
   let [out, err] = ["", ""];
@@ -36,8 +36,8 @@ test("keeps running when nobody reads its log any more", async () => {
 test.each([
   ["help", undefined, 0, "how to\n", ""],
   ["ends well", "serving", 0, "starting\nserving\n", "[signal=SIGTERM]"],
-  ["waits for others", "starting", 0, "starting\n", "ended before it had started"],
-  ["waits at its end", "serving", 0, "starting\nserving\n", "the end takes too long"],
+  ["waits for others", "starting", 0, "starting\n", "stopped during startup"],
+  ["waits at its end", "serving", 0, "starting\nserving\n", "shutdown timed out"],
   ["cannot start", undefined, 2, "starting\n", "fail to start: the port is taken\n"],
   ["cannot continue", undefined, 3, "starting\nserving\n", "the disk is gone\n"],
 ])("%s: exit code and texts", async (way, until, code, out, err) => {

@@ -10,7 +10,7 @@ export interface ServerLog {
   /** Empty for standard error. */
   readonly file: string;
   readonly format: "text" | "json";
-  /** Of a file, before it is put aside. */
+  /** The size at which the file is rotated. */
   readonly bytesMax?: number;
 }
 
@@ -27,12 +27,9 @@ export interface ServerProcess<C> {
   readonly start: (world: World, config: C) => Promise<RunningServer>;
   /** When it cannot start. */
   readonly startFailedCode: number;
-  /** When it cannot continue; 1 by default. */
+  /** The exit code after a fatal error; 1 by default. */
   readonly failedCode?: (error: unknown) => number;
-  /**
-   * How long it may take to end after a signal. What is not done by then is left as a crash would leave it: others that end at the same
-   * moment may be what it waits for.
-   */
+  /** The shutdown timeout. After it, the process exits as if it had crashed: it may be waiting for peers that are also shutting down. */
   readonly stopMsMax: number;
 }
 
@@ -43,21 +40,21 @@ export interface ServerText {
   readonly code: number;
 }
 
-/** Runs a server to its end, and the process with it. The exit code: 0 after a signal, even one that comes before it serves. */
+/** Runs a server, then exits the process. A signal gives exit code 0, even during startup. */
 export async function runServerProcess<C>(options: ServerProcess<C>): Promise<never> {
   const { launch } = options;
   if (launch.kind === "text") {
     process[launch.to].write(launch.text);
     process.exit(launch.code);
   }
-  // who read the log may have gone, and the disk under it may be full: both are no reason to end
+  // neither a closed log pipe nor a full log disk is a reason to exit
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   const world = worldWithLog(options.log(launch.config));
   const stopped = new Promise<"signal">((resolve) => {
     for (const name of ["SIGHUP", "SIGINT", "SIGTERM", "SIGQUIT"] as const)
       process.on(name, () => {
-        // A terminal that is closed, or a supervisor: without it an end in order would look like one of the server's own.
-        world.log.info("a signal ends the process", { signal: name });
+        // Logged so that a shutdown by a supervisor or a closed terminal does not look like the server's own decision.
+        world.log.info("shutting down on a signal", { signal: name });
         resolve("signal");
       });
   });
@@ -70,21 +67,21 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
   let server: RunningServer;
   try {
     const starting = options.start(world, launch.config);
-    // It may wait for others, perhaps for minutes. What it has opened by then ends with it; its children do, too.
+    // Startup may wait minutes for peers. Exiting releases whatever it has opened, and stops its child processes.
     if ((await Promise.race([starting, stopped])) === "signal") {
-      world.log.info("ended before it had started");
+      world.log.info("stopped during startup");
       process.exit(0);
     }
     server = await starting;
   } catch (error) {
     failed("fail to start: ", error);
-    process.exit(options.startFailedCode); // what has begun to start may hold timers and sockets
+    process.exit(options.startFailedCode); // a partial startup may have left timers and sockets
   }
   const close = async () => {
     const limit = world.clock.timer(
       options.stopMsMax,
       () => {
-        world.log.warn("the end takes too long: the rest is left as it is", { limitMs: options.stopMsMax });
+        world.log.warn("shutdown timed out; exiting anyway", { limitMs: options.stopMsMax });
         process.exit();
       },
       { keepAlive: true },
@@ -99,7 +96,7 @@ export async function runServerProcess<C>(options: ServerProcess<C>): Promise<ne
   } catch (error) {
     failed("", error);
     process.exitCode = options.failedCode?.(error) ?? 1;
-    await close().catch((closeError: unknown) => world.log.warn("the end has failed, too", { error: closeError }));
+    await close().catch((closeError: unknown) => world.log.warn("shutdown also failed", { error: closeError }));
     process.exit();
   }
 }

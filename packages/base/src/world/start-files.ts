@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { decodePem, decodeText } from "../core/text.ts";
 
-/** Throws what Node throws when there is none, and a `ConfigError` when it is no text. */
+/** Throws Node's error if the file is missing, and a `ConfigError` if it is not text. */
 export function readTextFile(path: string): string {
   return decodeText(readFileSync(path), path);
 }

@@ -28,7 +28,7 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
   /** Calls once after `ms`, unless cancelled. A pending timer keeps the process alive only when `keepAlive` is true. */
   timer(ms: number, run: () => void, options?: { readonly keepAlive?: boolean }): Timer;
-  /** Calls once, after the input that has arrived by now was handled: for work that many requests of one moment can share. */
+  /** Calls once, after pending input has been handled, so that simultaneous requests can be batched. */
   afterTurn(run: () => void): void;
 }
 
@@ -49,7 +49,7 @@ export interface Disk {
   stat(path: string): Promise<FileFacts | null>;
   makeFolder(path: string, options?: { readonly mode?: number }): Promise<void>;
   rename(from: string, to: string): Promise<void>;
-  /** Removing what is not there is no error. */
+  /** Succeeds if the path does not exist. */
   remove(path: string, options?: { readonly recursive?: boolean }): Promise<void>;
   /** Makes the names in a folder durable. */
   syncFolder(path: string): Promise<void>;
@@ -115,13 +115,13 @@ export interface Network {
 
 export interface Listener extends AsyncDisposable {
   readonly port: number;
-  /** Takes no more connections and ends those that are open. */
+  /** Stops accepting connections and closes the open ones. */
   close(): Promise<void>;
 }
 
 export interface Processes {
   spawn(command: string, args: readonly string[], options?: SpawnOptions): Child;
-  /** Runs to its end; output is kept up to `outputLimitBytes` (1 MiB unless said). Does not throw on a non-zero exit. */
+  /** Runs to completion, keeping up to `outputLimitBytes` of output (default 1 MiB). Does not throw on a non-zero exit. */
   run(
     command: string,
     args: readonly string[],

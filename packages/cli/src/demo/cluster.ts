@@ -8,7 +8,7 @@ export interface ClusterProcess {
   readonly address: string;
   readonly logFile: string;
   readonly isRunning: boolean;
-  /** -1 when it does not run. */
+  /** -1 if it is not running. */
   readonly pid: number;
   kill(signal: "SIGKILL" | "SIGTERM"): Promise<void>;
   start(): Promise<void>;
@@ -21,7 +21,7 @@ export interface DmCluster extends AsyncDisposable {
   dmctl(args: readonly string[], signal?: AbortSignal): Promise<DmctlAnswer>;
   /** As `dmctl`, but null when the cluster cannot answer at the moment. */
   ask(args: readonly string[], signal?: AbortSignal): Promise<DmctlAnswer | null>;
-  /** The ends of all logs, for a failure's message. */
+  /** The tail of every log, for error messages. */
   logs(): Promise<string>;
 }
 

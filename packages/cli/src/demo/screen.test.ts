@@ -4,7 +4,7 @@ import { createScreen } from "./screen.ts";
 
 const goUp = (rows: number) => `\u001b[${rows}A\u001b[J`;
 
-/** A terminal of this size; `written` is what came to it. */
+/** A terminal of this size; `written` collects its output. */
 function terminal(size: { columns: number; rows: number }) {
   const written: string[] = [];
   const io: Io = {

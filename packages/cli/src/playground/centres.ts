@@ -42,7 +42,7 @@ export class Centres implements AsyncDisposable {
   async describe(): Promise<string> {
     const status = await this.#ask<DrStatus>("dr/status");
     const writes = `${this.ledger.acknowledged} writes acknowledged`;
-    if (status === null) return `no placement driver leads · ${writes}`;
+    if (status === null) return `no placement driver leader · ${writes}`;
     if (status.state === "majority") return `majority (DR Auto-Sync is off) · ${writes}`;
     return `${status.state} · primary ${status.primary} · ${status.dr} lacks ${status.recovery_point.entries} entries · ${writes}`;
   }
@@ -75,7 +75,7 @@ export class Centres implements AsyncDisposable {
 
   async restart(centre: Centre): Promise<readonly string[]> {
     await Promise.all(this.#processes(centre).map((each) => each.kill("SIGTERM").then(() => each.start())));
-    return this.#report(`${centre} was started again`);
+    return this.#report(`${centre} was restarted`);
   }
 
   /** Replaces the processes that a promotion removed from the cluster with empty ones. */

@@ -1,4 +1,4 @@
-/** The port by which a second terminal talks to a playground, and those who should not. */
+/** The playground's control port, with authorised and unauthorised callers. */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";

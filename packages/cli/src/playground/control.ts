@@ -27,10 +27,10 @@ const folder = join(cacheFolder, "playground");
 const controlFile = (name: string) => join(folder, `${name}.json`);
 const lineBytesMax = 64 * 1024;
 const answerTimeoutMs = 600_000;
-/** Anyone on this machine may connect: who says nothing must not keep the user out for long. */
+/** Any local user can connect, so idle connections must not lock the owner out for long. */
 const askTimeoutMs = 5_000;
 
-/** Null when no playground of this name runs: one that was killed leaves its file, and its number may be another process's by now. */
+/** Null if no playground of this name is running. A killed one leaves its file behind, and its pid may have been reused. */
 export async function readControl(world: World, name: string): Promise<ControlFile | null> {
   const path = controlFile(name);
   if ((await world.disk.stat(path)) === null) return null;
@@ -86,7 +86,7 @@ async function answer(
   stream.write(`${JSON.stringify(result)}\n`);
 }
 
-/** Null for what is no JSON: who cannot say the token hears no more than that. */
+/** Null for invalid JSON, so that a caller without the token learns nothing more. */
 function parse<T>(text: string): Partial<T> | null {
   try {
     return JSON.parse(text) as Partial<T> | null;

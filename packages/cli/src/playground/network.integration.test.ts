@@ -5,7 +5,7 @@ import { createNetwork, type PlaygroundHost, whyNoNamespaces } from "./network.t
 
 const world = nodeWorld();
 
-/** Answers each line with itself, from a process of its own. */
+/** An echo server in its own process. */
 const echo = 'require("net").createServer((s) => s.pipe(s).on("error", () => {})).listen(7, process.argv[1])';
 
 async function startEcho(host: PlaygroundHost) {
@@ -58,7 +58,7 @@ test("hosts reach each other, lose who is cut off, get him back, and leave nothi
     expect([...network.cutOff]).toEqual(["one", "two"]);
     expect(await reaches(one.address, 300)).toBe(false);
     expect(await reaches(three.address, 2_000)).toBe(true);
-    // those who are cut off see each other, and nobody else
+    // partitioned hosts can reach only each other
     const from = async (host: PlaygroundHost, to: PlaygroundHost) => {
       const probe = `const s=require("net").connect(7,"${to.address}",()=>process.exit(0));s.on("error",()=>process.exit(1));setTimeout(()=>process.exit(1),500)`;
       const { command, args } = await host.command(process.execPath, ["-e", probe]);

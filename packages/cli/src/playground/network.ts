@@ -14,13 +14,13 @@ export interface PlaygroundNetwork extends AsyncDisposable {
   /** Null when hosts can be cut off, else the reason why not. */
   readonly whyNoPartition: string | null;
   addHost(name: string): Promise<PlaygroundHost>;
-  /** Those named are cut off from all others, and see each other. */
+  /** Cuts these hosts off from the rest, but not from each other. */
   partition(names: readonly string[]): Promise<void>;
-  /** What these send to those is lost on the way, silently; what those send arrives. Adds to what was lost before. */
+  /** Silently drops packets in one direction only. Calls are cumulative. */
   lose(from: readonly string[], to: readonly string[]): Promise<void>;
   /** Connects the hosts that `partition` cuts off to the others, over a link with latency. */
   slowLink(options: SlowLinkOptions): Promise<SlowLink>;
-  /** Nobody is cut off, nothing is lost. */
+  /** Removes all partitions and packet loss. */
   heal(): Promise<void>;
   readonly cutOff: ReadonlySet<string>;
   /** `198.18.61`, when hosts have addresses of their own. */
@@ -30,7 +30,7 @@ export interface PlaygroundNetwork extends AsyncDisposable {
 export interface PlaygroundHost {
   /** Address to listen on, and to be reached at. */
   readonly address: string;
-  /** Whether ports of this host are its own: then servers can take their usual ones. */
+  /** Whether the host has its own port space, so that servers can use their standard ports. */
   readonly hasOwnPorts: boolean;
   /** The command line that runs a program on this host, and ends it when this process ends. */
   command(program: string, args: readonly string[]): Promise<{ readonly command: string; readonly args: readonly string[] }>;
@@ -67,8 +67,8 @@ function loopback(world: World, why: string): PlaygroundNetwork {
     subnet: null,
     cutOff: new Set(),
     addHost: async () => ({ address: "127.0.0.1", hasOwnPorts: false, command: (program, args) => guarded(world, program, args) }),
-    partition: () => Promise.reject(new Error(`cannot cut off anybody: ${why}`)),
-    lose: () => Promise.reject(new Error(`nothing can be lost: ${why}`)),
+    partition: () => Promise.reject(new Error(`cannot partition the network: ${why}`)),
+    lose: () => Promise.reject(new Error(`cannot drop packets: ${why}`)),
     slowLink: () => Promise.reject(new Error(`cannot delay a link: ${why}`)),
     heal: async () => {},
     [Symbol.asyncDispose]: async () => {},
@@ -89,7 +89,7 @@ interface Member {
   readonly address: string;
 }
 
-/** An Ethernet address that no host has: what is sent to it goes over the bridge to nobody. */
+/** An unused Ethernet address: packets sent to it are lost. */
 const nowhere = "02:00:00:00:00:01";
 
 class Namespaces implements PlaygroundNetwork {
@@ -208,7 +208,7 @@ class Namespaces implements PlaygroundNetwork {
       });
   }
 
-  /** Until the holder has left this machine's namespace: what was given to it before would stay here. */
+  /** Waits until the holder has entered its own namespace; a device assigned earlier would stay in ours. */
   async #untilApart(pid: number): Promise<void> {
     const namespaceOf = async (who: string) => (await this.#world.processes.run("readlink", [`/proc/${who}/ns/net`])).stdout;
     const ours = await namespaceOf("self");
@@ -216,7 +216,7 @@ class Namespaces implements PlaygroundNetwork {
     for (;;) {
       const theirs = await namespaceOf(String(pid));
       if (theirs !== "" && theirs !== ours) return;
-      if (this.#world.clock.monotonicMs() > endMs) throw new Error("a network namespace was not made within 5 s");
+      if (this.#world.clock.monotonicMs() > endMs) throw new Error("a network namespace was not created within 5 s");
       await this.#world.clock.sleep(5); // the kernel tells nobody
     }
   }

@@ -21,7 +21,7 @@ import { type Watcher, watchCluster } from "./watcher.ts";
 /** What `ctl` takes. */
 const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", ...centreVerbs, "stop"];
 const lookMs = 1_000;
-/** Without a terminal a table is printed once in so many looks. */
+/** Without a terminal, the table is printed once per this many polls. */
 const looksPerPrint = 10;
 
 export const playgroundCommand: Command = {
@@ -30,7 +30,7 @@ export const playgroundCommand: Command = {
     if (context.args[0] === "ctl") return () => control(context, context.args.slice(1));
     const order = context.args.find((word) => word.startsWith("--") && verbs.includes(word.slice(2).split("=", 1)[0] ?? ""));
     if (order !== undefined)
-      throw new UsageError(`${order} is for a playground that runs: ${asTyped("skein")} playground ctl ${context.args.join(" ")}`);
+      throw new UsageError(`${order} is for a running playground: ${asTyped("skein")} playground ctl ${context.args.join(" ")}`);
     const { values, positionals } = parseFlags(context.args, {
       pd: { type: "string" },
       stores: { type: "string" },
@@ -42,8 +42,8 @@ export const playgroundCommand: Command = {
       data: { type: "string" },
       name: { type: "string", default: "default" },
     });
-    if (positionals.length > 0) throw new UsageError(`${positionals.join(" ")}: only "ctl" takes words`);
-    if (!/^[\w-]{1,40}$/.test(values.name)) throw new UsageError("--name is letters, digits, - and _");
+    if (positionals.length > 0) throw new UsageError(`${positionals.join(" ")}: only "ctl" takes arguments`);
+    if (!/^[\w-]{1,40}$/.test(values.name)) throw new UsageError("--name may contain only letters, digits, - and _");
     const network = networkKind(values.network);
     const hasCentres = values["two-centres"];
     if (values.drill && !hasCentres) throw new UsageError("--drill needs --two-centres");
@@ -56,7 +56,7 @@ export const playgroundCommand: Command = {
       ...(values.zones === undefined ? {} : { zones: values.zones }),
       labels: values.labels ?? [],
     };
-    if (values.data === "") throw new UsageError("--data is the name of a folder");
+    if (values.data === "") throw new UsageError("--data needs a folder name");
     const { world, io } = context;
     const data = values.data === undefined ? null : resolve(values.data);
     const saved = data === null ? null : await readSaved(world, data);
@@ -66,7 +66,7 @@ export const playgroundCommand: Command = {
     return async () => {
       if ((await readControl(world, values.name)) !== null) {
         io.err(
-          `skein: a playground named ${values.name} runs already; choose another --name, or end it: ${asTyped("skein")} playground ctl stop`,
+          `skein: a playground named ${values.name} is already running; choose another --name, or stop it: ${asTyped("skein")} playground ctl stop`,
         );
         return 1;
       }
@@ -92,7 +92,7 @@ async function inTemporaryFolder(world: World, run: (folder: string) => Promise<
 
 function networkKind(text: string): NetworkKind {
   if (text === "auto" || text === "loopback" || text === "namespaces") return text;
-  throw new UsageError(`--network is auto, loopback or namespaces, not ${text}`);
+  throw new UsageError(`--network must be auto, loopback or namespaces, not ${text}`);
 }
 
 function asUsage<T>(parse: () => T): T {
@@ -109,7 +109,7 @@ async function readSaved(world: World, folder: string): Promise<SavedPlayground 
   const path = savedFile(folder);
   if ((await world.disk.stat(path)) === null) return null;
   const saved = parseSaved(Buffer.from(await world.disk.readFile(path, { limitBytes: 1024 * 1024 })).toString("utf8"));
-  if (saved === null) throw new Error(`${path} is not what a playground wrote: name another folder, or remove this one`);
+  if (saved === null) throw new Error(`${path} is not a valid playground file; choose another folder, or remove this one`);
   return saved;
 }
 
@@ -119,7 +119,7 @@ interface PlayOptions {
   readonly network: NetworkKind;
   readonly name: string;
   readonly folder: string;
-  /** Of the folder, when it was used before. */
+  /** The folder's saved state, if it was used before. */
   readonly saved: SavedPlayground | null;
 }
 
@@ -129,13 +129,13 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   const stop = new AbortController();
   const signal = AbortSignal.any([context.signal, stop.signal]);
   let orders: Orders | null = null;
-  // from the start on: another one of this name is told so, and "stop" ends a start, too
+  // Listen before starting, so that a duplicate name is detected and "stop" can cancel the startup.
   await using _served = await serveControl(world, name, async (words) => {
     if (words[0] === "stop") {
       stop.abort();
-      return ["the playground ends"];
+      return ["stopping the playground"];
     }
-    if (orders === null) throw new UsageError("the playground starts or ends; it takes orders while its table is there");
+    if (orders === null) throw new UsageError("the playground is starting or stopping; try again once it shows its status table");
     return await obey(words, orders);
   });
   screen.say(`starting ${topology.pds.length} pd-server${topology.pds.length > 1 ? "s" : ""} and ${topology.stores.length} tikv-servers`);
@@ -163,7 +163,7 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   await centres?.start();
   orders = { centres, cluster, watcher, screen, save };
   screen.say(`ready: --pd ${cluster.pdEndpoints.join(",")} for clients; logs in ${folder}`);
-  screen.say(`look inside: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
+  screen.say(`inspect it: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
   if (cluster.network.whyNoPartition !== null) screen.say(`${ctl} partition is not available: ${cluster.network.whyNoPartition}`);
   screen.say(
     `control it from a second terminal: ${ctl} ${hasCentres ? "cut | heal | kill east | promote west | rejoin east" : "kill store-1"}`,
@@ -175,7 +175,7 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   });
   orders = null;
   screen.clear();
-  io.out("ending all processes");
+  io.out("stopping all processes");
   return 0;
 }
 
@@ -194,7 +194,7 @@ async function show(
       else if (!ended.has(each.name)) {
         ended.add(each.name);
         const why = whyEnded(await logEnd(world, each.logFile));
-        screen.say(`${each.name} has ended by itself (log: ${each.logFile})${why === null ? "" : `: ${why}`}`);
+        screen.say(`${each.name} exited unexpectedly (log: ${each.logFile})${why === null ? "" : `: ${why}`}`);
       }
     }
     if (io.isTerminal) screen.draw(renderTable(view, io.columns));
@@ -208,16 +208,16 @@ interface Orders {
   readonly cluster: RegionCluster;
   readonly watcher: Watcher;
   readonly screen: Screen;
-  /** Keeps what the playground consists of for the next start on its folder. */
+  /** Saves the topology for the next run on this folder. */
   readonly save: () => Promise<void>;
 }
 
-/** Runs one `ctl` command in the playground; gives what the other terminal prints. */
+/** Runs one `ctl` command and returns the lines for the other terminal to print. */
 async function obey(words: readonly string[], { centres, cluster, watcher, screen, save }: Orders): Promise<readonly string[]> {
   const [verb = "", ...rest] = words;
   const names = rest.flatMap((word) => word.split(",")).filter((word) => word !== "");
   const one = () => {
-    if (names.length !== 1) throw new UsageError(`${verb} takes one name, as store-1`);
+    if (names.length !== 1) throw new UsageError(`${verb} takes one name, such as store-1`);
     return cluster.find(names[0] ?? "");
   };
   const done = (text: string) => {
@@ -231,7 +231,7 @@ async function obey(words: readonly string[], { centres, cluster, watcher, scree
       return renderTable(await watcher.look());
     case "kill": {
       const each = one();
-      if (each.state === "dead") return [`${each.name} is dead already`];
+      if (each.state === "dead") return [`${each.name} is already down`];
       await each.kill("SIGKILL");
       return done(`${each.name} was killed (kill -9)`);
     }
@@ -239,35 +239,35 @@ async function obey(words: readonly string[], { centres, cluster, watcher, scree
       const each = one();
       await each.kill("SIGTERM");
       await each.start();
-      return done(`${each.name} was started again`);
+      return done(`${each.name} was restarted`);
     }
     case "pause":
     case "resume": {
       const each = one();
-      if (each.state === "dead") throw new UsageError(`${each.name} does not run: restart it`);
+      if (each.state === "dead") throw new UsageError(`${each.name} is not running; restart it first`);
       await each.kill(verb === "pause" ? "SIGSTOP" : "SIGCONT");
       return done(`${each.name} was ${verb === "pause" ? "stopped (SIGSTOP)" : "continued (SIGCONT)"}`);
     }
     case "partition": {
       const last = cluster.stores.findLast(({ state }) => state === "runs");
       const cut = names.length > 0 ? [...new Set(names)] : last === undefined ? [] : [last.name];
-      if (cut.length === 0) throw new UsageError("no store runs: name who is to be cut off");
+      if (cut.length === 0) throw new UsageError("no store is running; name the processes to cut off");
       for (const name of cut) cluster.find(name);
       await cluster.network.partition(cut);
       return done(`${cut.join(", ")} ${cut.length > 1 ? "are" : "is"} cut off`);
     }
     case "heal":
       await cluster.network.heal();
-      return done("nobody is cut off");
+      return done("the network is healed");
     case "add-store": {
-      if (cluster.stores.length >= storesMax) throw new UsageError(`there are ${storesMax} stores: no more are started`);
+      if (cluster.stores.length >= storesMax) throw new UsageError(`a playground can have at most ${storesMax} stores`);
       const labels = asUsage(() => parseLabels(names.join(",")));
       const { name, address } = await cluster.addStore(labels);
       await save();
       return done(`${name} was added at ${address}${labels.size === 0 ? "" : ` with ${labelText(labels)}`}`);
     }
     default:
-      throw new UsageError(`unknown command ${verb}; there are ${verbs.join(", ")}`);
+      throw new UsageError(`unknown command ${verb}; choose from: ${verbs.join(", ")}`);
   }
 }
 
@@ -281,7 +281,7 @@ async function control({ world, io }: CommandContext, args: readonly string[]): 
   if (positionals.length === 0) throw new UsageError(`ctl takes a command: ${verbs.join(", ")}`);
   const answer = await askControl(world, values.name, positionals);
   if (answer === null) {
-    io.err(`skein: no playground runs; start one: ${asTyped("skein")} playground`);
+    io.err(`skein: no playground is running; start one: ${asTyped("skein")} playground`);
     return 1;
   }
   for (const line of answer.lines) {

@@ -15,7 +15,7 @@ const ctl = async (...words: readonly string[]) => {
   return { code, text: stdout + stderr };
 };
 
-/** Until the table tells it: it can only be asked. */
+/** Polls until the table shows it; there is no event to wait for. */
 async function untilStatus(child: Child, pattern: RegExp): Promise<string> {
   let last = "";
   for (let tries = 0; tries < 240; tries++) {
@@ -34,7 +34,7 @@ afterEach(async () => {
   }
 });
 
-/** A playground that has said `until`, with its temporary files and its working folder in this folder. */
+/** Starts a playground in this folder and waits until it has printed `until`. */
 async function start(folder: string, flags: readonly string[], until: string) {
   const child = world.processes.spawn(process.execPath, [main, "playground", "--name", name, ...flags], {
     cwd: folder,
@@ -65,7 +65,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     const table = await untilStatus(child, /store-3 .*zone=west/);
     expect(table).toMatch(/store-1 +\d+ +Up +runs +.*zone=east/);
     const second = await world.processes.run(process.execPath, [main, "playground", "--name", name]);
-    expect(second).toMatchObject({ code: 1, stderr: expect.stringContaining("runs already") });
+    expect(second).toMatchObject({ code: 1, stderr: expect.stringContaining("is already running") });
     expect(await ctl("--kill", "store-2")).toEqual({ code: 0, text: "store-2 was killed (kill -9)\n" });
     await untilStatus(child, /store-2 .* dead/);
     expect((await ctl("restart", "store-2")).code).toBe(0);
@@ -79,7 +79,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
       expect(await ctl("--partition"), "without a name it is the last store").toEqual({ code: 0, text: "store-3 is cut off\n" });
       expect(await ctl("--partition=store-2,store-3")).toEqual({ code: 0, text: "store-2, store-3 are cut off\n" });
       expect((await ctl("heal")).code).toBe(0);
-    } else expect((await ctl("partition", "store-1")).text).toContain("cannot cut off anybody");
+    } else expect((await ctl("partition", "store-1")).text).toContain("cannot partition the network");
     expect((await ctl("add-store", "zone=west")).text).toContain("store-4 was added");
     expect((await ctl("--add-store")).text).toContain("store-5 was added");
     await untilStatus(child, /store-4 +\d+ +Up +runs.*\n.*store-5 +\d+ +Up +runs/);
@@ -92,7 +92,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     const { stdout } = await world.processes.run("ps", ["-eo", "args"]);
     expect(stdout.split("\n").filter((line) => line.includes(folder))).toEqual([]);
     expect(await readdir(folder)).toEqual([]);
-    expect((await ctl("status")).text).toContain("no playground runs");
+    expect((await ctl("status")).text).toContain("no playground is running");
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -121,7 +121,7 @@ test("an interrupt while it starts ends all that was started", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-playground-test-"));
   try {
     const { child, text } = await start(folder, ["--pd", "3"], "starting 3 pd-servers");
-    expect((await ctl("kill", "store-1")).text).toContain("it takes orders while its table is there");
+    expect((await ctl("kill", "store-1")).text).toContain("the playground is starting or stopping");
     child.kill("SIGINT");
     expect((await child.exited).code).toBe(130);
     expect(text()).toContain("all processes have stopped");
@@ -134,10 +134,10 @@ test("an interrupt while it starts ends all that was started", async () => {
 });
 
 test.each([
-  [["--kill", "store-2"], "for a playground that runs: ./skein playground ctl "],
+  [["--kill", "store-2"], "for a running playground: ./skein playground ctl "],
   [["--stores", "2.5"], "whole number from 1 to 50, not 2.5"],
   [["--nope"], "Unknown option '--nope'\n"],
-  [["--data", ""], "--data is the name of a folder"],
+  [["--data", ""], "--data needs a folder name"],
 ])("playground %j is refused with what to do instead", async (flags, text) => {
   const { code, stderr } = await world.processes.run(process.execPath, [main, "playground", "--name", name, ...flags]);
   expect(stderr).toContain(text);

@@ -8,7 +8,7 @@ test("whoever waits for an answer can give up at once", async () => {
   const gaveUp = new AbortController();
   const silent = createServer((socket) => {
     socket.on("error", () => {});
-    socket.once("data", () => gaveUp.abort()); // the request is there, and no answer will be
+    socket.once("data", () => gaveUp.abort()); // the request has arrived and will never be answered
   });
   silent.listen(0, "127.0.0.1");
   await once(silent, "listening");

@@ -17,13 +17,13 @@ export interface RegionProcess {
   readonly dataFolder: string;
   readonly logFile: string;
   readonly state: "runs" | "dead" | "paused";
-  /** It is dead, and nobody here killed it. */
+  /** It exited without being killed by us. */
   readonly hasEndedByItself: boolean;
-  /** -1 when it does not run. */
+  /** -1 if it is not running. */
   readonly pid: number;
-  /** Sends the signal; SIGKILL and SIGTERM wait for the end. */
+  /** Sends the signal; for SIGKILL and SIGTERM, waits for the exit. */
   kill(signal: "SIGKILL" | "SIGTERM" | "SIGSTOP" | "SIGCONT"): Promise<void>;
-  /** On the same data and address, when it does not run. */
+  /** Starts a stopped process with the same data and address. */
   start(): Promise<void>;
   /** Stops it and starts it with an empty data folder. A pd-server then joins the one at `joinAddress`. */
   rebuild(joinAddress: string): Promise<void>;
@@ -36,11 +36,11 @@ export interface RegionClusterOptions {
   readonly storeConfig?: string;
   /** Text of pd-server's configuration file. */
   readonly pdConfig?: string;
-  /** Data folders of these hosts, unless they are to be inside the cluster's folder: a small file system of a test. */
+  /** Overrides the data folders of these hosts, for example with a small test file system. */
   readonly dataFolders?: ReadonlyMap<string, string>;
-  /** More of the environment of a process. */
+  /** Extra environment variables for a process. */
   readonly env?: (name: string) => Readonly<Record<string, string>>;
-  /** Where the processes were when the folder was used before: they are there again if nobody else is. */
+  /** The addresses of the previous run, which are reused if they are free. */
   readonly addresses?: KeptAddresses;
   /** Ends the start. */
   readonly signal?: AbortSignal;
@@ -58,13 +58,13 @@ export interface RegionCluster extends AsyncDisposable {
   /** By name; throws when there is none. */
   find(name: string): RegionProcess;
   addStore(labels: ReadonlyMap<string, string>): Promise<RegionProcess>;
-  /** An answer of any pd-server that runs, as JSON; null when none answers. */
+  /** The JSON response of any running pd-server; null if none responds. */
   ask(path: string, signal?: AbortSignal): Promise<unknown>;
   /** Sends JSON; gives status and text of the first pd-server that answers. */
   post(path: string, body: unknown): Promise<{ readonly status: number; readonly text: string }>;
   /** Waits until so many stores are Up and the first region has its replicas. */
   untilReady(signal?: AbortSignal): Promise<void>;
-  /** The ends of all logs, for a failure's message. */
+  /** The tail of every log, for error messages. */
   logs(lines?: number): Promise<string>;
 }
 
@@ -83,8 +83,8 @@ export async function startRegionCluster(world: World, folder: string, options: 
     if (options.topology.pds.length > 1 && options.addresses !== undefined && network.subnet !== kept.subnet)
       throw new Error(
         kept.subnet === null
-          ? "several pd-servers cannot move: these were on the loopback; add --network loopback"
-          : `several pd-servers cannot move: these were in the network ${kept.subnet}.0/24, which ${network.subnet === null ? `cannot be made (${network.whyNoPartition})` : "is in use"}`,
+          ? "replicated pd-servers must keep their addresses: these used loopback; add --network loopback"
+          : `replicated pd-servers must keep their addresses: these were in the network ${kept.subnet}.0/24, which ${network.subnet === null ? `cannot be made (${network.whyNoPartition})` : "is in use"}`,
       );
     await cluster.start();
   } catch (error) {
@@ -101,10 +101,10 @@ class Cluster implements RegionCluster {
   readonly stores: RegionProcess[] = [];
   readonly #world: World;
   readonly #options: RegionClusterOptions;
-  /** Of this cluster on the loopback, also of processes that do not listen yet, or not at the moment; as in `KeptAddresses`. */
+  /** This cluster's loopback ports, including those of processes that are not listening; as in `KeptAddresses`. */
   readonly #ports = new Map<string, number>();
 
-  /** One at a time: its name is the next number. */
+  /** Serialised, because stores are numbered consecutively. */
   #adding: Promise<unknown> = Promise.resolve();
 
   constructor(world: World, folder: string, options: RegionClusterOptions, network: PlaygroundNetwork) {
@@ -156,7 +156,7 @@ class Cluster implements RegionCluster {
           ],
         ),
       );
-    // Several have an election before they answer. One that ended meanwhile is told here; stores would wait for it.
+    // Waits for the election. Reports a pd-server that exits meanwhile, since stores would keep waiting for it.
     if (this.pds.length > 1) await this.#untilLed();
     for (const { labels } of topology.stores) {
       this.#options.signal?.throwIfAborted();
@@ -169,23 +169,23 @@ class Cluster implements RegionCluster {
     const { signal } = this.#options;
     while ((await this.ask("/pd/api/v1/leader", signal)) === null) {
       signal?.throwIfAborted();
-      for (const { name, state } of this.pds) if (state === "dead") throw new Error(`${name} has ended by itself\n${await this.logs()}`);
+      for (const { name, state } of this.pds) if (state === "dead") throw new Error(`${name} exited unexpectedly\n${await this.logs()}`);
       if (this.#world.clock.monotonicMs() > endMs)
-        throw new Error(`no placement driver leads after ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
-      await this.#world.clock.sleep(100, signal); // it can only be asked
+        throw new Error(`no placement driver leader after ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
+      await this.#world.clock.sleep(100, signal); // there is no event to wait for
     }
   }
 
   find(name: string): RegionProcess {
     const found = [...this.pds, ...this.stores].find((each) => each.name === name);
     if (found === undefined)
-      throw new Error(`there is no ${name}; there are ${[...this.pds, ...this.stores].map((each) => each.name).join(", ")}`);
+      throw new Error(`there is no ${name}; choose from: ${[...this.pds, ...this.stores].map((each) => each.name).join(", ")}`);
     return found;
   }
 
   async addStore(labels: ReadonlyMap<string, string>): Promise<RegionProcess> {
     const added = this.#adding.then(() => this.#addStore(labels));
-    this.#adding = added.catch(() => {}); // whoever asked hears of it
+    this.#adding = added.catch(() => {}); // the caller gets the error
     return await added;
   }
 
@@ -249,10 +249,10 @@ class Cluster implements RegionCluster {
         if ((regions?.regions?.length ?? 0) > 0 && regions?.regions?.every(isReady) === true) return;
       }
       for (const each of [...this.pds, ...this.stores])
-        if (each.state === "dead") throw new Error(`${each.name} has ended by itself\n${await this.logs()}`);
+        if (each.state === "dead") throw new Error(`${each.name} exited unexpectedly\n${await this.logs()}`);
       if (this.#world.clock.monotonicMs() > endMs)
         throw new Error(`the cluster was not ready within ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
-      await this.#world.clock.sleep(100, signal); // it can only be asked
+      await this.#world.clock.sleep(100, signal); // there is no event to wait for
     }
   }
 
@@ -291,7 +291,7 @@ class Cluster implements RegionCluster {
     const kept = this.#options.addresses?.ports.get(key);
     const port = kept !== undefined && (await isPortFree(this.#world, kept)) ? kept : await this.#newPort();
     if (kept !== undefined && port !== kept && this.#options.topology.pds.length > 1 && name.startsWith("pd-"))
-      throw new Error(`several pd-servers cannot move: port ${kept}, which ${name} had, is used by another process`);
+      throw new Error(`replicated pd-servers must keep their addresses: port ${kept}, which ${name} had, is used by another process`);
     this.#ports.set(key, port);
     return `${host.address}:${port}`;
   }

@@ -1,4 +1,4 @@
-/** Looks at a cluster from outside: what the placement driver says of the stores, and how many requests they have answered. */
+/** Polls a cluster: store states from the placement driver, and request counts from the stores. */
 import type { World } from "@skein/base";
 import { sumOfMetric } from "./core/metrics.ts";
 import { labelText } from "./core/topology.ts";
@@ -6,7 +6,7 @@ import type { PlaygroundView, StoreView } from "./core/view.ts";
 import { httpCall, type RegionCluster, type RegionProcess } from "./region-cluster.ts";
 
 export interface Watcher extends AsyncDisposable {
-  /** Looks of several callers at once share one. */
+  /** Concurrent callers share one poll. */
   look(): Promise<PlaygroundView>;
 }
 
@@ -81,7 +81,7 @@ export function watchCluster(world: World, cluster: RegionCluster, describeRepli
       return looking;
     },
     [Symbol.asyncDispose]: async () => {
-      await looking?.catch(() => {}); // whoever asked hears of it
+      await looking?.catch(() => {}); // the caller gets the error
     },
   };
 }

@@ -1,14 +1,14 @@
 /** Keys as values: order, ranges, neighbours. An empty end of a range is the end of all keys. */
 import { compareBytes } from "@skein/base";
 
-/** The smallest key behind `key`. */
+/** The smallest key after `key`. */
 export function nextKey(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
   return next;
 }
 
-/** Of two ends of ranges the one that comes first. */
+/** The smaller of two range ends. */
 export function earlierEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
   if (a.length === 0) return b;
   if (b.length === 0) return a;

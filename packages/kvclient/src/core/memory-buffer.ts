@@ -1,13 +1,13 @@
-/** What a transaction has written and not yet committed. A key is written once: the last word counts. */
+/** A transaction's uncommitted writes. The last write to a key wins. */
 import { compareBytes, copyBytes, isInRange, keyText } from "@skein/base";
 
 export interface BufferedWrite {
   readonly key: Uint8Array;
   /** Null: deleted. */
   readonly value: Uint8Array | null;
-  /** The transaction's first word on the key was an insert: it must not exist when it is committed. */
+  /** The first write to the key was an insert, so the key must not exist at commit time. */
   readonly isInsert: boolean;
-  /** An insert found what the transaction itself had written: it cannot be committed. */
+  /** An insert hit the transaction's own write, so it cannot commit. */
   readonly isRefused: boolean;
 }
 
@@ -44,7 +44,7 @@ export class MemoryBuffer {
     return this.writes.get(keyText(key));
   }
 
-  /** Null when it was taken in, else which limit is in its way. */
+  /** Null on success, otherwise the limit that would be exceeded. */
   put(key: Uint8Array, value: Uint8Array | null, isInsert: boolean): Excess | null {
     const name = keyText(key);
     const old = this.writes.get(name);
@@ -55,7 +55,7 @@ export class MemoryBuffer {
     if (bytes > bytesMax) return { what: "a transaction in bytes", size: bytes, sizeMax: bytesMax };
     if (old === undefined && this.writes.size >= keysMax)
       return { what: "a transaction in keys", size: this.writes.size + 1, sizeMax: keysMax };
-    // They stay until the commit, and the caller may use its buffers for something else meanwhile.
+    // Copied, because the caller may reuse its buffers before the commit.
     this.writes.set(name, {
       key: old?.key ?? copyBytes(key),
       value: value === null ? null : copyBytes(value),
@@ -73,7 +73,7 @@ export class MemoryBuffer {
     return this.order;
   }
 
-  /** In key order, or against it. */
+  /** In ascending or descending key order. */
   range(start: Uint8Array, end: Uint8Array, reverse: boolean): readonly BufferedWrite[] {
     const found = this.sorted().filter(({ key }) => isInRange(key, start, end));
     return reverse ? found.reverse() : found;

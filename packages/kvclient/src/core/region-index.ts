@@ -1,4 +1,4 @@
-/** Regions by the keys they hold: a sorted list of ranges that never overlap; the newest word on a range wins. */
+/** Regions by key: a sorted list of disjoint ranges, in which newer entries replace older ones. */
 import { compareBytes, isInRange } from "@skein/base";
 
 export interface Replica {
@@ -18,11 +18,11 @@ export interface RegionFacts {
   readonly replicas: readonly Replica[];
 }
 
-/** A region as it was last heard of; `leader` moves as stores answer. */
+/** The last known state of a region; `leader` is updated from store responses. */
 export interface CachedRegion extends RegionFacts {
   /** Index into `replicas`. */
   leader: number;
-  /** False when something newer took its place, or it was found to be wrong. */
+  /** False once it has been replaced or invalidated. */
   isValid: boolean;
 }
 
@@ -52,7 +52,7 @@ export class RegionIndex {
     return region !== undefined && (region.endKey.length === 0 || compareBytes(key, region.endKey) <= 0) ? region : null;
   }
 
-  /** Takes a region in, in place of all that overlap it; keeps what is there when that is as new: it knows more of leaders. */
+  /** Inserts a region, replacing any that overlap it. An equally recent entry is kept, since its leader is more up to date. */
   put(facts: RegionFacts, leaderStoreId: number): CachedRegion {
     let from = this.after(facts.startKey) - 1;
     const before = this.sorted[from];

@@ -169,7 +169,7 @@ test("checksums add up over regions", async () => {
 });
 
 describe("a write whose leader stepped down with it", () => {
-  /** The next write is committed, and nobody knows. */
+  /** The next write commits, but its outcome is reported as unknown. */
   const lossy = () => {
     let held: { readonly reached: () => void; readonly gate: Promise<void> } | null = null;
     const random = { ...seededRandom(1), below: (limit: number) => limit - 1, chance: () => true };

@@ -15,14 +15,14 @@ import { moved, type RegionRequests, type SendOptions } from "../regions/region-
 export interface RawOptions {
   /** A key space of its own: "default" (also ""), "write" or "lock". */
   readonly columnFamily?: string;
-  /** What is put can be compared and swapped: needed where both are used on one key. */
+  /** Makes puts atomic with respect to compare-and-swap. Required if both are used on one key. */
   readonly forCas?: boolean;
   /**
    * Whether a write whose answer was lost is sent again. Default true, as standard TiKV clients do: it may then take effect twice, the
    * second time after writes of others. False: it rejects with `writeUndetermined`. A compare and swap is never sent again.
    */
   readonly repeatLostWrites?: boolean;
-  /** Of one call in all, with its repetitions. Default 40 000: longer than an election takes. */
+  /** The timeout of one call, including retries. Default 40 000, which outlasts an election. */
   readonly patienceMs?: number;
 }
 
@@ -34,7 +34,7 @@ export interface KeyValue {
 export interface ScanRange {
   /** In it. */
   readonly start: Uint8Array;
-  /** Not in it; empty: to the end. */
+  /** Exclusive; empty means unbounded. */
   readonly end: Uint8Array;
 }
 
@@ -46,31 +46,31 @@ export interface RawScanOptions extends ScanRange {
   readonly keysOnly?: boolean;
 }
 
-/** Of a compare and swap. */
+/** The result of a compare-and-swap. */
 export interface SwapResult {
   readonly isSwapped: boolean;
-  /** What was there before; null: nothing. */
+  /** The previous value; null if there was none. */
   readonly previous: Uint8Array | null;
 }
 
 /**
- * Keys without transactions: each is linearizable for itself, and a batch is done key by key, in any order. Rejects with `timedOut` when
- * the patience is over, and with `writeUndetermined` for a write that may have been done and is not to be repeated (`repeatLostWrites`).
+ * Non-transactional keys. Each key is linearizable; batches are applied key by key, in any order. Rejects with `timedOut`, or with
+ * `writeUndetermined` for a write that may have taken effect and must not be retried (`repeatLostWrites`).
  */
 export interface RawClient {
   /** Null: the key does not exist. */
   get(key: Uint8Array): Promise<Uint8Array | null>;
   /** Only those that exist, in the order asked. */
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;
-  /** `ttlS` 0 is for ever. */
+  /** A `ttlS` of 0 never expires. */
   put(key: Uint8Array, value: Uint8Array, ttlS?: number): Promise<void>;
-  /** Of a key that comes twice, the last value counts. Of a batch that rejects, a part may be written. */
+  /** For duplicate keys, the last value wins. A failed batch may be partly written. */
   batchPut(pairs: readonly KeyValue[], ttlS?: number): Promise<void>;
   delete(key: Uint8Array): Promise<void>;
   batchDelete(keys: readonly Uint8Array[]): Promise<void>;
-  /** Region by region; of one that rejects, a part may be gone. */
+  /** Deletes region by region, so a failed call may have deleted part of the range. */
   deleteRange(range: ScanRange): Promise<void>;
-  /** In key order, or against it. Each region is read as it is when it is asked. */
+  /** In ascending or descending key order. Each region is read at a different point in time. */
   scan(options: RawScanOptions): Promise<readonly KeyValue[]>;
   /** Up to `eachLimit` of each range, one range after the other. */
   batchScan(
@@ -82,7 +82,7 @@ export interface RawClient {
   compareAndSwap(key: Uint8Array, expected: Uint8Array | null, value: Uint8Array, ttlS?: number): Promise<SwapResult>;
   /** Seconds left, 0 for ever; null: the key does not exist. */
   ttl(key: Uint8Array): Promise<number | null>;
-  /** Of all pairs in the range: the CRC-64 of each (key, then value), and these XORed; their count and size. */
+  /** The XOR of the CRC-64 of every pair in the range (key, then value), with their count and size. */
   checksum(range: ScanRange): Promise<{ readonly crc64Xor: bigint; readonly keys: number; readonly bytes: number }>;
 }
 
@@ -139,7 +139,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
     requireBytes(start, end);
     const patience = patienceFor("a raw scan");
     const found: KeyValue[] = [];
-    // Forward: what is at or behind `from`. Reverse: what is before `to`, empty being the end.
+    // Forward: keys at or after `from`. Reverse: keys before `to`, where empty means unbounded.
     let from = start;
     let to = end;
     while (found.length < limit && (to.length === 0 || compareBytes(from, to) < 0)) {
@@ -298,7 +298,7 @@ const lengthOf = (key: Uint8Array) => key.length;
 const keyOfPair = (pair: KeyValue) => pair.key;
 const sizeOfPair = (pair: KeyValue) => pair.key.length + pair.value.length;
 
-/** What goes out in several batches is written in any order: there a key must not come twice. */
+/** Batches are written in any order, so a key must not appear in two of them. */
 function lastOfEach(pairs: readonly KeyValue[]): readonly KeyValue[] {
   let bytes = 0;
   for (const pair of pairs) bytes += sizeOfPair(pair);

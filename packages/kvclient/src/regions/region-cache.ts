@@ -12,7 +12,7 @@ import { StoreConnection } from "./store-connection.ts";
 export type KeyMode = "raw" | "txn";
 
 const noBytes = new Uint8Array(0);
-/** Regions that one look into the placement driver brings at most. */
+/** The most regions that one lookup fetches. */
 const scanRegionsMax = 128;
 
 /** The first region begins with the empty key: only "before" it the empty key means the end. */
@@ -32,7 +32,7 @@ export class RegionCache {
   private readonly addresses = new Map<number, string>();
   private readonly looks = new Map<string, Promise<RegionInfo | null>>();
 
-  /** `connections` are shared by the caches of one client, by address; who made them closes them. */
+  /** `connections` are shared by a client's caches, by address, and closed by their creator. */
   constructor(world: World, pd: PdClient, mode: KeyMode, connections: Map<string, StoreConnection>, tls?: TlsFiles) {
     this.world = world;
     this.pd = pd;
@@ -71,7 +71,7 @@ export class RegionCache {
     this.index.remove(region);
   }
 
-  /** What a store says that its regions are now. */
+  /** Updates the cache with the regions that a store reported. */
   learn(regions: readonly metapb.Region[], leaderStoreId: number): void {
     for (const region of regions) {
       this.index.put(
@@ -137,14 +137,14 @@ export class RegionCache {
       const info = await patience.race(this.look(where, key));
       if (info !== null && info.meta.peers.length > 0) {
         const region = this.take(info);
-        // What is known may be newer than what the placement driver says of a key that it has not heard of since a split.
+        // Right after a split, the cache may be newer than the placement driver.
         if (holds(region, where, key)) return region;
       }
-      await patience.wait("placement", kvErrors.refused(["a look for a region", "the placement driver knows none that holds the key"]));
+      await patience.wait("placement", kvErrors.refused(["a region lookup", "the placement driver has no region for the key"]));
     }
   }
 
-  /** Many who look for one key at a time share the answer. */
+  /** Concurrent lookups of one key share a request. */
   private look(where: "at" | "before", key: Uint8Array): Promise<RegionInfo | null> {
     const name = `${where} ${Buffer.from(key).toString("latin1")}`;
     const known = this.looks.get(name);
@@ -157,17 +157,17 @@ export class RegionCache {
   private async ask(where: "at" | "before", key: Uint8Array): Promise<RegionInfo | null> {
     const encoded = this.mode === "txn" && (where === "at" || key.length > 0) ? encodeKey(key) : key;
     if (where === "at") {
-      // The neighbours come along: who asks for one key soon asks for the next.
+      // Prefetch the following regions, which are likely to be needed next.
       const regions = await this.pd.scanRegions(encoded, noBytes, scanRegionsMax);
       const first = regions[0];
-      // In a hole, as between the halves of a split of which one was heard of, the list begins behind it: who takes what is first
-      // there for what holds the key reads past all that is in the hole.
+      // If the key is in a gap (only half of a split has been reported), the list starts after it. Using the first region would skip the
+      // gap.
       const isThere = first !== undefined && compareBytes(first.meta.startKey, encoded) <= 0;
       for (const region of regions.slice(isThere ? 1 : 0)) if (region.meta.peers.length > 0 && region.leader !== null) this.take(region);
       return isThere ? first : this.pd.getRegion(encoded);
     }
     if (key.length === 0) {
-      // No key is behind all others; 0xFF… is behind all that one meets.
+      // There is no greatest key, but 0xFF… sorts after any realistic one.
       return this.pd.getRegion(new Uint8Array(1024).fill(0xff));
     }
     const holder = await this.pd.getRegion(encoded);

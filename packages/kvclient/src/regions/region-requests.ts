@@ -17,7 +17,7 @@ export const moved: unique symbol = Symbol("moved");
 export type Moved = typeof moved;
 
 export interface SendOptions {
-  /** Of one try. Default 6000: longer than an election takes, so that a store that hangs is left in time. */
+  /** The timeout of one attempt. Default 6000: longer than an election, yet short enough to move on from a hung store. */
   readonly timeoutMs?: number;
   readonly context?: Input<kvrpcpb.Context>;
   /** Asks the replicas in turn; when one does not answer, the leader. For reads of transactions. */
@@ -50,7 +50,7 @@ export class RegionRequests {
   ): Promise<tikvpb.BatchResponses[K] | Moved> {
     const timeoutMs = options.timeoutMs ?? requestMs;
     return this.repeat(region, patience, options, (connection, context) => {
-      // The fields of a request are those of its kind: what TypeScript cannot follow through the index.
+      // The fields match the request's kind, which TypeScript cannot infer through the index.
       const value = { ...request, context } as unknown as Input<tikvpb.BatchRequests[K]>;
       return connection.command(kind, value, timeoutMs) as Promise<tikvpb.BatchResponses[K] & WithRegionError>;
     });
@@ -109,7 +109,7 @@ export class RegionRequests {
         }
         if (isRpcError(error) && mayHaveArrived(error)) options.onUnknown?.(error);
         this.regions.forgetStore(replica.storeId);
-        // The store does not answer: perhaps another leads by now. When all were asked, the placement driver may know better.
+        // The store is not responding, so try another peer. After all have been tried, ask the placement driver.
         if (tried % Math.max(region.replicas.length, 1) === 0) this.regions.forget(region);
         else region.leader = (region.leader + 1) % region.replicas.length;
         await patience.wait("store", error);
@@ -126,7 +126,7 @@ export class RegionRequests {
     }
   }
 
-  /** Makes of a refusal what is to be done: try the same region again, or find the keys anew. */
+  /** Decides how to handle a region error: retry the same region, or look the keys up again. */
   private async deal(
     region: CachedRegion,
     replica: Replica,
@@ -140,7 +140,7 @@ export class RegionRequests {
       const at = leader === null ? -1 : region.replicas.findIndex(({ storeId }) => storeId === leader.store_id);
       if (at >= 0 && at !== region.leader) {
         region.leader = at;
-        // Two stores that name each other are left alone for a while.
+        // Back off if two stores each name the other as leader.
         if (tried % hintsMax === 0) await patience.wait("region", cause);
         return "again";
       }
@@ -195,7 +195,7 @@ export class RegionRequests {
   }
 }
 
-/** A connection that was never made has carried nothing. */
+/** If the connection was never established, the request was not sent. */
 function mayHaveArrived(error: RpcError): boolean {
   return !(error.status === "unavailable" && /no connection established|ECONNREFUSED|name resolution/i.test(error.text));
 }

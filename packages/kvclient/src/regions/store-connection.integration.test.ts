@@ -12,7 +12,7 @@ afterEach(async () => {
 
 type Answerer = (request: tikvpb.BatchCommandsRequest, call: StreamCall<tikvpb.BatchCommandsResponse>) => void;
 
-/** A store that answers batches as the test likes. */
+/** A store whose batch responses the test controls. */
 async function start(answer: Answerer) {
   const streams: StreamCall<tikvpb.BatchCommandsResponse>[] = [];
   const server = await createServer(world, {

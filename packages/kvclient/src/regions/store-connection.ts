@@ -15,7 +15,7 @@ interface Pending {
   readonly reject: (error: unknown) => void;
 }
 
-/** Of one message; more requests of a turn go into a further one. */
+/** The limit per message; further requests go into the next one. */
 const batchRequestsMax = 1024;
 const pendingMax = 100_000;
 const sweepMs = 500;
@@ -40,7 +40,7 @@ export class StoreConnection implements Disposable {
     this.client = createRpcClient(world, address, tls === undefined ? {} : { tls });
   }
 
-  /** Whether the last thing that was heard of the store was an answer. */
+  /** Whether the last contact with the store succeeded. */
   get isHealthy(): boolean {
     return this.failures === 0;
   }
@@ -121,7 +121,7 @@ export class StoreConnection implements Disposable {
     for (let i = 0; i < request_ids.length; i++) {
       const id = request_ids[i] as number;
       const waiter = this.pending.get(id);
-      // One that nobody waits for any more.
+      // The request was abandoned.
       if (waiter === undefined) continue;
       this.pending.delete(id);
       const response = responses[i];
@@ -130,7 +130,7 @@ export class StoreConnection implements Disposable {
     }
   }
 
-  /** Requests whose time is over are given up; a store that answers none of them gets a new stream. */
+  /** Fails requests that have timed out, and reopens the stream if the store has answered none. */
   private sweep(): void {
     this.isSwept = true;
     this.world.clock.timer(sweepMs, () => {

@@ -20,7 +20,7 @@ const stuck = <T>(): Promise<T> => new Promise(() => {});
 export type ClientDeath =
   /** With the request of that number (from 1), which does not leave, or is done and never answered. */
   | { readonly at: number; readonly isDone: boolean }
-  /** Right before what a transaction leaves to be done behind its answer. */
+  /** Just before a transaction's background work. */
   | "behind the answer";
 
 export interface SimulatedClient {
@@ -119,7 +119,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
     const resolver = new LockResolver(mortal, pd, requests, signal);
     const background = (work: Promise<void>) => {
       if (dies === "behind the answer") end();
-      work.catch(() => {}); // who meets what it leaves settles it
+      work.catch(() => {}); // readers resolve any locks that it leaves
     };
     const tools: CommitTools = { world: mortal, pd, requests, resolver, closing: signal, background };
     return {

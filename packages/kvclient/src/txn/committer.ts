@@ -37,7 +37,7 @@ export interface CommitPlan {
   readonly tryAsyncCommit: boolean;
   readonly tryOnePhase: boolean;
   readonly patienceMs: number;
-  /** Of the caller, or the client's: background work after the answer does not end with it. */
+  /** The caller's signal, or the client's. It does not cancel background work after the commit returns. */
   readonly signal: AbortSignal;
 }
 
@@ -53,13 +53,13 @@ export interface CommitTools {
 
 const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
-/** A schema change, or a store that hangs, must not let a commit timestamp come true long after. */
+/** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
 const commitWindowMs = 2000n;
 const physicalShift = 18n;
 
 interface Prewritten {
   isAsync: boolean;
-  /** Of async commit; the largest of all regions. */
+  /** For async commit: the maximum over all regions. */
   minCommitTs: bigint;
   onePhaseTs: bigint;
 }
@@ -70,7 +70,7 @@ export class Committer {
   private readonly patience: Patience;
   /** Whether a prewrite may have arrived without an answer. */
   private isUnknown = false;
-  /** With which stores decided that the transaction must not be committed; several of one try may. */
+  /** The errors with which stores definitively rejected the transaction; one attempt may get several. */
   private readonly verdicts = new Set<unknown>();
 
   constructor(tools: CommitTools, plan: CommitPlan) {
@@ -79,7 +79,10 @@ export class Committer {
     this.patience = new Patience(tools.world, "a commit", plan.patienceMs, plan.signal);
   }
 
-  /** The commit timestamp; null when all of it were checks. Rejects with `writeConflict`, `alreadyExists`, `transactionLost`, `resultUndetermined`, …; then it is rolled back or undetermined. */
+  /**
+   * Returns the commit timestamp, or null if all mutations were checks. Rejects with `writeConflict`, `alreadyExists`, `transactionLost`,
+   * `resultUndetermined`, …; the transaction is then rolled back or undetermined.
+   */
   async commit(): Promise<bigint | null> {
     const { plan, tools } = this;
     let state: Prewritten;
@@ -104,7 +107,7 @@ export class Committer {
     return commitTs;
   }
 
-  /** Takes away what was locked for the commit. */
+  /** Releases the locks taken for the commit. */
   async rollback(): Promise<void> {
     const patience = new Patience(this.tools.world, "a rollback", 20_000, this.tools.closing);
     await this.settle(this.keys(), patience, (region, keys) => {
@@ -123,11 +126,11 @@ export class Committer {
     const groups = await tools.requests.regions.group(plan.mutations, ({ key }) => key, patience);
     const keyBytes = plan.mutations.reduce((sum, { key }) => sum + key.length, 0);
     const tryOnePhase = plan.tryOnePhase && groups.size === 1 && batchesOf(plan.mutations, sizeOf).length === 1;
-    // Once all locks of an async commit are written it is committed, whoever looks: a check leaves none, and may have failed.
+    // Readers treat an async commit as committed once all its locks exist. A check leaves no lock, yet may have failed.
     const hasChecks = plan.mutations.some(({ op }) => op === "CheckNotExists");
     const tryAsync = plan.tryAsyncCommit && !hasChecks && plan.mutations.length <= asyncKeysMax && keyBytes <= asyncKeyBytesMax;
     let minCommitTs = (plan.forUpdateTs > plan.startTs ? plan.forUpdateTs : plan.startTs) + 1n;
-    // What was committed before this commit began must be before it in time, whichever store it was on.
+    // Anything committed before this commit began, on any store, must have an earlier timestamp.
     if (tryAsync || tryOnePhase) minCommitTs = (await patience.race(tools.pd.tso())) + 1n;
     const state: Prewritten = { isAsync: tryAsync, minCommitTs: 0n, onePhaseTs: 0n };
     const common: Input<kvrpcpb.PrewriteRequest> = {
@@ -184,7 +187,7 @@ export class Committer {
       const locks: kvrpcpb.LockInfo[] = [];
       let failure: Error | null = null;
       for (const error of answer.errors) {
-        // Its own commit, of a prewrite whose answer was lost.
+        // This is our own commit, from a prewrite whose response was lost.
         if (this.isUnknown && error.conflict?.conflict_ts === plan.startTs && error.conflict.reason !== "SelfRolledBack")
           throw kvErrors.resultUndetermined([plan.startTs], keyError(error, plan.startTs));
         if (error.locked !== null) {
@@ -205,7 +208,7 @@ export class Committer {
     }
   }
 
-  /** The point at which a transaction in two phases is committed. */
+  /** The commit point of a two-phase transaction. */
   private async commitPrimary(): Promise<bigint> {
     const { plan, tools, patience } = this;
     let isUnknown = false;
@@ -240,17 +243,14 @@ export class Committer {
     }
   }
 
-  /**
-   * A store that failed says so in the words of a refusal, which is no verdict: what an earlier try did is as unknown as before, and
-   * only who asks again learns it.
-   */
+  /** A store failure looks like a rejection but decides nothing: the outcome of an earlier attempt stays unknown until a retry succeeds. */
   private refused(error: kvrpcpb.KeyError): Error {
     const refusal = keyError(error, this.plan.startTs);
     if (error.abort === "") this.verdicts.add(refusal);
     return refusal;
   }
 
-  /** What is left undone is settled by whoever meets the locks. */
+  /** Leftover locks are resolved by the next transaction that meets them. */
   private async commitKeys(keys: readonly Uint8Array[], commitTs: bigint): Promise<void> {
     const patience = new Patience(this.tools.world, "the commit of secondaries", 20_000, this.tools.closing);
     await this.settle(keys, patience, (region, batch) => {
@@ -259,7 +259,7 @@ export class Committer {
     });
   }
 
-  /** A store that failed is asked again: others would wait for as long as the locks may live. */
+  /** Retry after a store failure, or other transactions would wait until the locks expire. */
   private settle(
     keys: readonly Uint8Array[],
     patience: Patience,
@@ -284,7 +284,7 @@ const pessimisticAction = ({ isLocked }: Mutation): "DO_PESSIMISTIC_CHECK" | "DO
   isLocked ? "DO_PESSIMISTIC_CHECK" : "DO_CONSTRAINT_CHECK";
 const sizeOf = ({ key, value }: Mutation) => key.length + value.length;
 
-/** A store's word on a key, as an error of this client. */
+/** Converts a store's key error to a client error. */
 export function keyError(error: kvrpcpb.KeyError, startTs: bigint): Error {
   const { conflict, already_exist, deadlock, txn_not_found, assertion_failed } = error;
   if (conflict !== null) return kvErrors.writeConflict([conflict.key, startTs, conflict.conflict_commit_ts || conflict.conflict_ts]);

@@ -13,14 +13,14 @@ import { Patience } from "../patience.ts";
 import { type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 
-/** What became of a transaction. `alive` has the milliseconds until others may end it. */
+/** A transaction's status. `alive` holds the milliseconds until others may roll it back. */
 export type TxnFate =
   | { readonly kind: "committed"; readonly commitTs: bigint }
   | { readonly kind: "rolledBack" }
   | { readonly kind: "alive"; readonly leftMs: number; readonly isPassable: boolean };
 
 export interface ResolveResult {
-  /** Until the first lock that stands may be gone; 0: none stands. */
+  /** Time until the first remaining lock expires; 0 if none remains. */
   readonly waitMs: number;
   /** Transactions whose locks a reader at its timestamp may pass. */
   readonly passable: readonly bigint[];
@@ -28,7 +28,7 @@ export interface ResolveResult {
 
 const fatesMax = 4096;
 const physicalShift = 18n;
-/** By which every lock's time is over. */
+/** A timestamp at which every lock has expired. */
 const endOfTime = 0xffff_ffff_ffff_ffffn;
 /** Beyond so many keys a whole region is resolved rather than the keys. */
 const smallTxnKeysMax = 16;
@@ -39,8 +39,8 @@ export class LockResolver {
   private readonly requests: RegionRequests;
   private readonly closing: AbortSignal;
   /**
-   * Settled ones only: they stay as they are. By start and primary: a pessimistic transaction whose first locks failed may have
-   * chosen another primary, and what is true of the one says nothing of the other. The oldest are forgotten.
+   * Caches final outcomes, evicting the oldest. Keyed by start timestamp and primary, because a pessimistic transaction whose first locks
+   * failed may have chosen a new primary with a different outcome.
    */
   private readonly fates = new Map<string, TxnFate>();
 
@@ -52,15 +52,14 @@ export class LockResolver {
   }
 
   /**
-   * Deals with locks that stand in the way. `readTs` is the reader's timestamp; 0 for a writer, whom every living lock holds up.
-   * Those that are dead are gone when it resolves.
+   * Resolves blocking locks and removes the dead ones. `readTs` is the reader's timestamp, or 0 for a writer, which any live lock blocks.
    */
   async resolve(locks: readonly kvrpcpb.LockInfo[], readTs: bigint, patience: Patience): Promise<ResolveResult> {
     const passable: bigint[] = [];
     let waitMs = 0;
     const byTxn = new Map<string, kvrpcpb.LockInfo[]>();
     for (const lock of locks) {
-      // What becomes of pessimistic locks is asked otherwise.
+      // Pessimistic locks need a different status check.
       const name = `${lock.lock_type === "PessimisticLock"} ${nameOf(lock)}`;
       const group = byTxn.get(name);
       if (group === undefined) byTxn.set(name, [lock]);
@@ -76,7 +75,9 @@ export class LockResolver {
     return { waitMs, passable };
   }
 
-  /** `endsAtTs` is the time to judge by, and a transaction that is over by then is ended for good; default: now, and not for good. */
+  /**
+   * With `endsAtTs`, a transaction that has expired by then is rolled back permanently. By default, expiry is judged now and is not final.
+   */
   private async fateOf(lock: kvrpcpb.LockInfo, readTs: bigint, patience: Patience, endsAtTs?: bigint): Promise<TxnFate> {
     const startTs = lock.lock_version;
     const known = this.fates.get(nameOf(lock));
@@ -88,7 +89,7 @@ export class LockResolver {
       const isExpired = leftMs(lock, currentTs) <= 0;
       const status = await this.status(lock, readTs, currentTs, { isExpired, isForced, mayLockAgain }, patience);
       if (status === null) {
-        // The primary is not written yet: its client is at work, or died before.
+        // The primary is not written yet: its client is still working, or has died.
         if (isExpired) continue;
         return { kind: "alive", leftMs: Math.min(leftMs(lock, currentTs), 100), isPassable: false };
       }
@@ -137,13 +138,13 @@ export class LockResolver {
       if (answer.error === null) return answer;
       if (answer.error.txn_not_found !== null) return null;
       if (answer.error.locked !== null) {
-        await patience.wait("lock", kvErrors.refused(["a look at a transaction", "its primary is locked by another"]));
+        await patience.wait("lock", kvErrors.refused(["a transaction status check", "its primary is locked by another"]));
         continue;
       }
-      // The lock names a key that is not its transaction's primary: what it says is worth nothing.
+      // The lock names a key that is not its transaction's primary, so it is stale.
       if (answer.error.primary_mismatch !== null)
         return { ...answer, error: null, lock_ttl: 0, commit_version: 0n, action: "LockNotExistDoNothing" };
-      throw kvErrors.refused(["a look at a transaction", answer.error.abort || answer.error.retryable || "for no reason"]);
+      throw kvErrors.refused(["a transaction status check", answer.error.abort || answer.error.retryable || "no reason given"]);
     }
   }
 
@@ -157,7 +158,7 @@ export class LockResolver {
       const request = { keys, start_version: primary.lock_version };
       const answer = await this.requests.command(region, "CheckSecondaryLocks", request, patience);
       if (answer === moved) return keys;
-      if (answer.error !== null) throw kvErrors.refused(["a look at secondary locks", answer.error.abort || answer.error.retryable]);
+      if (answer.error !== null) throw kvErrors.refused(["a secondary lock check", answer.error.abort || answer.error.retryable]);
       for (const lock of answer.locks) {
         if (!lock.use_async_commit) isMixed = true;
         if (lock.min_commit_ts > commitTs) commitTs = lock.min_commit_ts;
@@ -193,7 +194,7 @@ export class LockResolver {
         {
           start_version: first.lock_version,
           commit_version: fate.kind === "committed" ? fate.commitTs : 0n,
-          // Of a large transaction all that is in the region: who comes next would meet it.
+          // For a large transaction, resolve the whole region: the next reader would hit its other locks.
           ...(isSmall || isAsync ? { keys: group } : {}),
         },
         patience,
@@ -221,7 +222,7 @@ export class LockResolver {
   async resolveAllBefore(safePoint: bigint): Promise<number> {
     const scanMax = 1024;
     let count = 0;
-    const patience = () => new Patience(this.world, "the settling of old locks", 120_000, this.closing);
+    const patience = () => new Patience(this.world, "resolving old locks", 120_000, this.closing);
     let waiting = patience();
     for (let from = new Uint8Array(0); ; ) {
       const region = await this.requests.regions.locate(from, patience());
@@ -248,8 +249,8 @@ export class LockResolver {
   }
 
   /**
-   * Of a transaction that has had its time: one that still lives is ended, on record. Were its lock only taken away, it could lock
-   * again, and write what it made of a value that another has changed meanwhile.
+   * Roll back even a live transaction, and record that. If only its lock were removed, it could lock again and write a result based on a
+   * value that has since changed.
    */
   private async fateBefore(lock: kvrpcpb.LockInfo, patience: Patience): Promise<TxnFate> {
     for (;;) {

@@ -8,7 +8,7 @@ const world = nodeWorld();
 const bytes = (text: string) => new Uint8Array(Buffer.from(text, "latin1"));
 const text = (value: Uint8Array) => Buffer.from(value).toString("latin1");
 
-/** Keys that are next to each other, and one the beginning of another. */
+/** Adjacent keys, some of which are prefixes of others. */
 const names = [
   "a",
   "a\0",

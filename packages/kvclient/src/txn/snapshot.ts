@@ -18,8 +18,8 @@ export interface SnapshotScan extends ScanRange {
 }
 
 /**
- * The state at a timestamp, the same however often and however late it is read, as long as the safe point stays below it. Locks of others
- * that stand in the way are waited for, and settled when nobody keeps them alive. Rejects with `timedOut`, or `tooOld`.
+ * A repeatable view at one timestamp, valid until the safe point passes it. Reads wait for other transactions' locks and resolve expired
+ * ones. Rejects with `timedOut` or `tooOld`.
  */
 export interface Snapshot {
   readonly timestamp: bigint;
@@ -27,12 +27,12 @@ export interface Snapshot {
   get(key: Uint8Array): Promise<Uint8Array | null>;
   /** Only those that exist, in the order asked. */
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;
-  /** In key order, or against it; read page by page as it is taken. */
+  /** In ascending or descending key order; pages are fetched on demand. */
   scan(scan: SnapshotScan): AsyncIterable<KeyValue>;
 }
 
 export interface SnapshotReads {
-  /** Ends what is read, which rejects with its reason. */
+  /** Cancels reads, which reject with its reason. */
   readonly signal: AbortSignal;
   /** Default 40 000. */
   readonly patienceMs?: number;
@@ -161,11 +161,11 @@ export class RegionSnapshot implements Snapshot {
     };
   }
 
-  /** Gets the locks out of the way that a read met, or waits for them. */
+  /** Resolves or waits for the locks that blocked a read. */
   private async pass(errors: readonly kvrpcpb.KeyError[], patience: Patience): Promise<void> {
     const locks: kvrpcpb.LockInfo[] = [];
     for (const error of errors) {
-      if (error.locked === null) throw kvErrors.refused(["a read", error.abort || error.retryable || "for no reason"]);
+      if (error.locked === null) throw kvErrors.refused(["a read", error.abort || error.retryable || "no reason given"]);
       locks.push(error.locked);
     }
     const { waitMs, passable } = await this.resolver.resolve(locks, this.timestamp, patience);

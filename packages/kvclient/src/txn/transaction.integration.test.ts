@@ -91,7 +91,7 @@ describe.each(ways)("commit %s", (_name, options) => {
             const [a, b] = [keys[from] as Uint8Array, keys[to] as Uint8Array];
             const read = async (each: Uint8Array) =>
               Number(text(options.isPessimistic === true ? await transaction.getForUpdate(each) : await transaction.get(each)));
-            // In one order, so that pessimistic ones do not meet head on.
+            // In a fixed order, so that pessimistic transactions do not deadlock.
             const [first, second] = from < to ? [a, b] : [b, a];
             const balances = new Map([[first, await read(first)]]);
             balances.set(second, await read(second));
@@ -159,7 +159,7 @@ test("reads by replica ask all of them in turn, and the leader when one does not
       const name = `${at + 1} ${context.replicaRead ? "as replica" : "as leader"}`;
       asked.set(name, (asked.get(name) ?? 0) + 1);
       if (at + 1 !== deaf) return plain(request, context);
-      throw new RegionError({ kind: "readIndexNotReady", regionId: context.regionId, reason: "no answer of the leader" }, "not ready");
+      throw new RegionError({ kind: "readIndexNotReady", regionId: context.regionId, reason: "no response from the leader" }, "not ready");
     };
   }
   const snapshot = await it.client.snapshot(undefined, { byReplica: true });
@@ -326,7 +326,7 @@ describe("pessimistic locks", () => {
 });
 
 describe("a client that went away", () => {
-  /** What a client that ended in the middle of its commit has left: locks, the first key being the primary. */
+  /** The locks left by a client that died during its commit; the first key is the primary. */
   async function leave(it: TestCluster, keys: readonly Uint8Array[], request: Input<kvrpcpb.PrewriteRequest>): Promise<bigint> {
     const startTs = await it.client.timestamp();
     for (const each of keys)

@@ -19,26 +19,26 @@ import { RegionSnapshot, type SnapshotScan } from "./snapshot.ts";
 export interface TransactionOptions {
   /** Locks keys as it goes (`lock`, `getForUpdate`), rather than all at its commit. Default false. */
   readonly isPessimistic?: boolean;
-  /** It is committed once all its locks are written; records follow behind the answer. Default true. */
+  /** Commits as soon as all locks are written; commit records follow in the background. Default true. */
   readonly asyncCommit?: boolean;
   /** One request, when all its keys are in one region. Default true. */
   readonly onePhase?: boolean;
-  /** Of the commit in all. Default 60 000. */
+  /** The timeout of the whole commit. Default 60 000. */
   readonly patienceMs?: number;
   readonly limits?: Partial<BufferLimits>;
-  /** Reads (not those under a lock) at any replica, and not at leaders alone. Default false. */
+  /** Serves non-locking reads from any replica, not just leaders. Default false. */
   readonly byReplica?: boolean;
   /** How long locks are kept alive for it. Default one hour; then others may end it. */
   readonly lifeMsMax?: number;
   /**
-   * Ends what it waits for: that rejects with the signal's reason, but for a commit that may have been done, which is
-   * `resultUndetermined`. Locks are let go behind it.
+   * Cancels pending calls with the signal's reason, or with `resultUndetermined` for a commit that may have succeeded. Locks are released
+   * in the background.
    */
   readonly signal?: AbortSignal;
 }
 
 export interface LockOptions {
-  /** For locks of others; 0 does not wait. Default 50 000. */
+  /** How long to wait for other transactions' locks; 0 does not wait. Default 50 000. */
   readonly waitMs?: number;
 }
 
@@ -53,7 +53,7 @@ export interface Transaction {
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;
   scan(scan: SnapshotScan): AsyncIterable<KeyValue>;
   put(key: Uint8Array, value: Uint8Array): void;
-  /** As `put`; the commit rejects with `alreadyExists` when the key is there: in the store, or by what the transaction did before. */
+  /** Like `put`, but the commit rejects with `alreadyExists` if the key exists in the store or in the transaction's earlier writes. */
   insert(key: Uint8Array, value: Uint8Array): void;
   delete(key: Uint8Array): void;
   /** Pessimistic only. Waits for whoever holds the keys. Rejects with `deadlock`, `lockWaitTimedOut`, … */
@@ -61,11 +61,11 @@ export interface Transaction {
   /** Locks the key and reads its newest value. */
   getForUpdate(key: Uint8Array, options?: LockOptions): Promise<Uint8Array | null>;
   /**
-   * The commit timestamp; null when there was nothing to write. Rejects with `writeConflict`, `alreadyExists`, `transactionLost`: then
-   * nothing of it is or will be there; and with `resultUndetermined`: then nobody knows yet.
+   * Returns the commit timestamp, or null if there was nothing to write. After `writeConflict`, `alreadyExists` or `transactionLost`,
+   * nothing was or will be written. After `resultUndetermined`, the outcome is unknown.
    */
   commit(): Promise<bigint | null>;
-  /** Nothing that it wrote takes place. After a commit it does nothing. */
+  /** Discards all writes. Does nothing after a commit. */
   rollback(): Promise<void>;
 }
 
@@ -74,11 +74,11 @@ const longTtlMs = 20_000;
 const heartbeatMs = 10_000;
 /** A transaction that its caller forgot must not hold others up for ever. */
 const longestLifeMs = 3_600_000;
-/** One wait in a store: after it the client looks whether whoever holds the lock still lives. */
+/** The length of one wait in a store, after which the client checks whether the lock's holder is still alive. */
 const waitSliceMs = 1000;
 const noBytes = new Uint8Array(0);
 
-/** What the transaction itself holds, as bytes of the reader's own: changed by the reader, they would be committed, or read again. */
+/** Copies a buffered value, so that a reader who modifies it cannot change what is committed or read later. */
 const handedOut = (value: Uint8Array | null) => (value === null ? null : copyBytes(value));
 
 interface HeldLock {
@@ -176,7 +176,7 @@ export class KvTransaction implements Transaction {
     }
   }
 
-  /** What it wrote, and read under locks, in the order of a scan: both stand over the snapshot. */
+  /** Buffered writes and locked reads in scan order; both override the snapshot. */
   private ownIn(start: Uint8Array, end: Uint8Array, reverse: boolean): readonly Pick<HeldLock, "key" | "value">[] {
     const written = this.buffer.range(start, end, reverse);
     const held = [...this.locks.values()].filter(({ key }) => isInRange(key, start, end) && this.buffer.get(key) === undefined);
@@ -209,7 +209,7 @@ export class KvTransaction implements Transaction {
     try {
       await new Patience(this.tools.world, "a lock", 0, this.signal).race(run);
     } catch (error) {
-      // A request that waits in a store may get its lock yet: it is let go behind the answer.
+      // A request waiting in a store may still get its lock, so release it in the background.
       if (this.signal.aborted) this.tools.background(settled);
       throw error;
     }
@@ -229,7 +229,7 @@ export class KvTransaction implements Transaction {
     const before = new Set(this.locks.keys());
     try {
       if (this.primary === null) {
-        // The primary first: a lock whose primary is nowhere would be taken for a dead one's.
+        // Lock the primary first: a lock without a primary would look abandoned.
         const first = wanted[0] as Uint8Array;
         this.primary = first;
         await this.lockKeys([first], lockMs, patience);
@@ -411,7 +411,7 @@ export class KvTransaction implements Transaction {
     });
   }
 
-  /** Says at the primary, again and again, that the transaction lives. */
+  /** Sends heartbeats to the primary lock. */
   private beat(): void {
     this.heartbeat = this.tools.world.clock.timer(heartbeatMs, () => {
       this.tools.background(this.sendBeat());
@@ -439,7 +439,7 @@ export class KvTransaction implements Transaction {
         break;
       }
     } finally {
-      // One that did not arrive does not end the others: there is time for a second before the lock's is over.
+      // Keep going after a lost heartbeat: there is time for another before the lock expires.
       if (this.heartbeat !== null && this.lostBy === null && !this.tools.closing.aborted) this.beat();
     }
   }

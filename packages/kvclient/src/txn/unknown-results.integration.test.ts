@@ -1,4 +1,4 @@
-/** Answers that are lost, stores that fail in the middle, callers that give up: nothing is said to be what it may not be. */
+/** Lost responses, failing stores and cancelled calls: an uncertain outcome is never reported as certain. */
 import { nodeWorld } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { RegionError } from "@skein/store";

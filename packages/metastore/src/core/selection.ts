@@ -15,7 +15,7 @@ export function boundsOf(select: KeySelection): Bounds {
   return { from: select.from, to: select.to === "" ? null : select.to };
 }
 
-/** The least text above all texts that begin with `prefix`; null when there is none. */
+/** The smallest string greater than every string with this `prefix`; null if there is none. */
 export function successor(prefix: string): string | null {
   const points = Array.from(prefix, (character) => character.codePointAt(0) as number);
   for (let last = points.pop(); last !== undefined; last = points.pop()) {

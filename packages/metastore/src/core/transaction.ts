@@ -1,4 +1,4 @@
-/** What a transaction may hold, and when its comparisons hold. */
+/** Validates transactions and evaluates their comparisons. */
 import { metastoreErrors } from "../errors.ts";
 import type { CompareOperator, Comparison, KeyValue, Operation, Transaction } from "../metastore.ts";
 import { boundsOf, contains } from "./selection.ts";
@@ -11,7 +11,7 @@ export interface TransactionLimits {
 /** DM's own limits of its metadata (`max-txn-ops`, `max-request-bytes`). */
 export const defaultLimits: TransactionLimits = { operationsMax: 2048, requestBytesMax: 1.5 * 1024 * 1024 };
 
-/** Throws what a store refuses before it looks at its state. */
+/** Validates a transaction independently of the store's state. */
 export function checkTransaction(transaction: Transaction, limits: TransactionLimits): void {
   let bytes = 0;
   for (const comparison of transaction.compare ?? []) {
@@ -27,7 +27,7 @@ export function checkTransaction(transaction: Transaction, limits: TransactionLi
   if (bytes > limits.requestBytesMax) throw metastoreErrors.requestTooLarge([bytes, limits.requestBytesMax]);
 }
 
-/** A key may be changed once in a side, so that a revision has one event a key. */
+/** Each branch may change a key only once, so that a revision has one event per key. */
 function checkSide(side: readonly Operation[]): void {
   const put = new Set<string>();
   for (const operation of side) {

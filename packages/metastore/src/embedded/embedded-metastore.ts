@@ -1,9 +1,8 @@
 /**
- * A metadata store inside one process, durable in one file.
+ * An in-process metadata store, persisted in one file.
  *
- * Requests that are made in the same turn of the loop share one commit, and so one sync; each stands for itself: what one of them may
- * not do fails that one alone. A watch reads the history table from where it stands, so a slow watcher costs no memory and misses
- * nothing; it receives `compacted` when history has been dropped under it.
+ * Requests in the same event-loop turn share one commit and sync, but fail independently. Watches read from the history table, so a slow
+ * watcher uses no memory and misses nothing; it gets `compacted` if the history it needs has been dropped.
  */
 import { dirname } from "node:path";
 import { CodedError, type Timer, type World } from "@skein/base";
@@ -48,7 +47,7 @@ interface Job {
 export async function openEmbeddedMetastore(world: World, options: EmbeddedOptions): Promise<Metastore> {
   if (options.path !== ":memory:") {
     await world.disk.makeFolder(dirname(options.path));
-    // Made here and not by SQLite, whose files may be read by everyone: passwords lie in it.
+    // Created here because SQLite's files may be world-readable, and this one contains passwords.
     await (await world.disk.open(options.path, { create: true, mode: 0o600 })).close();
   }
   let tables: Tables;
@@ -89,7 +88,7 @@ class EmbeddedMetastore implements Metastore {
     this.#historyRevisionsMax = options.historyRevisionsMax ?? 20_000;
     this.#revision = tables.number("revision");
     this.#compacted = tables.number("compacted");
-    // A lease's time starts anew: its owner could not keep it while this process was away.
+    // Leases restart, since their owners could not renew them while this process was down.
     for (const lease of tables.leases()) this.#setDeadline(lease.id, lease.ttlSeconds);
     this.#armExpiry();
   }
@@ -329,7 +328,7 @@ class EmbeddedMetastore implements Metastore {
         if (lease !== undefined && lease.atMs <= this.#world.clock.monotonicMs()) this.#revoke(id);
       }).catch((error: unknown) => {
         // Every later request fails with the same error; this one has no caller to report to.
-        this.#world.log.error("cannot end an expired lease", { component: "metastore", error });
+        this.#world.log.error("cannot revoke an expired lease", { component: "metastore", error });
       });
     }
     this.#armExpiry();
@@ -388,7 +387,7 @@ class EmbeddedMetastore implements Metastore {
     try {
       this.#tables.rollback();
     } catch {
-      // The file is given up already; the first error explains why.
+      // The file has already failed; the first error explains why.
     }
     this.#wakeWatchers();
   }

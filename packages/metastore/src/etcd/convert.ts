@@ -1,4 +1,4 @@
-/** Between the store's types and etcd's messages. Keys that are no UTF-8 are refused: the store's keys are text. */
+/** Converts between the store's types and etcd's messages. Keys must be valid UTF-8. */
 import { copyBytes } from "@skein/base";
 import { boundsOf } from "../core/selection.ts";
 import { metastoreErrors } from "../errors.ts";
@@ -44,15 +44,15 @@ export function keyText(bytes: Uint8Array): string {
   try {
     return strictUtf8.decode(bytes);
   } catch {
-    throw metastoreErrors.invalidRequest(["a key that is no UTF-8"]);
+    throw metastoreErrors.invalidRequest(["a key that is not valid UTF-8"]);
   }
 }
 
-/** etcd's form of a selection: an end of one zero byte has no end, no end at all is the one key. */
+/** A selection as an etcd range: an end of one zero byte is unbounded, and an empty end selects a single key. */
 export function rangeMessage(select: KeySelection): { readonly key: Uint8Array; readonly range_end: Uint8Array } {
   if ("key" in select) return { key: keyBytes(select.key), range_end: new Uint8Array(0) };
   const { from, to } = boundsOf(select);
-  // etcd knows no empty key; "from the first on" is written with a zero byte.
+  // etcd does not allow an empty key; a zero byte means "from the first key".
   return { key: from === "" ? new Uint8Array(1) : keyBytes(from), range_end: to === null ? new Uint8Array(1) : keyBytes(to) };
 }
 

@@ -12,7 +12,7 @@ export interface ClusterMember {
   readonly clientUrls: readonly string[];
 }
 
-/** Who is in the cluster, and changes of it. */
+/** Lists and changes the cluster's members. */
 export interface EtcdCluster extends Disposable {
   members(): Promise<readonly ClusterMember[]>;
   /** Throws `refused` (for example when the cluster would lose its majority) and `outcomeUnknown`. */

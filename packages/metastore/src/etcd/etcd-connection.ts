@@ -1,6 +1,6 @@
 /**
- * Calls to whichever endpoint of an etcd cluster answers. A call that surely did not reach a server is made again, at the next
- * endpoint, until its deadline; one whose answer was lost is made again only when making it twice does no harm.
+ * Calls any responsive endpoint of an etcd cluster. A call that certainly did not reach a server is retried at the next endpoint until its
+ * deadline. One whose response was lost is retried only if it is idempotent.
  */
 import { Backoff, type CodedError, type TlsFiles, type World } from "@skein/base";
 import {
@@ -20,7 +20,7 @@ export interface EtcdConnectionOptions {
   /** `host:port`, or URLs. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
-  /** Of one request with all its tries. Default 10 000. */
+  /** The timeout of one request, including retries. Default 10 000. */
   readonly deadlineMs?: number;
 }
 
@@ -30,7 +30,7 @@ export interface EtcdCall {
   /** Carrying it out twice is the same as once: reads, keep-alives. */
   readonly isRepeatable: boolean;
   readonly signal?: AbortSignal;
-  /** What a refusal is about: etcd's own texts name nothing. */
+  /** Context for error messages, which etcd's own lack. */
   readonly about?: { readonly revision?: number; readonly lease?: bigint; readonly operations?: number };
 }
 
@@ -120,7 +120,7 @@ export function fateOf(error: RpcError): "answered" | "unsent" | "unknown" {
 
 const mayBeLost: ReadonlySet<RpcStatus> = new Set(["unavailable", "deadline_exceeded", "cancelled", "internal", "unknown"]);
 
-/** An answer of etcd, in our words; what has no case of its own keeps etcd's. */
+/** Converts an etcd error to ours; unrecognised errors keep etcd's message. */
 function codedError(error: RpcError, call: Pick<EtcdCall, "method" | "about">): CodedError {
   const { revision = 0, lease = 0n, operations = 0 } = call.about ?? {};
   const text = error.text.replace(/^etcdserver: /, "");

@@ -32,9 +32,9 @@ export interface EtcdMemberOptions {
 export interface EtcdMember extends AsyncDisposable {
   /** Where clients on this host reach it. */
   readonly endpoints: readonly string[];
-  /** Of the etcd that runs now; null between two of them. */
+  /** The pid of the running etcd; null during a restart. */
   readonly pid: number | null;
-  /** Times that it was started again. */
+  /** The number of restarts. */
   readonly restartCount: number;
   /** Resolves when the member serves and knows a leader. Rejects with `memberFailed` after `timeoutMs`. */
   waitHealthy(options: { readonly timeoutMs: number; readonly signal?: AbortSignal }): Promise<void>;
@@ -42,10 +42,7 @@ export interface EtcdMember extends AsyncDisposable {
   stop(graceMs?: number): Promise<void>;
 }
 
-/**
- * Handing its lead over takes etcd milliseconds, and five seconds and more when those who should take it are ending, too. Killing it
- * loses nothing.
- */
+/** A leadership transfer takes milliseconds, but five seconds or more if the other members are stopping too. Killing etcd loses nothing. */
 const stopGraceMs = 500;
 
 /**
@@ -90,8 +87,8 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
       pid = null;
       if (signal.aborted) return;
       lastExit = `it ended with ${exit.signal ?? `code ${exit.code}`}`;
-      log.warn("etcd ended, starting it again", { code: exit.code, signal: exit.signal });
-      if (world.clock.monotonicMs() - startedMs > 10 * backoff.currentMs) backoff.reset(); // it was well in between
+      log.warn("etcd exited; restarting it", { code: exit.code, signal: exit.signal });
+      if (world.clock.monotonicMs() - startedMs > 10 * backoff.currentMs) backoff.reset(); // it ran healthily for a while
       await world.clock.sleep(backoff.next(), signal).catch(() => {});
       if (!signal.aborted) restartCount++;
     }

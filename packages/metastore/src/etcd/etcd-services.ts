@@ -36,7 +36,7 @@ export interface EtcdServiceOptions {
   readonly name: string;
   /** What MemberList tells clients to dial. */
   readonly clientUrls: readonly string[];
-  /** Answers the calls about members, where the store is one of several: who joins asks here, and does not know of the etcd behind it. */
+  /** Serves membership calls for a replicated store. Joining members ask here, unaware of the etcd behind it. */
   readonly cluster?: EtcdCluster | null;
 }
 
@@ -285,7 +285,7 @@ const orders: Partial<Record<RangeRequestMessage["sort_target"], (a: KeyValue, b
 };
 
 function putOperation(message: PutRequestMessage): Operation {
-  if (message.ignore_value || message.ignore_lease) throw new RpcError("unimplemented", "ignore_value and ignore_lease are not served");
+  if (message.ignore_value || message.ignore_lease) throw new RpcError("unimplemented", "ignore_value and ignore_lease are not supported");
   return { op: "put", key: keyText(message.key), value: message.value, lease: BigInt(message.lease), previous: message.prev_kv };
 }
 
@@ -296,7 +296,7 @@ function deleteOperation(message: DeleteRequestMessage): Operation {
 function operationOf(message: RequestOpMessage): Operation {
   if (message.request_put !== undefined) return putOperation(message.request_put);
   if (message.request_delete_range !== undefined) return deleteOperation(message.request_delete_range);
-  if (message.request_range === undefined) throw new RpcError("unimplemented", "a transaction inside a transaction is not served");
+  if (message.request_range === undefined) throw new RpcError("unimplemented", "nested transactions are not supported");
   const [select, options] = rangeArguments(message.request_range);
   return { op: "range", select, options };
 }
@@ -304,7 +304,7 @@ function operationOf(message: RequestOpMessage): Operation {
 const operators: Record<CompareMessage["result"], CompareOperator> = { EQUAL: "=", NOT_EQUAL: "!=", LESS: "<", GREATER: ">" };
 
 function comparisonOf(message: CompareMessage): Comparison {
-  if (message.range_end.length > 0) throw new RpcError("unimplemented", "a comparison of a range is not served");
+  if (message.range_end.length > 0) throw new RpcError("unimplemented", "range comparisons are not supported");
   const base = { key: keyText(message.key), is: operators[message.result] };
   switch (message.target) {
     case "VALUE":

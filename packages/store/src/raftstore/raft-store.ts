@@ -72,7 +72,7 @@ export class RaftStore implements RegionKv, AsyncDisposable {
   /** Also after a failure: what the store has open is closed here, and only here. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { runtime, transport, logWriter, applier, readSnapshots } = this.layers;
-    runtime.stop(new DOMException("the store closes", "AbortError"), "the store closes");
+    runtime.stop(new DOMException("the store is closing", "AbortError"), "the store is closing");
     if (this.#isDisposed) return;
     this.#isDisposed = true;
     await transport[Symbol.asyncDispose]();

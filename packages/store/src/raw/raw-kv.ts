@@ -102,7 +102,7 @@ export class RawKv {
     const family = familyOf(request.cf);
     if (family === null) return { error: unknownFamily(request.cf) };
     const { pairs, ttls } = request;
-    if (ttls.length > 1 && ttls.length !== pairs.length) return { error: `the count of ttls is ${ttls.length}, of pairs ${pairs.length}` };
+    if (ttls.length > 1 && ttls.length !== pairs.length) return { error: `got ${ttls.length} ttls for ${pairs.length} pairs` };
     const writes: RegionWrite[] = [];
     for (const [index, { key, value }] of pairs.entries()) {
       const ttl = ttls.length > 1 ? (ttls[index] as number) : (ttls[0] ?? request.ttl);
@@ -140,7 +140,7 @@ export class RawKv {
       checkInRegion(start, snapshot.region);
       const { endKey } = snapshot.region;
       if (endKey.length > 0 && (end.length === 0 || compareBytes(end, endKey) > 0))
-        throw new RegionError({ kind: "keyNotInRegion", key: end, region: snapshot.region }, "the range ends behind the region");
+        throw new RegionError({ kind: "keyNotInRegion", key: end, region: snapshot.region }, "the range ends beyond the region");
     }
     await removeRange(this.#kv, context, family, { start, end });
     return {};
@@ -190,7 +190,7 @@ export class RawKv {
     const { family, range, limit, reverse } = request;
     if (!reverse) checkInRegion(range.start, region);
     else if (region.endKey.length > 0 && (range.end.length === 0 || compareBytes(range.end, region.endKey) > 0))
-      throw new RegionError({ kind: "keyNotInRegion", key: range.end, region }, "the scan begins behind the region");
+      throw new RegionError({ kind: "keyNotInRegion", key: range.end, region }, "the scan starts beyond the region");
     const start = compareBytes(range.start, region.startKey) < 0 ? region.startKey : range.start;
     const end =
       region.endKey.length > 0 && (range.end.length === 0 || compareBytes(range.end, region.endKey) > 0) ? region.endKey : range.end;
@@ -397,7 +397,7 @@ function familyOf(cf: string): RawFamily | null {
   if (cf === "" || cf === "default") return "default";
   return cf === "write" || cf === "lock" ? cf : null;
 }
-const unknownFamily = (cf: string): string => `cf ${cf} is unknown: it is default, write or lock`;
+const unknownFamily = (cf: string): string => `cf ${cf} is unknown; expected default, write or lock`;
 /** What a pair of no length takes while it waits to be sent. */
 const pairBytes = 64;
 const tooMuch = `the answer would be over ${answerBytesMax} bytes: ask for fewer keys at once`;

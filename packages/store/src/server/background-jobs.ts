@@ -28,8 +28,8 @@ export function startBackgroundJobs(world: World, parts: StoreParts, background:
     onLook: (hasRoom: boolean, reservedBytes: number) => lookAfterSpareRoom(world, config.dataDir, hasRoom, reservedBytes),
     onChange: (hasRoom: boolean, availableBytes: number) => {
       store.hasRoom = hasRoom;
-      if (hasRoom) return log.info("the disk has room again", { availableBytes });
-      log.error("the disk is full: no writes are taken, leaders are handed over", { availableBytes });
+      if (hasRoom) return log.info("the disk has free space again", { availableBytes });
+      log.error("the disk is full: rejecting writes and transferring leaders", { availableBytes });
       background.spawn(() => handOver(world, store));
     },
   };
@@ -69,7 +69,7 @@ async function collectGarbage(world: World, pd: PdClient, transactions: Transact
       }
     } catch (error) {
       if (isAbort(error, signal)) throw error;
-      world.log.warn("garbage could not be collected, it is tried again", { error });
+      world.log.warn("garbage collection failed; retrying", { error });
     }
     await world.clock.sleep(pollMs, signal);
   }

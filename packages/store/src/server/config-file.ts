@@ -65,7 +65,7 @@ export function readConfigFile(path: string, readFile: (path: string) => string)
   for (const [old, now, value] of renamed) {
     const there = values.get(now);
     if (there !== undefined && there !== value && there !== "")
-      throw storeErrors.badConfig([placeOf(old), old, `contradicts ${now}, its name today, at ${places.get(now)}: keep that one`]);
+      throw storeErrors.badConfig([placeOf(old), old, `contradicts ${now}, its current name, at ${places.get(now)}: keep that one`]);
     if (value === "") continue;
     values.set(now, value);
     places.set(now, placeOf(old));

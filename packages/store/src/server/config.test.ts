@@ -69,7 +69,7 @@ wait-for-lock-timeout = "2s"
     expect(it.warnings).toEqual([
       expect.stringMatching(/code=72307.*unknown configuration option server\.adress/),
       expect.stringMatching(/code=72307.*unknown configuration option \[nope\]/),
-      expect.stringMatching(/code=72308.*without effect in this store: \[rocksdb\],/),
+      expect.stringMatching(/code=72308.*ignored by this store: \[rocksdb\],/),
     ]);
     // A default that is written down is no wish.
     const idle = config(
@@ -78,7 +78,7 @@ wait-for-lock-timeout = "2s"
     );
     expect(idle.warnings).toEqual([
       expect.stringContaining(
-        "without effect in this store: raftstore.store-pool-size, storage.flow-control.enable, security.encryption.master-key,",
+        "ignored by this store: raftstore.store-pool-size, storage.flow-control.enable, security.encryption.master-key,",
       ),
     ]);
   });
@@ -97,7 +97,7 @@ wait-for-lock-timeout = "2s"
   test.each([
     ["[server", "tikv.toml"],
     ['[server]\naddr = "nowhere"', "server.addr"],
-    ['[server]\nadvertise-addr = "0.0.0.0:20160"', "no address that others can reach"],
+    ['[server]\nadvertise-addr = "0.0.0.0:20160"', "not an address that others can reach"],
     ['[server]\nlabels = { zone = "a b" }', "server.labels"],
     ['[raftstore]\nraft-base-tick-interval = "fast"', "raft-base-tick-interval"],
     ["[raftstore]\nraft-election-timeout-ticks = 2", "must be greater than raft-heartbeat-ticks"],

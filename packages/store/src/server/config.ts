@@ -175,7 +175,7 @@ function finish(
     const value = addressOf(key, get(key)) || fallback;
     const parts = splitAddress(value);
     if (parts === null) return refuse(key, `${JSON.stringify(value)} is not host:port`);
-    if (isAdvertised && anyHost.has(parts.host)) refuse(key, `${JSON.stringify(value)} is no address that others can reach`);
+    if (isAdvertised && anyHost.has(parts.host)) refuse(key, `${JSON.stringify(value)} is not an address that others can reach`);
     return value;
   };
   const addr = checked("server.addr", false, "");
@@ -185,14 +185,14 @@ function finish(
   const statusAddr = hasStatus ? checked("server.status-addr", false, "") : "";
   const advertiseStatusAddr = hasStatus ? checked("server.advertise-status-addr", false, statusAddr) : "";
   if (hasStatus && statusAddr === addr && !addr.endsWith(":0")) refuse("server.status-addr", "is the same as server.addr");
-  if (integer("storage.api-version") !== 1) refuse("storage.api-version", "2 is not served: this store keeps keys as API V1 does");
+  if (integer("storage.api-version") !== 1) refuse("storage.api-version", "2 is not supported; this store uses API V1");
   if (get("storage.engine") !== "raft-kv")
-    refuse("storage.engine", `${JSON.stringify(get("storage.engine"))} is not served: it is raft-kv here`);
+    refuse("storage.engine", `${JSON.stringify(get("storage.engine"))} is not supported; use raft-kv`);
   const method = get("security.encryption.data-encryption-method");
   if (method !== "plaintext")
     refuse(
       "security.encryption.data-encryption-method",
-      `${JSON.stringify(method)} is not served: put the data folder on an encrypted disk`,
+      `${JSON.stringify(method)} is not supported; put the data folder on an encrypted disk`,
     );
   const electionTicks = integer("raftstore.raft-election-timeout-ticks");
   if (electionTicks <= integer("raftstore.raft-heartbeat-ticks"))
@@ -202,7 +202,7 @@ function finish(
   if (integer("raftstore.raft-store-max-leader-lease") > leaseMax) {
     // The default is right for the default ticks only.
     if (integer("raftstore.raft-store-max-leader-lease") !== 9000)
-      refuse("raftstore.raft-store-max-leader-lease", `must not be over the election timeout less a tick, ${leaseMax}ms`);
+      refuse("raftstore.raft-store-max-leader-lease", `must not exceed the election timeout minus one tick, ${leaseMax}ms`);
     values.set("raftstore.raft-store-max-leader-lease", leaseMax);
   }
   const storeLeaseMs = integer("raftstore.store-liveness-lease");
@@ -211,12 +211,12 @@ function finish(
   const maxBytes = integer("coprocessor.region-max-size");
   if (maxBytes === 0) values.set("coprocessor.region-max-size", Math.floor(splitBytes * 1.5));
   else if (maxBytes < splitBytes)
-    refuse("coprocessor.region-max-size", "must not be under region-split-size", "coprocessor.region-split-size");
+    refuse("coprocessor.region-max-size", "must not be less than region-split-size", "coprocessor.region-split-size");
   const splitKeys = integer("coprocessor.region-split-keys");
   const maxKeys = integer("coprocessor.region-max-keys");
   if (maxKeys === 0) values.set("coprocessor.region-max-keys", Math.ceil(splitKeys * 1.5));
   else if (maxKeys < splitKeys)
-    refuse("coprocessor.region-max-keys", "must not be under region-split-keys", "coprocessor.region-split-keys");
+    refuse("coprocessor.region-max-keys", "must not be less than region-split-keys", "coprocessor.region-split-keys");
   const format = get("log.format") === "json" ? "json" : "text";
   const endpoints = (values.get("pd.endpoints") as readonly string[]).map((each) => addressOf("pd.endpoints", each));
   if (endpoints.length === 0) refuse("pd.endpoints", "is empty: name at least one placement driver");
@@ -224,7 +224,7 @@ function finish(
   const nameOf = (key: string) => `${places.get(key) ?? source}: ${key}`;
   const names = { ca: nameOf("security.ca-path"), cert: nameOf("security.cert-path"), key: nameOf("security.key-path") };
   const given = Object.values(tls).filter((path) => path !== "").length;
-  if (given !== 0 && given !== 3) refuse("security.ca-path", "ca-path, cert-path and key-path belong together");
+  if (given !== 0 && given !== 3) refuse("security.ca-path", "ca-path, cert-path and key-path must be set together");
   return {
     addr,
     advertiseAddr,

@@ -88,7 +88,7 @@ async function lookForDamage(world: World, path: string, engineFolder: string, m
   // first: a repaired file no longer shows what was lost
   await world.disk.writeFileAtomic(file, JSON.stringify(spans.map(({ first, last }) => [hex(first), hex(last)])));
   await patchFiles(world.disk, found);
-  world.log.error("the store's data was damaged, replicas are given up", {
+  world.log.error("the store's data was damaged; discarding the affected replicas", {
     places: found.map(({ file: name, offset }) => `${name}:${offset}`).join(", "),
   });
   return spans;

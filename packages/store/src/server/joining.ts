@@ -38,7 +38,7 @@ export type Patient = <T>(ask: () => Promise<T>) => Promise<T>;
 export function patiently({ clock, log }: Pick<World, "clock" | "log">, { ms, pauseMs, signal }: Patience): Patient {
   const sinceMs = clock.monotonicMs();
   return async (ask) => {
-    const soon = clock.timer(noticeMs, () => log.warn("no placement driver answers yet, the store waits"));
+    const soon = clock.timer(noticeMs, () => log.warn("waiting for a placement driver to respond"));
     try {
       for (;;) {
         signal.throwIfAborted();
@@ -46,7 +46,7 @@ export function patiently({ clock, log }: Pick<World, "clock" | "log">, { ms, pa
           return await ask();
         } catch (error) {
           if (!pdClientErrors.unavailable.is(error) || signal.aborted || clock.monotonicMs() - sinceMs >= ms) throw error;
-          log.warn("the store waits for a placement driver", { error });
+          log.warn("the store is waiting for a placement driver", { error });
           await clock.sleep(pauseMs, signal);
         }
       }
@@ -119,7 +119,7 @@ export async function claimStore(
     const { folderAge = 0 } = there ?? {};
     if (folderAge <= claim.folderAge) return folderAge;
     if (claim.mayBeOlder !== true) throw raftstoreErrors.olderFolder([storeId]);
-    log.warn("the data folder is an older copy, and taken as it is: what the store acknowledged since is lost to it", { store: storeId });
+    log.warn("accepting an older copy of the data folder; it lacks the writes that this store acknowledged later", { store: storeId });
     return folderAge;
   };
   const isAnother = (there: StoreMeta, before: StoreMeta) =>
@@ -138,7 +138,7 @@ export async function claimStore(
       break;
     }
     if (before === null) {
-      log.info("the store was at another address: is it there still?", { address: there.address, waitMs: silenceMs });
+      log.info("checking whether the store is still running at its previous address", { address: there.address, waitMs: silenceMs });
       sinceMs = nowMs;
     } else if (isAnother(there, before) || there.lastHeartbeatMs > before.lastHeartbeatMs) throw foreign(there.address);
     // Another placement driver leads, or it was started anew, when it knows of less than was known.

@@ -40,7 +40,7 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
         return set(this);
       },
     });
-  gauge("tikv_server_info", "what runs here", ["version"], (each) => each.set({ version: sources.version }, 1));
+  gauge("tikv_server_info", "build information", ["version"], (each) => each.set({ version: sources.version }, 1));
   gauge("tikv_store_size_bytes", "disk space as reported to the placement driver", ["type"], async (each) => {
     const { capacity, available, usedSize } = await sources.space();
     each.set({ type: "capacity" }, capacity);
@@ -59,23 +59,23 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
     each.set({ type: "region" }, sources.regionCount());
     each.set({ type: "leader" }, sources.leaderCount());
   });
-  gauge("tikv_raftstore_hibernated_peer_state", "peers whose clocks run, and those that sleep", ["state"], (each) => {
+  gauge("tikv_raftstore_hibernated_peer_state", "active and hibernating peers", ["state"], (each) => {
     each.set({ state: "awaken" }, sources.awakeCount());
     each.set({ state: "hibernated" }, sources.regionCount() - sources.awakeCount());
   });
   gauge("tikv_scheduler_contex_total", "commands under way", [], (each) => each.set(sources.runningCommands()));
   gauge("tikv_lock_manager_waiter_count", "pessimistic locks that wait for others", [], (each) => each.set(sources.waitingLocks()));
-  gauge("tikv_concurrency_manager_lock_count", "locks in memory that hold readers back", [], (each) => each.set(sources.memoryLocks()));
+  gauge("tikv_concurrency_manager_lock_count", "in-memory locks that block readers", [], (each) => each.set(sources.memoryLocks()));
   gauge("process_resident_memory_bytes", "memory of the process", [], (each) => each.set(sources.memory().rss));
-  gauge("process_heap_bytes", "memory that the program's objects use", [], (each) => each.set(sources.memory().heapUsed));
+  gauge("process_heap_bytes", "heap memory in use", [], (each) => each.set(sources.memory().heapUsed));
   gauge("process_start_time_seconds", "start of the process, seconds since 1970", [], (each) => each.set(sources.startTimeS));
-  gauge("process_cpu_seconds_total", "time of the processor that was used", [], (each) => each.set(sources.cpuSeconds()));
-  gauge("tikv_raftstore_counters", "what the region peers did since the start", ["type"], (each) => {
+  gauge("process_cpu_seconds_total", "CPU time used", [], (each) => each.set(sources.cpuSeconds()));
+  gauge("tikv_raftstore_counters", "region peer events since startup", ["type"], (each) => {
     for (const [type, value] of Object.entries(sources.raft())) each.set({ type }, value);
   });
   const durations = new Histogram({
     name: "tikv_grpc_msg_duration_seconds",
-    help: "time of requests",
+    help: "request duration",
     labelNames: ["type"],
     buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5],
     registers,

@@ -45,7 +45,7 @@ export function statusPagesOf({ log }: World, parts: StoreParts, metrics: StoreM
     config: () => configDocument(config, { "log.level": config.log.level }),
     region: (id) => regionPage(store, id),
     setLogLevel: (level) => {
-      log.warn("the log level is changed", { from: config.log.level, to: level });
+      log.warn("the log level was changed", { from: config.log.level, to: level });
       config.log.level = level;
     },
     notServing,

@@ -35,7 +35,7 @@ export async function giveUpSpareRoom(place: Place, folder: string, part = 1): P
   const space = await disk.freeSpace(folder);
   if (space.availableBytes >= bytesOn(space) * part) return;
   await disk.remove(`${folder}/${name}`);
-  log.warn("the disk is full: the store gives up the room that it held for this", { availableBytes: space.availableBytes, bytes: held });
+  log.warn("the disk is full: releasing the reserved space", { availableBytes: space.availableBytes, bytes: held });
 }
 
 /** While it runs: `hasRoom` as for writes, of which `reservedBytes` are kept free. */

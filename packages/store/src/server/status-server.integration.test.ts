@@ -45,7 +45,7 @@ test("the log level is changed by either path; nothing else is, and that is said
   for (const body of [`{"log_level":"loud"}`, "[]", "", "{", "x".repeat(100_000)])
     expect((await ask("PUT", "/log-level", body))[0]).toBe(400);
   const [status, text] = await ask("POST", "/config", `{"log.level":"info","raftstore.prevote":false}`);
-  expect([status, text]).toEqual([400, expect.stringContaining("raftstore.prevote: only log.level is changed")]);
+  expect([status, text]).toEqual([400, expect.stringContaining("raftstore.prevote: only log.level can be changed")]);
   expect(level).toBe("warn");
 });
 

@@ -110,7 +110,7 @@ function changeAt(method: string | undefined, path: string): Change | null {
       const names = Object.keys(wanted);
       const others = names.filter((name) => name !== "log.level" && name !== "log-level");
       if (others.length > 0)
-        return `${others.join(", ")}: only log.level is changed while the store runs; the others with its file and a restart`;
+        return `${others.join(", ")}: only log.level can be changed at runtime; for other settings, edit the file and restart`;
       for (const name of names) {
         const refused = setLogLevel(wanted[name], pages);
         if (refused !== null) return refused;
@@ -122,7 +122,7 @@ function changeAt(method: string | undefined, path: string): Change | null {
 
 function setLogLevel(wanted: unknown, pages: StatusPages): string | null {
   const level = typeof wanted === "string" ? wanted.toLowerCase().replace(/^warning$/, "warn") : "";
-  if (!logLevels.includes(level as LogLevel)) return `the log level is one of ${logLevels.join(", ")}`;
+  if (!logLevels.includes(level as LogLevel)) return `the log level must be one of ${logLevels.join(", ")}`;
   pages.setLogLevel(level as LogLevel);
   return null;
 }

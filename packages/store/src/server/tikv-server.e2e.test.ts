@@ -173,14 +173,14 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     const [client, peer, port, status] = (await freePorts(4)) as [number, number, number, number];
     const args = storeArgs(`127.0.0.1:${client}`, "store-early", [port, status]);
     const given = run("tikv-server", args);
-    await says(given, "no placement driver answers yet");
+    await says(given, "waiting for a placement driver to respond");
     given.child.kill("SIGTERM");
     expect(await given.ended).toBe(0);
 
     const store = run("tikv-server", args);
-    await says(store, "no placement driver answers yet");
+    await says(store, "waiting for a placement driver to respond");
     const ready = await fetch(`http://127.0.0.1:${status}/ready`);
-    expect([ready.status, await ready.text()]).toEqual([500, "not serving: it starts, and waits for a placement driver\n"]);
+    expect([ready.status, await ready.text()]).toEqual([500, "not serving: starting; waiting for a placement driver\n"]);
     const urls = ["--client-urls", `http://127.0.0.1:${client}`, "--peer-urls", `http://127.0.0.1:${peer}`];
     const pd = run("pd-server", ["--name", "pd-late", "--data-dir", join(folder, "pd-late"), ...urls]);
     await says(store, "the store serves");

@@ -73,7 +73,7 @@ export async function startTikvServer(
   );
   const pd = stack.adopt(createPdClient(world, { endpoints: config.pdEndpoints, ...withTls }), (each) => each.close());
   const ending = new AbortController();
-  stack.defer(() => ending.abort(new DOMException("the store closes", "AbortError")));
+  stack.defer(() => ending.abort(new DOMException("the store is closing", "AbortError")));
 
   let ports = { client: 0, status: 0 };
   const tries = config.integer("pd.retry-max-count");
@@ -114,7 +114,7 @@ export async function startTikvServer(
   );
 
   // ── transactions ──
-  let phase: "serving" | "it starts" | "it starts, and waits for a placement driver" | "it ends" = "it starts";
+  let phase: "serving" | "it starts" | "starting; waiting for a placement driver" | "it ends" = "it starts";
   const concurrency = new ConcurrencyManager();
   const detector = stack.adopt(
     new LeaderDetector({ clock: world.clock, connect: connectDetector(world, { pd, storeId: () => store.storeId, ...withTls }) }),
@@ -170,7 +170,7 @@ export async function startTikvServer(
       : stack.use(await startStatusServer(world, { ...statusListen, ...withTls, pages: statusPagesOf(world, parts, metrics) }));
   ports = { client: server.port, status: status?.port ?? 0 };
 
-  phase = "it starts, and waits for a placement driver";
+  phase = "starting; waiting for a placement driver";
   const clusterId = await patient(() => link.clusterId());
   await registration.claim(clusterId);
   phase = "it starts";

@@ -151,8 +151,8 @@ const rows: readonly Row[] = [
     health_feedback: { store_id: s.storeId(), feedback_seq_no: 1, slow_score: 1 },
   })),
   row("BroadcastTxnStatus", "BroadcastTxnStatus", "none", () => ({})),
-  row("KvFlush", "Flush", "errors", () => failure("errors", "the store does not take pipelined transactions")),
-  row("KvBufferBatchGet", "BufferBatchGet", "error", () => failure("error", "the store does not take pipelined transactions")),
+  row("KvFlush", "Flush", "errors", () => failure("errors", "the store does not support pipelined transactions")),
+  row("KvBufferBatchGet", "BufferBatchGet", "error", () => failure("error", "the store does not support pipelined transactions")),
 ];
 
 const splitKeysMax = 10_000;
@@ -162,9 +162,9 @@ const splitKeyBytesMax = 16 * 1024;
 async function splitRegion(services: CommandServices, request: kvrpcpb.SplitRegionRequest, context: RegionContext): Promise<object> {
   const asked = request.split_keys.length > 0 ? request.split_keys : request.split_key.length > 0 ? [request.split_key] : [];
   if (asked.length === 0) return { errors: [{ abort: "no keys to split at" }] };
-  if (asked.length > splitKeysMax) return { errors: [{ abort: `${asked.length} keys to split at, the most is ${splitKeysMax}` }] };
+  if (asked.length > splitKeysMax) return { errors: [{ abort: `${asked.length} keys to split at, the limit is ${splitKeysMax}` }] };
   const long = asked.find((key) => key.length > splitKeyBytesMax);
-  if (long !== undefined) return { errors: [{ abort: `a key to split at has ${long.length} bytes, the most is ${splitKeyBytesMax}` }] };
+  if (long !== undefined) return { errors: [{ abort: `a key to split at has ${long.length} bytes, the limit is ${splitKeyBytesMax}` }] };
   let keys = asked.map((key) => (request.is_raw_kv ? key : encodeKey(key)));
   {
     using snapshot = await services.kv.snapshot(context);
@@ -195,7 +195,7 @@ export function createCommands(services: CommandServices): CommandTable {
   return { unary, batch };
 }
 
-const apiV2Text = "this store serves API V1 only: keys with a keyspace prefix are not known here";
+const apiV2Text = "this store serves API V1 only: keys with a keyspace prefix are not supported";
 
 function commandOf(services: CommandServices, { unary, run, failure: shape, byReplica, isLong, isLarge, reads }: Row): Command {
   const failed = (error: unknown): object => {

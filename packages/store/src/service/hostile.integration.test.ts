@@ -205,9 +205,9 @@ describe("requests that make no sense", () => {
     const client = createRpcClient(world, `127.0.0.1:${it.store.port}`);
     const split = async (keys: readonly Uint8Array[]) =>
       (await client.request(methods.SplitRegion, { context: it.context, split_keys: keys })).errors.map(({ abort }) => abort);
-    expect(await split([Buffer.alloc(1024 * 1024, "z")])).toEqual(["a key to split at has 1048576 bytes, the most is 16384"]);
+    expect(await split([Buffer.alloc(1024 * 1024, "z")])).toEqual(["a key to split at has 1048576 bytes, the limit is 16384"]);
     expect(await split(Array.from({ length: 10_001 }, (_, i) => Buffer.from(`k${i}`)))).toEqual([
-      "10001 keys to split at, the most is 10000",
+      "10001 keys to split at, the limit is 10000",
     ]);
     client[Symbol.dispose]();
     await lives(it);

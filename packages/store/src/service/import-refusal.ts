@@ -16,7 +16,7 @@ export const importSst = service("import_sstpb.ImportSST", {
   MultiIngest: unary(Anything, Anything),
 });
 
-const refusalText = "this store takes no files: set global tidb_ddl_enable_fast_reorg = off, and indexes are added by transactions";
+const refusalText = "this store cannot ingest files: set global tidb_ddl_enable_fast_reorg = off to build indexes with transactions";
 
 export function refuseImports(): Implementation {
   const refuse = () => {

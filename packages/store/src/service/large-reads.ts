@@ -22,7 +22,7 @@ export function limitLargeReads(kv: RegionKv, limits: LargeReadLimits = defaultL
       return null;
     }
     if (waiting.size >= limits.waitingMax) {
-      const reason = "too many large reads wait";
+      const reason = "too many large reads are queued";
       throw new RegionError({ kind: "serverIsBusy", reason, backoffMs: 100 }, reason);
     }
     return new Promise((resolve, reject) => {

@@ -106,7 +106,7 @@ describe("unary calls", () => {
 
 test("files are refused with the words that say what to switch off, alone and in a stream", async () => {
   await using it = await start();
-  const refusal = /Unimplemented desc = this store takes no files: set global tidb_ddl_enable_fast_reorg = off/;
+  const refusal = /Unimplemented desc = this store cannot ingest files: set global tidb_ddl_enable_fast_reorg = off/;
   await expect(it.client.request(importSst.methods.MultiIngest, {})).rejects.toThrow(refusal);
   const over = Promise.withResolvers<Error | null>();
   const stream = it.client.open(importSst.methods.Write, { message: () => {}, over: over.resolve });

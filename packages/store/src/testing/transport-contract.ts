@@ -95,7 +95,7 @@ export function transportContract(open: () => Promise<TransportBench>): void {
     const stopped = new AbortController();
     const stopping = async function* () {
       yield Buffer.from("a");
-      stopped.abort(new Error("the store closes"));
+      stopped.abort(new Error("the store is closing"));
       yield Buffer.from("b");
     };
     await expect(bench.complete(one.sendSnapshot(2, Buffer.from("head"), stopping(), stopped.signal))).rejects.toThrow();

@@ -52,7 +52,7 @@ export class Removal {
       const isEmpty = request.end_key.length > 0 && sameBytes(request.start_key, request.end_key);
       return isEmpty
         ? {}
-        : { error: "invalid delete range command: its end is not behind its start; a range without an end is not deleted" };
+        : { error: "invalid delete range command: the end key is required and must be after the start key" };
     }
     if (request.notify_only) return {};
     const range = encodedRange(request.start_key, request.end_key);
@@ -63,7 +63,7 @@ export class Removal {
       if (endKey.length > 0 && compareBytes(range.end, endKey) > 0)
         throw new RegionError(
           { kind: "keyNotInRegion", key: request.end_key, region: snapshot.region },
-          "the range ends behind the region",
+          "the range ends beyond the region",
         );
     }
     try {
@@ -80,7 +80,7 @@ export class Removal {
    * in upstream TiKV a range without an end has nothing in it; here the caller gets an error.
    */
   async unsafeDestroyRange(request: kvrpcpb.UnsafeDestroyRangeRequest): Promise<{ error?: string }> {
-    if (request.end_key.length === 0) return { error: "a range without an end is not destroyed" };
+    if (request.end_key.length === 0) return { error: "cannot destroy a range without an end" };
     const wanted = encodedRange(request.start_key, request.end_key);
     for (const region of this.#options.leads.regions()) {
       const range = clip(wanted, region);
@@ -101,7 +101,7 @@ export class Removal {
     if (safePoint > this.#options.safePoint.now)
       return {
         error: abort(
-          `the safe point ${safePoint} is beyond ${this.#options.safePoint.now}, that of the placement driver: move that one first`,
+          `the safe point ${safePoint} is beyond ${this.#options.safePoint.now}, the placement driver's safe point; advance that first`,
         ),
       };
     await this.gc(safePoint, context);

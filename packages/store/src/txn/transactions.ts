@@ -143,7 +143,7 @@ export class Transactions {
       if (range.end.length > 0 && region.startKey.length > 0 && compareBytes(range.end, region.startKey) < 0)
         checkInRegion(range.end, region);
       if (region.endKey.length > 0 && (range.end.length === 0 || compareBytes(range.end, region.endKey) > 0))
-        throw new RegionError({ kind: "keyNotInRegion", key: request.start_key, region }, "the scan begins behind the region");
+        throw new RegionError({ kind: "keyNotInRegion", key: request.start_key, region }, "the scan starts beyond the region");
     } else checkInRegion(range.start, region);
     const clipped = clip(range, region);
     const pairs = await scan(snapshot.reader, {
@@ -243,7 +243,7 @@ export class Transactions {
 
   async commit(request: kvrpcpb.CommitRequest, context: RegionContext): Promise<Answer<kvrpcpb.CommitResponse>> {
     const { start_version: startTs, commit_version: commitTs } = request;
-    if (commitTs <= startTs) return { error: abort(`the commit timestamp ${commitTs} is not behind the start timestamp ${startTs}`) };
+    if (commitTs <= startTs) return { error: abort(`the commit timestamp ${commitTs} is not after the start timestamp ${startTs}`) };
     return this.#commands.run(context, keysOf(request.keys), async (acting, states) => {
       const unlocked = states.filter(({ lock }) => lock?.startTs !== startTs);
       if (unlocked.length > 0) await loadVersionsOf(acting.reader, unlocked, startTs);

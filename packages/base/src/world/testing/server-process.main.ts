@@ -1,9 +1,9 @@
-/** A server for tests of the edge of processes; the first argument says how it goes. */
+/** A server for process lifecycle tests; the first argument selects its behaviour. */
 import { runServerProcess } from "../server-process.ts";
 
 const [way = ""] = process.argv.slice(2);
 const never = new Promise<never>(() => {});
-/** Holds the process as a socket would. */
+/** Keeps the process alive, as a socket would. */
 setInterval(() => {}, 1000);
 
 await runServerProcess<{ readonly way: string }>({

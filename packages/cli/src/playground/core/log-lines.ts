@@ -1,6 +1,6 @@
 const lengthMax = 300;
 
-/** Why a process ended, from the last lines of its log: what was fatal, without what followed from it; else its last words. */
+/** Why a process exited, from the tail of its log: the fatal error without its consequences, or else the last line. */
 export function whyEnded(logEnd: string): string | null {
   const lines = logEnd.split("\n").filter((line) => line !== "");
   const line = lines.findLast((each) => each.includes("[FATAL]")) ?? lines.at(-1);

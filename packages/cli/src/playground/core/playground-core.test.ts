@@ -34,14 +34,14 @@ describe("what a playground consists of", () => {
   });
 
   test.each([
-    [{ pds: 1, zones: "east:0", labels: [] }, "and east:0 is none of it"],
-    [{ pds: 1, zones: "a b:1", labels: [] }, "and a b:1 is none of it"],
+    [{ pds: 1, zones: "east:0", labels: [] }, "west:2, not east:0"],
+    [{ pds: 1, zones: "a b:1", labels: [] }, "west:2, not a b:1"],
     [{ pds: 1, zones: "east:9999", labels: [] }, "at most 50"],
     [{ pds: 2, stores: 3, labels: [] }, "--pd is 1 or 3, not 2"],
     [{ pds: 1, stores: 3, zones: "east:2", labels: [] }, "--zones names 2 stores, --stores is 3"],
-    [{ pds: 1, stores: 3, zones: "east", labels: [] }, "and east is none of it"],
-    [{ pds: 1, stores: 3, labels: ["store-4=zone=east"] }, "with one of 3 stores"],
-    [{ pds: 1, stores: 3, labels: ["store-1=zone"] }, "zone is no label: say key=value"],
+    [{ pds: 1, stores: 3, zones: "east", labels: [] }, "west:2, not east"],
+    [{ pds: 1, stores: 3, labels: ["store-4=zone=east"] }, "with N from 1 to 3"],
+    [{ pds: 1, stores: 3, labels: ["store-1=zone"] }, "zone is not a label; expected key=value"],
   ])("%j is refused", (flags, text) => {
     expect(() => planTopology(flags)).toThrow(TopologyError);
     expect(() => planTopology(flags)).toThrow(text);
@@ -121,8 +121,8 @@ test("in a narrow terminal the address gives way, then what is used, then the en
     "pd-2 http://198.19.229.2:2379",
     "pd-3 http://198.19.229.3:2379 (leader)",
     "store    id  state  process  regions  leaders  req/s  labels",
-    "store-1   1  Up     runs           1        0      0  zone=east",
-    "store-2   2  Up     runs           1        0      0  zone=east,rack=east-1,hos…",
+    "store-1   1  Up     running        1        0      0  zone=east",
+    "store-2   2  Up     running        1        0      0  zone=east,rack=east-1,hos…",
   ]);
   for (const columns of [1, 20, 60, 79, 80, 100, 200])
     for (const line of renderTable(view, columns)) expect(line.length).toBeLessThanOrEqual(columns);
@@ -154,7 +154,7 @@ describe("a data folder that is used again", () => {
 
   test("is not used by fewer stores, or another number of placement drivers", () => {
     expect(() => again({ stores: 1, labels: [] })).toThrow("has 2 stores");
-    expect(() => again({ pds: 1, labels: [] })).toThrow("of 3 pd-servers, --pd is 1");
+    expect(() => again({ pds: 1, labels: [] })).toThrow("of 3 pd-servers, but --pd is 1");
   });
 });
 

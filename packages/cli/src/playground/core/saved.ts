@@ -1,13 +1,13 @@
 /**
- * What a playground's data folder keeps of it, so that the next one goes on with the same processes. Their addresses count, too:
- * several placement drivers know each other by them.
+ * The state saved in a playground's data folder, from which the next run resumes. It includes addresses, because placement drivers identify
+ * each other by them.
  */
 import { planTopology, type StorePlan, type Topology, TopologyError, type TopologyFlags } from "./topology.ts";
 
 export interface KeptAddresses {
   /** `198.18.61`, when each process had a network of its own. */
   readonly subnet: string | null;
-  /** On the loopback: `pd-1 2379` → the port that stands for the usual one. */
+  /** On loopback: `pd-1 2379` → the port used instead of the standard one. */
   readonly ports: ReadonlyMap<string, number>;
 }
 
@@ -23,7 +23,7 @@ export function savedText({ topology, addresses }: SavedPlayground): string {
   return `${JSON.stringify({ pds: topology.pds.length, stores, subnet: addresses.subnet, ports: Object.fromEntries(addresses.ports) }, null, 2)}\n`;
 }
 
-/** Null for what is none. */
+/** Null if the text is invalid. */
 export function parseSaved(text: string): SavedPlayground | null {
   try {
     const { pds, stores, subnet, ports } = JSON.parse(text) as {
@@ -44,17 +44,17 @@ export function parseSaved(text: string): SavedPlayground | null {
 }
 
 /**
- * The topology of a folder that is used again: what flags do not say is as it was; there can be more stores than before, not fewer.
+ * The topology for a reused folder. Omitted flags keep their saved values; stores can be added but not removed.
  *
- * @throws TopologyError when the flags do not fit what is there
+ * @throws TopologyError if the flags conflict with the saved topology
  */
 export function planAgain(saved: Topology, flags: Omit<TopologyFlags, "pds"> & { readonly pds?: number }): Topology {
   const pds = flags.pds ?? saved.pds.length;
-  if (pds !== saved.pds.length) throw new TopologyError(`the data folder is that of ${saved.pds.length} pd-servers, --pd is ${pds}`);
+  if (pds !== saved.pds.length) throw new TopologyError(`the data folder was created for ${saved.pds.length} pd-servers, but --pd is ${pds}`);
   const isSameCount = flags.stores === undefined && flags.zones === undefined;
   const plan = planTopology({ ...flags, pds, ...(isSameCount ? { stores: saved.stores.length } : {}) });
   if (plan.stores.length < saved.stores.length)
-    throw new TopologyError(`the data folder has ${saved.stores.length} stores: start as many or more, not ${plan.stores.length}`);
+    throw new TopologyError(`the data folder has ${saved.stores.length} stores: start at least that many, not ${plan.stores.length}`);
   return {
     pds: plan.pds,
     stores: plan.stores.map(({ name, labels }, i) => ({ name, labels: new Map([...(saved.stores[i]?.labels ?? []), ...labels]) })),

@@ -14,7 +14,7 @@ export interface Topology {
 
 export interface TopologyFlags {
   readonly pds: number;
-  /** Without a number there are as many as the zones name, or three. */
+  /** Defaults to the number that the zones list, or three. */
   readonly stores?: number;
   /** `east:2,west:2`: the first two stores get zone=east, the next two zone=west. */
   readonly zones?: string;
@@ -41,7 +41,7 @@ export function planTopology(flags: TopologyFlags): Topology {
   for (const text of flags.labels) {
     const [, name = "", list = ""] = /^(store-\d+)=(.*)$/.exec(text) ?? [];
     const of = labels[Number(name.slice("store-".length)) - 1];
-    if (of === undefined) throw new TopologyError(`--labels ${text}: say store-N=key=value,…, with one of ${stores} stores`);
+    if (of === undefined) throw new TopologyError(`--labels ${text}: expected store-N=key=value,… with N from 1 to ${stores}`);
     for (const [key, value] of parseLabels(list)) of.set(key, value);
   }
   return {
@@ -56,7 +56,7 @@ function parseZones(text: string): string[] {
   for (const part of text.split(",")) {
     const [, name, count] = /^([A-Za-z0-9][\w.\-/]*):(\d{1,4})$/.exec(part.trim()) ?? [];
     if (name === undefined || Number(count) === 0)
-      throw new TopologyError(`--zones is a list like east:2,west:2, and ${part} is none of it`);
+      throw new TopologyError(`--zones must be a list like east:2,west:2, not ${part}`);
     for (let i = 0; i < Number(count); i++) zones.push(name);
   }
   if (zones.length > storesMax) throw new TopologyError(`--zones names ${zones.length} stores; at most ${storesMax} are started`);
@@ -64,8 +64,7 @@ function parseZones(text: string): string[] {
 }
 
 /**
- * The placement driver's `location-labels` for these labels: those of them that tell a place, the widest first. Without it replicas
- * would be put anywhere.
+ * The placement driver's `location-labels`: the labels that describe a location, widest first. Without them, replicas are placed anywhere.
  */
 export function locationLabels({ stores }: Topology): readonly string[] {
   return places.filter((key) => stores.some(({ labels }) => labels.has(key)));
@@ -77,7 +76,7 @@ export function parseLabels(text: string): Map<string, string> {
   const labels = new Map<string, string>();
   for (const part of text.split(",").filter((each) => each !== "")) {
     const [, key, value] = /^([A-Za-z0-9][\w.\-/]*)=([\w.\-/]+)$/.exec(part.trim()) ?? [];
-    if (key === undefined || value === undefined) throw new TopologyError(`${part} is no label: say key=value`);
+    if (key === undefined || value === undefined) throw new TopologyError(`${part} is not a label; expected key=value`);
     labels.set(key, value);
   }
   return labels;

@@ -11,7 +11,7 @@ export interface StoreView {
   readonly labels: string;
   readonly regions: number | null;
   readonly leaders: number | null;
-  /** Requests a second of clients; null while they cannot be asked. */
+  /** Client requests per second; null while the store is unreachable. */
   readonly requestsPerSecond: number | null;
   /** `10MiB` */
   readonly used: string;
@@ -38,7 +38,7 @@ export interface PlaygroundView {
 const titles = ["store", "id", "state", "process", "regions", "leaders", "req/s", "used", "labels", "address"] as const;
 type Title = (typeof titles)[number];
 const numbers: ReadonlySet<Title> = new Set<Title>(["id", "regions", "leaders", "req/s", "used"]);
-/** In this order they give way in a narrow terminal: half an address serves nobody. */
+/** Columns dropped in a narrow terminal, in this order: a truncated address is useless. */
 const leastNeeded: readonly Title[] = ["address", "used"];
 
 /** No line is longer than `columns`. */
@@ -53,7 +53,7 @@ export function renderTable(view: PlaygroundView, columns: number = Number.POSIT
   const sum = view.stores.reduce((total, { requestsPerSecond }) => total + (requestsPerSecond ?? 0), 0);
   const pds = view.pds.map((pd) => {
     const what = processText(pd);
-    return `${pd.name} ${pd.url}${pd.isLeader ? " (leader)" : ""}${what === "runs" ? "" : ` (${what})`}`;
+    return `${pd.name} ${pd.url}${pd.isLeader ? " (leader)" : ""}${what === "running" ? "" : ` (${what})`}`;
   });
   const facts = `${count(view.regions)} ${view.regions === 1 ? "region" : "regions"} · ${Math.round(sum)} requests/s`;
   const oneLine = [facts, ...pds].join(" · ");
@@ -97,5 +97,6 @@ const fitted = (lines: readonly string[], columns: number): string[] =>
 const longest = (lines: readonly string[]) => Math.max(...lines.map(({ length }) => length));
 
 const count = (value: number | null) => (value === null ? "–" : String(value));
+const processNames = { runs: "running", dead: "dead", paused: "paused" } as const;
 const processText = ({ process, isCutOff }: { readonly process: StoreView["process"]; readonly isCutOff: boolean }) =>
-  isCutOff && process !== "dead" ? (process === "paused" ? "paused, cut off" : "cut off") : process;
+  isCutOff && process !== "dead" ? (process === "paused" ? "paused, cut off" : "cut off") : processNames[process];

@@ -125,8 +125,8 @@ export class Reads {
       if (isLate) {
         peer.readsAsked.delete(context);
         const error = new RegionError(
-          { kind: "readIndexNotReady", regionId: peer.regionId, reason: "no answer of the leader" },
-          "no answer of the leader",
+          { kind: "readIndexNotReady", regionId: peer.regionId, reason: "no response from the leader" },
+          "no response from the leader",
         );
         for (const { reject } of reads) reject(error);
       } else if ((reads[0]?.deadlineTick ?? 0) - runtime.tick === runtime.options.electionTicks - 4) peer.raft.readIndex(context); // it may have been lost

@@ -46,7 +46,7 @@ export class Writes {
           { kind: "raftEntryTooLarge", regionId: peer.regionId, sizeBytes: bytes },
           `a write of ${bytes} bytes is too large`,
         );
-      if (peer.queuedBytes > 0 && peer.queuedBytes + bytes > runtime.options.queuedBytesMax) throw busy("too many writes wait");
+      if (peer.queuedBytes > 0 && peer.queuedBytes + bytes > runtime.options.queuedBytesMax) throw busy("too many pending writes");
       peer.queued.push({ writes, bytes, round: this.#requiredRound(peer), term, version: context.version, resolve, reject });
       peer.queuedBytes += bytes;
       if (peer.isAsleep) sleep.wake(peer);
@@ -119,6 +119,6 @@ export class Writes {
     const { runtime } = this.#uses;
     if (peer.isLeader || peer.proposals.size === 0) return;
     const oldest = runtime.tick - runtime.options.electionTicks * 2;
-    peer.failProposals("the leader stepped down, and it is not known what became of the write", ({ tick }) => tick < oldest);
+    peer.failProposals("the leader stepped down, and the outcome of the write is unknown", ({ tick }) => tick < oldest);
   }
 }

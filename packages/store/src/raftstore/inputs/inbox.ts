@@ -110,7 +110,7 @@ export class Inbox {
     if (body.kind === "readIndex" && peer.isLeader) replicaReads.step(peer, message, body.context);
     else peer.raft.step(message);
     if (peer.raft.hasForgotten) {
-      runtime.world.log.error("a replica lacks what it had acknowledged and is given up: the data folder is an older copy", {
+      runtime.world.log.error("discarding a replica that lacks entries it had acknowledged: the data folder is an older copy", {
         region: peer.regionId,
       });
       return lifecycle.giveUp(peer);

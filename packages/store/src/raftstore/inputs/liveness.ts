@@ -95,7 +95,7 @@ export class Liveness {
       this.#orphans.set(peer, { term, rivals: voters.length, beatsLeft: 1 + place, triesLeft: triesMax });
       peer.raft.standSoon(retryTicks + place);
     }
-    if (regions > 0) runtime.world.log.warn("a store is silent, the regions that it led elect new leaders", { storeId, regions });
+    if (regions > 0) runtime.world.log.warn("a store is not responding; its regions are electing new leaders", { storeId, regions });
   }
 
   #campaign(): void {

@@ -88,7 +88,7 @@ export class Startup {
       await log.append(batch);
     }
     if (log.damages.length > 0)
-      runtime.world.log.error("the Raft log was damaged, replicas are given up", {
+      runtime.world.log.error("the Raft log was damaged; discarding the affected replicas", {
         places: log.damages.map(({ file, offset }) => `${file}:${offset}`).join(", "),
         regions: [...replicas.damaged].join(","),
       });

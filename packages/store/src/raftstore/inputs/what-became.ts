@@ -27,7 +27,7 @@ export async function askWhatBecame({ runtime, pd, lifecycle }: Uses, peer: Peer
     known = await pd.regionById(region.id);
     if (known === null) owner = await newerOwner(pd, region);
   } catch (error) {
-    runtime.world.log.debug("the placement driver does not say what became of a region", { region: region.id, error }); // it is asked again
+    runtime.world.log.debug("cannot look up a region in the placement driver", { region: region.id, error }); // it is asked again
     return;
   }
   if (peer.isDestroyed || !sameEpoch(region, peer.region)) return;

@@ -78,7 +78,7 @@ export class Orders {
     const { region } = peer;
     for (const key of keys)
       if (!containsKey(region, key) || compareBytes(region.startKey, key) === 0)
-        throw new RegionError({ kind: "keyNotInRegion", key, region }, `a split key is not inside of region ${regionId}`);
+        throw new RegionError({ kind: "keyNotInRegion", key, region }, `a split key is outside region ${regionId}`);
     const sorted = keys
       // One that still has its timestamp would part the versions of a key: half of them would leave with another region's replicas.
       .map((key) => boundaryOf("write", key))
@@ -147,7 +147,7 @@ export class Orders {
     const obstacle = whyUnmergeable(region, target);
     if (obstacle !== null) throw refuse(obstacle);
     const local = replicas.peers.get(target.id);
-    if (local === undefined || local.phase.kind !== "normal" || !sameEpoch(local.region, target)) throw refuse("the target has moved on");
+    if (local === undefined || local.phase.kind !== "normal" || !sameEpoch(local.region, target)) throw refuse("the target region has changed");
     if (peer.phase.kind !== "normal") throw peer.merging();
     const last = peer.raft.lastIndex;
     let minIndex = last;
@@ -159,8 +159,8 @@ export class Orders {
     if (last - minIndex > runtime.options.mergeLogGapMax || minIndex < peer.log.firstIndex - 1)
       throw refuse("the gap of the source's logs is too large");
     for (const entry of peer.log.entries(minIndex + 1, peer.log.lastIndex + 1, Number.POSITIVE_INFINITY))
-      if (isAdministrative(entry.data)) throw refuse("an administrative entry is on its way");
-    if (peer.log.lastIndex < last) throw refuse("entries are on their way");
+      if (isAdministrative(entry.data)) throw refuse("an administrative entry is pending");
+    if (peer.log.lastIndex < last) throw refuse("entries are pending");
     const epoch = epochOf(region);
     await this.propose(peer, { kind: "prepareMerge", epoch, minIndex, target });
   }

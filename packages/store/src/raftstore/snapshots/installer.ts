@@ -67,7 +67,7 @@ export class Installer {
     const { swallowed, rests } = this.#takeRange(peer, region);
     peer.enter(phase);
     peer.applyQueue = [];
-    peer.failProposals("a snapshot took the place of the log", (_proposal, at) => at <= index);
+    peer.failProposals("a snapshot replaced the log", (_proposal, at) => at <= index);
     const state: RegionState = { kind: "applying", region, peerId: peer.id, merge: null, snapshot: base };
     const tombstones = swallowed.flatMap((other) => tombstoneWrites(other.region, other.id));
     const applyState = applyStateWrite(region.id, { applied: index, appliedTerm: term, truncated: base });
@@ -109,7 +109,7 @@ export class Installer {
       return true;
     } catch (error) {
       if (!raftstoreErrors.snapshotDamaged.is(error) || runtime.isClosed) throw error;
-      runtime.world.log.error("a snapshot was damaged on the disk, its replica is given up", { region: snapshot.region.id, error });
+      runtime.world.log.error("a snapshot is damaged on disk; discarding its replica", { region: snapshot.region.id, error });
       return false;
     } finally {
       this.installing--;

@@ -77,7 +77,7 @@ export class SnapshotReceiver {
     const { snapshotsReceivedMax } = this.#uses.runtime.options;
     if (this.receiving < snapshotsReceivedMax) this.receiving++;
     else if (this.#arriving.length < snapshotsReceivedMax * 2) await new Promise<void>((go) => this.#arriving.push(go));
-    else throw new Error("too many snapshots are received");
+    else throw new Error("too many incoming snapshots");
   }
 
   /** Whoever waits longest has the place now. */
@@ -110,16 +110,16 @@ export class SnapshotReceiver {
       if (!replicas.mayCreate(region.id, to.id)) refuse("the peer was destroyed");
     } else {
       if (peer.id !== to.id) refuse("it is for another peer");
-      if (peer.isInstalling) refuse("one is being put in place");
+      if (peer.isInstalling) refuse("another is being installed");
       if (peer.isInitialized && peer.applied >= index) refuse("it is old");
     }
     const reserved = replicas.reservedIn(region);
-    if (reserved !== undefined) refuse(`region ${reserved.id} is in its place`);
+    if (reserved !== undefined) refuse(`region ${reserved.id} overlaps it`);
     for (const other of replicas.ranges.overlapping(region)) {
       if (other === peer || this.#isSwallowed(other, region)) continue;
       const isCatchingUp = other.isInstalling || other.applied < other.raft.committed;
       if (!isCatchingUp) rollCall.ask(other); // it may have missed its end
-      refuse(`region ${other.regionId} is in its place`);
+      refuse(`region ${other.regionId} overlaps it`);
     }
   }
 

@@ -265,7 +265,7 @@ export class Peer {
     const known = isNobody ? null : { id: leader, storeId };
     return new RegionError(
       { kind: "notLeader", regionId: this.regionId, leader: known },
-      `region ${this.regionId} is led by ${known === null ? "nobody that this peer knows" : `store ${known.storeId}`}`,
+      `region ${this.regionId} is led by ${known === null ? "an unknown peer" : `store ${known.storeId}`}`,
     );
   }
 
@@ -278,7 +278,7 @@ export class Peer {
   }
 
   epochNotMatch(current: readonly Region[] = [this.region]): RegionError {
-    return new RegionError({ kind: "epochNotMatch", current }, `the epoch of region ${this.regionId} has moved on`);
+    return new RegionError({ kind: "epochNotMatch", current }, `the epoch of region ${this.regionId} has changed`);
   }
 
   /** Everything that was acknowledged is applied here, as long as nobody else leads. */

@@ -61,7 +61,7 @@ export class AddressBook implements Disposable {
     const { clock, log } = this.#world;
     const { signal } = this.#closing;
     this.#unconfirmed.add(storeId);
-    log.info("the placement driver does not answer: a store's last known address is used", { store: storeId, address: used });
+    log.info("the placement driver is not responding; using a store's last known address", { store: storeId, address: used });
     for (let answer = await first; !signal.aborted; answer = await this.#answer(storeId)) {
       if (answer === null) {
         await clock.sleep(againMs);
@@ -89,7 +89,7 @@ export class AddressBook implements Disposable {
     try {
       await this.#options.engine.write([write], { sync: true });
     } catch (error) {
-      this.#world.log.warn("the address of a store cannot be kept", { store: storeId, error }); // it is as good without
+      this.#world.log.warn("cannot save a store's address", { store: storeId, error }); // it is as good without
     }
     return address;
   }

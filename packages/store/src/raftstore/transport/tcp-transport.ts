@@ -240,7 +240,7 @@ class Transport implements TcpTransport {
           else snapshot.add(body);
         });
       } catch (error) {
-        this.world.log.debug("a connection of another store is ended", { reason: String(error) });
+        this.world.log.debug("closing a connection from another store", { reason: String(error) });
         stream.destroy();
       }
     });
@@ -258,7 +258,7 @@ class Transport implements TcpTransport {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.abort.abort(new DOMException("the transport closes", "AbortError"));
+    this.abort.abort(new DOMException("the transport is closing", "AbortError"));
     for (const link of this.#links.values()) link.close();
     await this.#listener?.close();
     for (const stream of this.#incoming) stream.destroy();
