@@ -97,7 +97,7 @@ test("three placement drivers: stores and clients go on when the leader is kille
       await transactions.advance(20);
       expect((await ctl("restart", killed)).code).toBe(0);
       expect((await ctl("add-store", "zone=west")).text).toContain("store-4 was added");
-      await untilStatus(child, /store-4 +\d+ +Up +runs/);
+      await untilStatus(child, /store-4 +\d+ +Up +running/);
 
       const frozen = await leader();
       expect((await ctl("pause", frozen)).code).toBe(0);
@@ -112,7 +112,7 @@ test("three placement drivers: stores and clients go on when the leader is kille
         await untilStatus(child, another(cut));
         await transactions.advance(20);
         expect((await ctl("heal")).code).toBe(0);
-        await untilStatus(child, /store-4 +\d+ +Up +runs/);
+        await untilStatus(child, /store-4 +\d+ +Up +running/);
       } else expect((await ctl("partition", "pd-1")).text).toContain("cannot partition the network");
 
       await puts.advance(20);

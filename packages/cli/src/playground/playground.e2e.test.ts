@@ -63,13 +63,13 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     const { child } = await start(folder, ["--zones", "east:2,west:1"], "ready: --pd ");
 
     const table = await untilStatus(child, /store-3 .*zone=west/);
-    expect(table).toMatch(/store-1 +\d+ +Up +runs +.*zone=east/);
+    expect(table).toMatch(/store-1 +\d+ +Up +running +.*zone=east/);
     const second = await world.processes.run(process.execPath, [main, "playground", "--name", name]);
     expect(second).toMatchObject({ code: 1, stderr: expect.stringContaining("is already running") });
     expect(await ctl("--kill", "store-2")).toEqual({ code: 0, text: "store-2 was killed (kill -9)\n" });
     await untilStatus(child, /store-2 .* dead/);
     expect((await ctl("restart", "store-2")).code).toBe(0);
-    await untilStatus(child, /store-2 +\d+ +Up +runs/);
+    await untilStatus(child, /store-2 +\d+ +Up +running/);
     expect((await ctl("pause", "store-3")).code).toBe(0);
     await untilStatus(child, /store-3 .* paused/);
     expect((await ctl("resume", "store-3")).code).toBe(0);
@@ -82,7 +82,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     } else expect((await ctl("partition", "store-1")).text).toContain("cannot partition the network");
     expect((await ctl("add-store", "zone=west")).text).toContain("store-4 was added");
     expect((await ctl("--add-store")).text).toContain("store-5 was added");
-    await untilStatus(child, /store-4 +\d+ +Up +runs.*\n.*store-5 +\d+ +Up +runs/);
+    await untilStatus(child, /store-4 +\d+ +Up +running.*\n.*store-5 +\d+ +Up +running/);
     expect(await ctl("kill", "store-9")).toMatchObject({ code: 1 });
     const headed = await world.processes.run("sh", ["-c", `'${process.execPath}' '${main}' playground ctl --name ${name} status | true`]);
     expect(headed, "who does not read to the end hears no complaint").toMatchObject({ code: 0, stdout: "", stderr: "" });

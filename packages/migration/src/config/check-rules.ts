@@ -12,7 +12,7 @@ import type { EventFilterRule, ExpressionFilterRule, RouteRule, TableFilterRules
 export function checkEventFilter(rule: EventFilterRule, where: string): void {
   at(`${where}.events`, () => {
     const [unknown] = unknownEvents(rule.events);
-    if (unknown !== undefined) throw new RangeError(`${JSON.stringify(unknown)} is no event`);
+    if (unknown !== undefined) throw new RangeError(`${JSON.stringify(unknown)} is not an event name`);
   });
   withPatterns(where, () => createEventFilter([rule], { caseSensitive: false }));
 }

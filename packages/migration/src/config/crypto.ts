@@ -19,7 +19,7 @@ export interface PasswordCipher {
 /** The 32 bytes of a key file: 64 hexadecimal digits. Throws 20067. */
 export function parseSecretKey(text: string): Uint8Array {
   const hex = text.trim();
-  if (!/^[0-9a-f]*$/i.test(hex)) throw dmErrors.secretKeyPath(["the file holds other characters than hexadecimal digits"]);
+  if (!/^[0-9a-f]*$/i.test(hex)) throw dmErrors.secretKeyPath(["the file contains characters other than hexadecimal digits"]);
   if (hex.length !== 64) throw dmErrors.secretKeyPath([`the file holds ${hex.length} hexadecimal digits instead of 64`]);
   return Buffer.from(hex, "hex");
 }

@@ -3,10 +3,10 @@ import { Secret, Type } from "@skein/base";
 import { type ApiKey, block, choice, count, idle, type Key, listOf, maybe, optional, part, text, texts, withoutDefault } from "./keys.ts";
 
 export const securityKeys = block({
-  ca: text("ssl-ca", "", "file with the certificates that the server is checked against"),
-  cert: text("ssl-cert", "", "file with the certificate that is shown to the server"),
+  ca: text("ssl-ca", "", "CA certificate file used to verify the server"),
+  cert: text("ssl-cert", "", "client certificate file"),
   key: text("ssl-key", "", "file with the key of `ssl-cert`"),
-  certAllowedCn: texts("cert-allowed-cn", "names that a certificate may have"),
+  certAllowedCn: texts("cert-allowed-cn", "allowed certificate common names"),
   caBytes: idle("ssl-ca-bytes"),
   certBytes: idle("ssl-cert-bytes"),
   keyBytes: idle("ssl-key-bytes"),
@@ -26,7 +26,7 @@ export const databaseKeys = block({
   password: {
     name: "password",
     schema: Type.String({ default: "" }),
-    about: "password, plain or as `dmctl encrypt` gives it",
+    about: "password, in plain text or encrypted with `dmctl encrypt`",
     ...api("password"),
     read: (raw: string) => new Secret(raw),
     write: (value: Secret) => value.reveal(),
@@ -41,41 +41,41 @@ export const databaseKeys = block({
 export type DatabaseShape = (typeof databaseKeys.schema)["static"];
 
 export const filterKeys = block({
-  schemaPattern: text("schema-pattern", "", "databases that the rule is for"),
-  tablePattern: text("table-pattern", "", "tables that it is for; all unless given"),
+  schemaPattern: text("schema-pattern", "", "databases that the rule applies to"),
+  tablePattern: text("table-pattern", "", "tables that it applies to; all by default"),
   events: texts("events", "names of events, or of groups such as `all dml`"),
   sqlPatterns: texts("sql-pattern", "regular expressions for DDL statements"),
   // Has to be given: a rule that was meant to ignore would let nothing else through as `Do`.
-  action: choice("action", ["Do", "Ignore", "Error"], "what happens to these events; `Do` takes them, and nothing else", {
+  action: choice("action", ["Do", "Ignore", "Error"], "what happens to these events; `Do` replicates only these", {
     fallback: null,
   }),
 });
 export type FilterShape = (typeof filterKeys.schema)["static"];
 
 const tablePattern = block({
-  schema: text("db-name", "", "pattern of databases"),
-  table: text("tbl-name", "", "pattern of tables; all unless given"),
+  schema: text("db-name", "", "database pattern"),
+  table: text("tbl-name", "", "table pattern; all by default"),
 });
 
 export const allowListKeys = block({
   doTables: listOf("do-tables", tablePattern, "only these tables"),
   doDbs: texts("do-dbs", "only databases that match one of these patterns"),
-  ignoreTables: listOf("ignore-tables", tablePattern, "all but these tables; counts where `do-tables` is empty"),
-  ignoreDbs: texts("ignore-dbs", "all but these databases; counts where `do-dbs` is empty"),
+  ignoreTables: listOf("ignore-tables", tablePattern, "all but these tables; applies only if `do-tables` is empty"),
+  ignoreDbs: texts("ignore-dbs", "all but these databases; applies only if `do-dbs` is empty"),
 });
 export type AllowListShape = (typeof allowListKeys.schema)["static"];
 
 const extraction = <const Name extends string>(regexpName: Name, what: string) =>
   block({
     regexp: text(regexpName, "", `regular expression for ${what}; its first group is the value`),
-    column: text("target-column", "", "column of the target that gets it"),
+    column: text("target-column", "", "target column that receives the value"),
   });
 
 export const routeKeys = block({
-  schemaPattern: text("schema-pattern", "", "databases that the rule is for"),
-  tablePattern: text("table-pattern", "", "tables that it is for; a rule without it is for whole databases"),
+  schemaPattern: text("schema-pattern", "", "databases that the rule applies to"),
+  tablePattern: text("table-pattern", "", "tables that it applies to; omit it to route whole databases"),
   targetSchema: text("target-schema", "", "their database in the target"),
-  targetTable: text("target-table", "", "their table in the target; the same name unless given"),
+  targetTable: text("target-table", "", "their table in the target; the same name by default"),
   extractTable: optional("extract-table", extraction("table-regexp", "the table's name"), "a column from the table's name"),
   extractSchema: optional("extract-schema", extraction("schema-regexp", "the database's name"), "a column from the database's name"),
   extractSource: optional("extract-source", extraction("source-regexp", "the source's id"), "a column from the source's id"),
@@ -85,9 +85,9 @@ export type RouteShape = (typeof routeKeys.schema)["static"];
 export const expressionKeys = block({
   schema: text("schema", "", "database of the source"),
   table: text("table", "", "its table"),
-  insertValueExpr: text("insert-value-expr", "", "rows that are inserted and meet it are left out"),
+  insertValueExpr: text("insert-value-expr", "", "skip inserted rows that match"),
   updateOldValueExpr: text("update-old-value-expr", "", "the same for rows before an update"),
-  updateNewValueExpr: text("update-new-value-expr", "", "and after it; with both, both have to be met"),
-  deleteValueExpr: text("delete-value-expr", "", "rows that are deleted and meet it are left out"),
+  updateNewValueExpr: text("update-new-value-expr", "", "the same for rows after an update; if both are set, both must match"),
+  deleteValueExpr: text("delete-value-expr", "", "skip deleted rows that match"),
 });
 export type ExpressionShape = (typeof expressionKeys.schema)["static"];

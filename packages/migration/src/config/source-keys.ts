@@ -6,7 +6,7 @@ import { checkerKeys } from "./unit-keys.ts";
 const api = (path: string): { readonly api: ApiKey } => ({ api: { path, isAlwaysShown: true } });
 
 const purgeKeys = block({
-  interval: whole("interval", 3600, "seconds between two looks; 0 removes nothing", { minimum: -1, ...api("purge.interval") }),
+  interval: whole("interval", 3600, "seconds between checks; 0 disables purging", { minimum: -1, ...api("purge.interval") }),
   expires: whole("expires", 0, "hours after which a file is removed; 0 keeps them", api("purge.expires")),
   remainSpace: whole("remain-space", 15, "GB of free space under which files are removed", api("purge.remain_space")),
 });
@@ -17,7 +17,7 @@ export const sourceKeys = block({
   autoFixGtid: unprinted("auto-fix-gtid"),
   relayDir: text("relay-dir", "", "folder of relay files", api("relay_config.relay_dir")),
   metaDir: unprinted("meta-dir"),
-  flavor: choice("flavor", ["", "mysql", "mariadb"], "found out from the server unless given", api("flavor")),
+  flavor: choice("flavor", ["", "mysql", "mariadb"], "detected from the server by default", api("flavor")),
   charset: unprinted("charset"),
   enableRelay: flag("enable-relay", false, "the binlog is pulled to the worker's disk", api("relay_config.enable_relay")),
   relayBinlogName: text("relay-binlog-name", "", "first file to pull", api("relay_config.relay_binlog_name")),
@@ -27,10 +27,10 @@ export const sourceKeys = block({
   }),
   from: maybe("from", withoutDefault(databaseKeys), "the server"),
   purge: nested("purge", purgeKeys, "which relay files are removed"),
-  checker: nested("checker", checkerKeys, "how paused tasks are resumed by themselves"),
-  serverId: whole("server-id", 0, "id as a replica; one is drawn unless given", { maximum: 4_294_967_295 }),
+  checker: nested("checker", checkerKeys, "how paused tasks resume automatically"),
+  serverId: whole("server-id", 0, "server id used as a replica; random by default", { maximum: 4_294_967_295 }),
   tracer: idle("tracer", {}),
   caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive in all tasks of this source"),
-  filters: listOf("filters", filterKeys, "filters that all of its tasks get"),
+  filters: listOf("filters", filterKeys, "filters applied to all of its tasks"),
 });
 export type SourceShape = (typeof sourceKeys.schema)["static"];

@@ -33,7 +33,7 @@ export const metaKeys = block({
 
 export const instanceKeys = block({
   sourceId: text("source-id", "", "source that `operate-source create` made"),
-  meta: optional("meta", metaKeys, "start point of `task-mode: incremental`; the source's present position unless given"),
+  meta: optional("meta", metaKeys, "start point of `task-mode: incremental`; the source's current position by default"),
   filterRules: texts("filter-rules", "names of `filters`"),
   columnMappingRules: texts("column-mapping-rules", "has no effect"),
   routeRules: texts("route-rules", "names of `routes`"),
@@ -68,7 +68,7 @@ export const commonKeys = {
     api("strict_optimistic_shard_mode", true),
   ),
   ignoreCheckingItems: {
-    ...texts("ignore-checking-items", "prechecks that are left out; `all` leaves out all", api("ignore_checking_items")),
+    ...texts("ignore-checking-items", "prechecks to skip; `all` skips every one", api("ignore_checking_items")),
     read: (raw: readonly string[]) => raw.map((item) => itemNames.find((name) => name.toLowerCase() === item.toLowerCase()) ?? item),
   },
   metaSchema: textOr("meta-schema", "dm_meta", "database of the target for checkpoints", api("meta_schema", true)),
@@ -113,7 +113,7 @@ export const taskKeys = block({
   caseSensitive: commonKeys.caseSensitive,
   collationCompatible: commonKeys.collationCompatible,
   target: maybe("target-database", withoutDefault(databaseKeys), "where to"),
-  instances: listOf("mysql-instances", instanceKeys, "where from, one entry a source"),
+  instances: listOf("mysql-instances", instanceKeys, "the sources, one entry each"),
   onlineDdl: commonKeys.onlineDdl,
   shadowTableRules: commonKeys.shadowTableRules,
   trashTableRules: commonKeys.trashTableRules,
@@ -121,9 +121,9 @@ export const taskKeys = block({
     refuse: (value) => dmErrors.onlineDdlScheme([value]),
   }),
   routes: byName("routes", routeKeys, "names in the target"),
-  filters: byName("filters", filterKeys, "events that are left out, or refused"),
+  filters: byName("filters", filterKeys, "events to skip or reject"),
   columnMappings: part("column-mappings", Type.Record(Type.String(), Type.Unknown(), { default: {} }), "refused when it is set"),
-  expressionFilter: byName("expression-filter", expressionKeys, "rows that are left out"),
+  expressionFilter: byName("expression-filter", expressionKeys, "rows to skip"),
   blackWhiteList: byName("black-white-list", allowListKeys, "old name of `block-allow-list`"),
   blockAllowList: byName("block-allow-list", allowListKeys, "which tables"),
   mydumpers: byName("mydumpers", dumperKeys, "how tables are read"),
@@ -133,6 +133,6 @@ export const taskKeys = block({
   cleanDumpFile: commonKeys.cleanDumpFile,
   ansiQuotes: idle("ansi-quotes", false),
   removeMeta: flag("remove-meta", false, "old form of `start-task --remove-meta`"),
-  experimental: nested("experimental", experimentalKeys, "what may still change"),
+  experimental: nested("experimental", experimentalKeys, "experimental settings"),
 });
 export type TaskShape = (typeof taskKeys.schema)["static"];

@@ -12,7 +12,7 @@ const advice = "write a place or an offset, such as `Asia/Shanghai` or `+08:00`"
 export function checkTimezone(timezone: string): void {
   if (timezone === "") return;
   if (/^(system|local)$/i.test(timezone)) throw dmErrors.timezone(["'SYSTEM' or 'Local' time_zone is not supported"]);
-  if (ambiguous.has(timezone.toUpperCase())) throw dmErrors.timezone([`time_zone ${timezone} stands for several time zones; ${advice}`]);
+  if (ambiguous.has(timezone.toUpperCase())) throw dmErrors.timezone([`time_zone ${timezone} is ambiguous; ${advice}`]);
   const offset = offsetPattern.exec(timezone);
   if (offset !== null) {
     const minutes = (Number(offset[2]) * 60 + Number(offset[3])) * (offset[1] === "-" ? -1 : 1);

@@ -33,11 +33,11 @@ export const dumperKeys = block({
 
 export const loaderKeys = block({
   poolSize: count("pool-size", 16, "connections that write rows at the same time", full("import_threads", always)),
-  dir: text("dir", "./dumped_data", "folder of dump files; the task's name is put behind it", full("data_dir", always)),
+  dir: text("dir", "./dumped_data", "folder of dump files; the task's name is appended", full("data_dir", always)),
   sortingDir: text(
     "sorting-dir-physical",
     "",
-    "only for physical import, as all further keys but `on-duplicate-logical`",
+    "physical import only, like all following keys except `on-duplicate-logical`",
     full("sorting_dir"),
   ),
   importMode: choice("import-mode", ["logical", "physical", "import-into"], "how rows get into the target", {
@@ -59,7 +59,7 @@ export const loaderKeys = block({
   diskQuota: {
     name: "disk-quota-physical",
     schema: Type.Union([Type.String(), Type.Number()], { default: 0 }),
-    about: "room that sorting may take, such as `50GB`; 0 is no limit",
+    about: "disk space for sorting, such as `50GB`; 0 is no limit",
     api: { path: "source_config.full_migrate_conf.disk_quota", get: (raw: unknown) => (raw === 0 || raw === "0" ? "" : String(raw)) },
     read: (raw: string | number) => (raw === "" ? 0 : takeSize({ value: raw })),
     write: (value: number) => value,
@@ -80,20 +80,20 @@ export const loaderKeys = block({
 export const syncerKeys = block({
   metaFile: idle("meta-file"),
   workerCount: count("worker-count", 16, "connections that apply changes at the same time", incremental("repl_threads", always)),
-  batch: count("batch", 100, "changes of one transaction", incremental("repl_batch", always)),
+  batch: count("batch", 100, "changes per transaction", incremental("repl_batch", always)),
   queueSize: count("queue-size", 1024, "changes that wait for a connection"),
   checkpointFlushInterval: count("checkpoint-flush-interval", 30, "seconds between checkpoints"),
-  compact: flag("compact", false, "changes of one row are put together"),
-  multipleRows: flag("multiple-rows", false, "rows of one table are put into one statement"),
+  compact: flag("compact", false, "merge changes to the same row"),
+  multipleRows: flag("multiple-rows", false, "write several rows per statement"),
   maxRetry: idle("max-retry", 0),
   autoFixGtid: idle("auto-fix-gtid", false),
   enableGtid: idle("enable-gtid", false),
   disableDetect: idle("disable-detect", false),
-  safeMode: flag("safe-mode", false, "rows are written so that a repetition does no harm, always", incremental("safe_mode")),
+  safeMode: flag("safe-mode", false, "always write rows idempotently", incremental("safe_mode")),
   safeModeDuration: text(
     "safe-mode-duration",
     "",
-    "how long safe mode lasts after a start; twice the time between checkpoints unless given",
+    "how long safe mode lasts after a start; twice the checkpoint interval by default",
   ),
   enableAnsiQuotes: idle("enable-ansi-quotes", false),
 });
@@ -104,7 +104,7 @@ export const validatorKeys = block({
   }),
   workerCount: count("worker-count", 4, "connections that compare rows"),
   validateIntervalMs: duration("validate-interval", "10s", "time between two comparisons"),
-  checkIntervalMs: duration("check-interval", "5s", "time between two looks at pending rows"),
+  checkIntervalMs: duration("check-interval", "5s", "interval between checks of pending rows"),
   rowErrorDelayMs: duration("row-error-delay", "30m", "how long a row may differ before it counts as an error"),
   metaFlushIntervalMs: duration("meta-flush-interval", "5m", "time between two checkpoints of the validator"),
   batchQuerySize: count("batch-query-size", 100, "rows of one query"),
@@ -113,18 +113,18 @@ export const validatorKeys = block({
 });
 
 export const checkerKeys = block({
-  checkEnable: flag("check-enable", true, "paused tasks are resumed by themselves where that may help"),
+  checkEnable: flag("check-enable", true, "automatically resume tasks that a transient error paused"),
   backoffRollbackMs: duration("backoff-rollback", "5m", "after this time without errors the pause gets shorter"),
   backoffMaxMs: duration("backoff-max", "5m", "longest pause before a task is resumed"),
-  checkIntervalMs: duration("check-interval", "5s", "time between two looks"),
+  checkIntervalMs: duration("check-interval", "5s", "interval between checks"),
   backoffMinMs: duration("backoff-min", "1s", "shortest pause"),
-  backoffJitter: flag("backoff-jitter", true, "pauses vary a little"),
+  backoffJitter: flag("backoff-jitter", true, "add jitter to the pauses"),
   backoffFactor: {
     name: "backoff-factor",
     schema: Type.Number({ default: 2, minimum: 0 }),
-    about: "by how much each pause is longer than the one before",
+    about: "factor by which each pause grows",
     read: (raw: number) => {
-      if (raw !== 0 && raw <= 1) throw new RangeError(`${raw} is not over 1`);
+      if (raw !== 0 && raw <= 1) throw new RangeError(`${raw} must be greater than 1`);
       return raw === 0 ? 2 : raw;
     },
     write: (value: number) => value,

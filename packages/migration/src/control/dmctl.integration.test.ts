@@ -212,7 +212,7 @@ describe("dmctl", () => {
   test("does not write a name that would leave the folder", async () => {
     answers["ListTaskConfigs"] = { result: true, taskConfigs: { "../../evil": "x" } };
     const { code, stderr } = await dmctl(["config", "export", "-p", join(folder, "evil")]);
-    expect({ code, stderr }).toEqual({ code: 1, stderr: "Error: the name `../../evil` cannot be a file's name\n" });
+    expect({ code, stderr }).toEqual({ code: 1, stderr: "Error: the name `../../evil` is not a valid file name\n" });
   });
 
   test("encrypt prints the text alone", async () => {

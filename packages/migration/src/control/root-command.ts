@@ -16,7 +16,7 @@ export const rootCommand: Command = {
   },
   persistentFlags: [
     { name: "config", kind: "string", about: "file with these flags in TOML" },
-    { name: "master-addr", kind: "string", about: "address of a dm-master, or several with commas between" },
+    { name: "master-addr", kind: "string", about: "comma-separated dm-master addresses" },
     { name: "rpc-timeout", kind: "string", fallback: "10m", about: "how long to wait for an answer" },
     { name: "source", short: "s", kind: "strings", about: "source ids" },
     { name: "ssl-ca", kind: "string", about: "file of the trusted CA in PEM" },

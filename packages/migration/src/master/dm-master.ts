@@ -247,7 +247,7 @@ class MasterProcess implements Master {
               leadership,
               log: this.#world.log,
               onBroken: (error) => {
-                this.#log.error("the leader cannot continue, it starts again", { error });
+                this.#log.error("the leader cannot continue; restarting it", { error });
                 round.abort(new DOMException("the leader is broken", "AbortError"));
               },
               ...(this.#options.tls === undefined ? {} : { tls: this.#options.tls }),

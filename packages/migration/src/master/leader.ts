@@ -86,7 +86,7 @@ class LeaderWork implements Leader {
     this.#state = stateFrom(
       items.map((item) => ({ key: item.key, text: textOf(item) })),
       (key, error) =>
-        this.#log.error("a key of the metadata store cannot be read and is left out; put it right or delete it", { key, error }),
+        this.#log.error("ignoring an unreadable metadata key; fix or delete it", { key, error }),
     );
     const kept = items.map((item) => decodeHexKey(prefixes.keepalive, item.key)?.[0]).filter((name) => name !== undefined);
     const probes = await Promise.all(
@@ -212,7 +212,7 @@ class LeaderWork implements Leader {
       if (result === "alive") this.#doubted.delete(worker);
       else this.#doubted.add(worker);
       if (next.isGone) {
-        this.#log.warn("worker does not answer, so it loses its source before its lease ends", { worker, addr, probe: result });
+        this.#log.warn("worker is not responding; reassigning its source before its lease expires", { worker, addr, probe: result });
         await this.apply({ kind: "offline", worker, evict: true });
         return;
       }

@@ -28,7 +28,7 @@ class StartTimeError extends Error {}
 
 export function checkedDuration(request: Message, name: string): string {
   const duration = text(request, name);
-  if (duration !== "" && parseDuration(duration) === null) throw dmErrors.openapiCommon([`\`${duration}\` is no duration such as 60s`]);
+  if (duration !== "" && parseDuration(duration) === null) throw dmErrors.openapiCommon([`\`${duration}\` is not a duration such as 60s`]);
   return duration;
 }
 

@@ -31,8 +31,8 @@ export function unboundStatus(state: SchedulerState, source: string): QueryStatu
 function blockerOf(state: SchedulerState, source: string): { what: string; nextStep: string } {
   const worker = workerOf(state, source);
   if (worker !== null)
-    return { what: `worker ${worker} does not answer`, nextStep: "wait some seconds: a free worker takes over; see list-member" };
+    return { what: `worker ${worker} does not answer`, nextStep: "wait a few seconds for a free worker to take over; see list-member" };
   const online = [...state.workers.values()].filter((each) => each.isOnline).length;
   const what = online === 0 ? "no worker is online" : `all ${online} online workers handle other sources`;
-  return { what: `source ${source} is not bound: ${what}`, nextStep: "start another dm-worker; it takes the source by itself" };
+  return { what: `source ${source} is not bound: ${what}`, nextStep: "start another dm-worker; it will pick up the source automatically" };
 }

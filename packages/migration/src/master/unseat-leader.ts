@@ -42,13 +42,13 @@ export async function unseatLostLeaders(
             }),
             signal,
           );
-          log.warn("the leader's process is gone, so it loses the lead before its lease ends", { addr });
+          log.warn("the leader's process is gone, so it is deposed before its lease expires", { addr });
           leader = null;
         }
       }
     } catch (error) {
       signal.throwIfAborted();
-      log.debug("cannot look after the leader", { error }); // the store may be choosing a leader of its own
+      log.debug("cannot monitor the leader", { error }); // the store may be choosing a leader of its own
     }
     await world.clock.sleep(probePauseMs, signal);
   }

@@ -138,7 +138,7 @@ export const operations: readonly Operation[] = [
   operation("GET", "/tasks/templates/{task-name}", "getTaskTemplate", "one template", 200),
   operation("PUT", "/tasks/templates/{task-name}", "updateTaskTemplate", "change a template", 200, { body: taskShape }),
   operation("DELETE", "/tasks/templates/{task-name}", "deleteTaskTemplate", "remove a template", 204),
-  operation("POST", "/tasks", "createTask", "create a task, which does not run yet", 201, { body: object({ task: taskShape }, ["task"]) }),
+  operation("POST", "/tasks", "createTask", "create a task without starting it", 201, { body: object({ task: taskShape }, ["task"]) }),
   operation("GET", "/tasks", "getTasks", "list tasks", 200, {
     query: {
       ...withStatus,
@@ -147,14 +147,14 @@ export const operations: readonly Operation[] = [
     },
   }),
   operation("GET", "/tasks/{task-name}", "getTask", "one task", 200, { query: withStatus }),
-  operation("PUT", "/tasks/{task-name}", "updateTask", "change a task that does not run", 200, {
+  operation("PUT", "/tasks/{task-name}", "updateTask", "update a stopped task", 200, {
     body: object({ task: taskShape }, ["task"]),
   }),
   operation("DELETE", "/tasks/{task-name}", "deleteTask", "remove a task", 204, { query: { force: flag, keep_meta: flag } }),
   operation("GET", "/tasks/{task-name}/status", "getTaskStatus", "status of a task's subtasks", 200, {
     query: { source_name_list: texts },
   }),
-  operation("POST", "/tasks/{task-name}/start", "startTask", "let a task run", 200, {
+  operation("POST", "/tasks/{task-name}/start", "startTask", "start a task", 200, {
     body: object({ remove_meta: flag, start_time: text, safe_mode_time_duration: text, source_name_list: texts }),
   }),
   operation("POST", "/tasks/{task-name}/stop", "stopTask", "stop a task and keep it", 200, {

@@ -64,7 +64,7 @@ function requestOf(type: string, params: Readonly<Record<string, string>>, query
   const fields: Record<string, unknown> = {};
   if (body.length > 0) {
     const value: unknown = JSON.parse(new TextDecoder().decode(body));
-    if (typeof value !== "object" || value === null || Array.isArray(value)) throw new Error("the body is no JSON object");
+    if (typeof value !== "object" || value === null || Array.isArray(value)) throw new Error("the body is not a JSON object");
     Object.assign(fields, value);
   }
   const message = wireSchema.root.lookupType(type);

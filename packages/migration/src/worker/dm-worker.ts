@@ -152,7 +152,7 @@ class WorkerProcess implements Worker {
         await this.#underLease(store, signal);
       } catch (error) {
         if (isAbort(error, signal) && signal.aborted) throw error;
-        this.#log.warn("the lease is lost, or cannot be had; trying again", { error });
+        this.#log.warn("cannot acquire or renew the lease; retrying", { error });
       }
       await this.#world.clock.sleep(1000, signal);
     }
@@ -188,7 +188,7 @@ class WorkerProcess implements Worker {
           problems.push(error.message);
         }
       }
-      if (round === 1 || round % 10 === 0) this.#log.warn("no master takes the registration yet; waiting", { endpoints: join, problems });
+      if (round === 1 || round % 10 === 0) this.#log.warn("waiting for a master to accept the registration", { endpoints: join, problems });
       await this.#world.clock.sleep(pauseMs, signal);
       pauseMs = Math.min(registerPauseMs.max, pauseMs * 1.5);
     }
@@ -224,7 +224,7 @@ class WorkerProcess implements Worker {
   /** Returns never; throws when the key is gone or is not ours any more. */
   async #watchOwnKey(store: Metastore, key: string, revision: number, signal: AbortSignal): Promise<void> {
     const lost = (): never => {
-      throw dmErrors.boundUnknown(["its keepalive key was deleted: a leader took this worker for dead"]);
+      throw dmErrors.boundUnknown(["its keepalive key was deleted: a leader considered this worker dead"]);
     };
     for await (const step of follow(this.#world, store, { key }, { signal })) {
       if (step.kind === "content") {

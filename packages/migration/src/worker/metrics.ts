@@ -25,7 +25,7 @@ export function createWorkerMetrics(worker: string, source: () => SourceWorker |
   const remaining = gauge("dm_syncer_remaining_time", "seconds until the sync unit has caught up", ["task", "source_id", "worker"]);
   const position = gauge("dm_syncer_binlog_pos", "offset in the binlog file", ["node", "task", "source_id"]);
   const file = gauge("dm_syncer_binlog_file", "number of the binlog file", ["node", "task", "source_id"]);
-  const rows = gauge("dm_worker_rows_total", "rows that the present unit has moved", ["task", "source_id", "unit"]);
+  const rows = gauge("dm_worker_rows_total", "rows processed by the current unit", ["task", "source_id", "unit"]);
   const failureCounter = (unit: string) =>
     new Counter({
       name: `dm_${unit}_exit_with_error_count`,

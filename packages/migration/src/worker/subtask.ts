@@ -35,7 +35,7 @@ export interface SubtaskOptions {
 
 /** Opening a unit (connections, checkpoints) takes no longer. */
 const openUnitMsMax = 60_000;
-const tooSlow = "The worker tries again by itself. Please look whether source and target answer, and what keeps them busy.";
+const tooSlow = "The worker retries automatically. Please check that the source and target are responding and not overloaded.";
 
 export class Subtask {
   readonly name: string;
@@ -152,7 +152,7 @@ export class Subtask {
         await this.#runUnit(step, config, start, signal);
         if (run.isStopAsked) break;
         if (!hasEnd(step))
-          throw new MysqlConnectionError("CLOSED", config.from, "the source ended the stream, as one does that shuts down");
+          throw new MysqlConnectionError("CLOSED", config.from, "the source ended the stream, probably because it is shutting down");
         if (step === "load") await unlessAborted(this.#options.loadFiles.leave(), signal);
         if (this.#step + 1 >= this.#steps.length) return this.#apply({ kind: "allFinished" });
         this.#step++;

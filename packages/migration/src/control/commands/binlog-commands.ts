@@ -13,9 +13,9 @@ const position: Flag = {
 const operations = {
   skip: { op: "Skip", usage: "skip <task-name>", about: "skip the event that fails, or the one at binlog-pos" },
   replace: { op: "Replace", usage: "replace <task-name> <replace-sql1> <replace-sql2>...", about: "run other DDL instead of the event" },
-  revert: { op: "Revert", usage: "revert <task-name>", about: "take back what was set for the event" },
+  revert: { op: "Revert", usage: "revert <task-name>", about: "revert the operation set for the event" },
   inject: { op: "Inject", usage: "inject <task-name> <inject-sql1> <inject-sql2>...", about: "run DDL before the event" },
-  list: { op: "List", usage: "list <task-name>", about: "show what is set for the event at binlog-pos and after it" },
+  list: { op: "List", usage: "list <task-name>", about: "list the operations set at or after binlog-pos" },
 } as const;
 
 export const binlog: Command = {
@@ -71,7 +71,7 @@ export function statements(args: readonly string[]): string[] {
 }
 
 const tableFlags: readonly Flag[] = [
-  { name: "flush", kind: "bool", fallback: "true", about: "keep the structure in the checkpoint at once" },
+  { name: "flush", kind: "bool", fallback: "true", about: "flush the schema to the checkpoint immediately" },
   { name: "sync", kind: "bool", fallback: "true", about: "notify the master (optimistic sharding only)" },
 ];
 
@@ -92,8 +92,8 @@ export const binlogSchema: Command = {
       about: "update tables schema structure",
       flags: [
         ...tableFlags,
-        { name: "from-source", kind: "bool", about: "take the structure that the source has now" },
-        { name: "from-target", kind: "bool", about: "take the structure that the target has now" },
+        { name: "from-source", kind: "bool", about: "use the source's current schema" },
+        { name: "from-target", kind: "bool", about: "use the target's current schema" },
       ],
       run: async (context) => {
         const fromSource = context.flag("from-source") === "true";

@@ -93,7 +93,7 @@ async function exportConfigs(context: CommandContext): Promise<void> {
 /** A name comes from the cluster: it must not leave the folder. */
 function fileName(name: string): string {
   if (name.includes("/") || name.includes("\0") || name.startsWith("."))
-    throw new ControlError(`the name \`${name}\` cannot be a file's name`);
+    throw new ControlError(`the name \`${name}\` is not a valid file name`);
   return name;
 }
 

@@ -39,7 +39,7 @@ export const shardDdlLock: Command = {
   about: "maintain or show shard-ddl locks information",
   run: showLocks,
   subcommands: [
-    { usage: "unlock <lock-id>", about: "let a source continue that waits for a DDL of others", flags: unlockFlags, run: unlock },
+    { usage: "unlock <lock-id>", about: "unblock a source that is waiting for other shards' DDL", flags: unlockFlags, run: unlock },
   ],
 };
 

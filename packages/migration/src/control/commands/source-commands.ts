@@ -17,7 +17,7 @@ export const operateSource: Command = {
   about: "`create`/`stop`/`show` upstream MySQL/MariaDB source",
   flags: [
     { name: "worker", short: "w", kind: "string", about: "the worker that the new source is bound to" },
-    { name: "print-sample-config", short: "p", kind: "bool", about: "print a source.yaml to begin with" },
+    { name: "print-sample-config", short: "p", kind: "bool", about: "print a sample source.yaml" },
   ],
   run: async (context) => {
     if (context.flag("print-sample-config") === "true") return context.print(sampleSourceYaml);
@@ -109,7 +109,7 @@ export const purgeRelay: Command = {
   about: "Purges relay log files of the DM-worker according to the specified filename",
   flags: [
     { name: "filename", short: "f", kind: "string", about: 'files before this one are removed, for example "mysql-bin.000006"' },
-    { name: "sub-dir", kind: "string", about: "the relay folder of --filename; the newest one unless given" },
+    { name: "sub-dir", kind: "string", about: "the relay folder of --filename; the newest by default" },
   ],
   run: async (context) => {
     if (context.args.length > 0) wrongUse();

@@ -22,9 +22,9 @@ async function oneTask(context: CommandContext): Promise<string> {
 
 const errorStates: Readonly<Record<string, string>> = { all: "InvalidErr", ignored: "IgnoredErr", unprocessed: "NewErr" };
 const errorOperations = {
-  "ignore-error": { op: "IgnoreErrOp", about: "leave a found difference out of the count" },
-  "resolve-error": { op: "ResolveErrOp", about: "mark a found difference as put right" },
-  "clear-error": { op: "ClearErrOp", about: "forget a found difference" },
+  "ignore-error": { op: "IgnoreErrOp", about: "ignore a validation error" },
+  "resolve-error": { op: "ResolveErrOp", about: "mark a validation error as resolved" },
+  "clear-error": { op: "ClearErrOp", about: "clear a validation error" },
 } as const;
 
 export const validation: Command = {
@@ -64,7 +64,7 @@ export const validation: Command = {
     },
     {
       usage: "status [--table-stage stage] <task-name>",
-      about: "show how far the comparison is",
+      about: "show validation progress",
       flags: [{ name: "table-stage", kind: "string", about: "only tables in this stage: running or stopped" }],
       run: async (context) => {
         const name = await oneTask(context);
@@ -103,7 +103,7 @@ export const validation: Command = {
     ),
     {
       usage: "update [task-name]",
-      about: "change where the comparison takes over",
+      about: "set the validator's cutover position",
       flags: [
         { name: "cutover-binlog-pos", kind: "string", about: "a position, for example '(mysql-bin.000001, 5989)'" },
         { name: "cutover-binlog-gtid", kind: "string", about: "a GTID set, where the source config has GTIDs enabled" },

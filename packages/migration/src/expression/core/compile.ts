@@ -87,7 +87,7 @@ class Compiler extends TokenReader {
   }
 
   #plain(node: Node): Node {
-    if (node.opaque !== undefined) throw new ExpressionError(`column \`${node.opaque}\` has a type that only IS NULL takes`);
+    if (node.opaque !== undefined) throw new ExpressionError(`column \`${node.opaque}\` has a type that supports only IS NULL`);
     return node;
   }
 
@@ -329,7 +329,7 @@ class Compiler extends TokenReader {
   #unit(): string {
     const unit = this.take(...intervalUnits);
     if (unit === null)
-      throw new ExpressionError(`\`${this.token.text}\` is no unit of an interval; write one of ${intervalUnits.join(", ")}`);
+      throw new ExpressionError(`\`${this.token.text}\` is not an interval unit; write one of ${intervalUnits.join(", ")}`);
     return unit;
   }
 

@@ -51,7 +51,7 @@ export function parseJsonPath(path: string): readonly JsonStep[] {
     }
     at = found === null ? -1 : step.lastIndex;
   }
-  if (at === -1) throw new RangeError(`'${path}' is no JSON path such as '$.name' or '$.list[0]'`);
+  if (at === -1) throw new RangeError(`'${path}' is not a JSON path such as '$.name' or '$.list[0]'`);
   return steps;
 }
 

@@ -30,7 +30,7 @@ describe("name patterns", () => {
   });
 
   test.each([
-    ["a*b", "`*` may stand only at the end"],
+    ["a*b", "`*` is allowed only at the end"],
     ["~(?=x)y", "look-around and back references are not supported"],
     ["~(?<!x)y", "look-around and back references are not supported"],
     ["~(a)\\1", "look-around and back references are not supported"],

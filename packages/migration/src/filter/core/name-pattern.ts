@@ -38,7 +38,7 @@ function wildcardSource(text: string): string {
   for (let at = 0; at < characters.length; at++) {
     const character = characters[at] as string;
     if (character === "*") {
-      if (at !== characters.length - 1) throw new PatternError(`\`*\` may stand only at the end: ${text}`);
+      if (at !== characters.length - 1) throw new PatternError(`\`*\` is allowed only at the end: ${text}`);
       source += ".*";
     } else if (character === "?") source += ".";
     else if (character === "[") {
