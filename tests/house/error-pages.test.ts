@@ -55,7 +55,8 @@ async function definitions(isWanted: (name: string) => boolean = () => true): Pr
     const module = (await import(pathToFileURL(join(root, path)).href)) as Record<string, unknown>;
     for (const [tableName, table] of Object.entries(module))
       for (const [name, definition] of Object.entries(typeof table === "object" && table !== null ? table : { [tableName]: table }))
-        if (isDefinition(definition) && (definition === table || isWanted(name))) found.set(definition.code, (found.get(definition.code) ?? new Set()).add(definition));
+        if (isDefinition(definition) && (definition === table || isWanted(name)))
+          found.set(definition.code, (found.get(definition.code) ?? new Set()).add(definition));
   }
   return found;
 }

@@ -12,8 +12,7 @@ const aliasDepthMax = 50;
 const depthMax = 500;
 
 export function yamlDocument(text: string, file: string): ConfigDocument {
-  if (isTooDeep(text))
-    throw new ConfigError([{ file, path: "", kind: "syntax", message: `more than ${depthMax} levels of nesting` }]);
+  if (isTooDeep(text)) throw new ConfigError([{ file, path: "", kind: "syntax", message: `more than ${depthMax} levels of nesting` }]);
   const lines = new LineCounter();
   const document = parseDocument(text, { uniqueKeys: isSameKey, prettyErrors: false, version: "1.2", merge: true, lineCounter: lines });
   const refuse = (line: number, path: string, message: string): never => {
@@ -92,7 +91,11 @@ class Walk {
       const name = isScalar(key) ? (key.source ?? String(key.value)) : String(key);
       if (Object.hasOwn(table, name)) continue;
       if (isSecretKey(name) && isScalar(value) && value.value === null && /^\S/.test(value.comment ?? ""))
-        this.#refuse(this.#lineOf(key as Node), joinPath(path, name), "has no value, because # starts a comment; quote strings that contain #");
+        this.#refuse(
+          this.#lineOf(key as Node),
+          joinPath(path, name),
+          "has no value, because # starts a comment; quote strings that contain #",
+        );
       const each = this.valueOf(value, joinPath(path, name), this.#lineOf(key as Node));
       if (each === null) this.places.set(joinPath(path, name), { line: this.#lineOf(key as Node) });
       Object.defineProperty(table, name, { value: each, enumerable: true, configurable: true, writable: true });

@@ -103,8 +103,7 @@ export function readDocument<T extends TSchema>(schema: T, document: ConfigDocum
       const meant = nearestWord(error.path.split("/").at(-1) ?? "", Object.keys(parent));
       report(path, "unknown-key", meant === null ? "unknown key" : `unknown key; do you mean \`${meant}\`?`);
     } else if (error.type === ValueErrorType.ObjectRequiredProperty) report(path, "value", "is required");
-    else if (error.type === ValueErrorType.Object)
-      report(path, "type", `${previewValue(error.value)} is not a table of keys`);
+    else if (error.type === ValueErrorType.Object) report(path, "type", `${previewValue(error.value)} is not a table of keys`);
     else {
       const kind =
         error.message.startsWith("Expected") && !/(greater|less|match|length|union value)/.test(error.message) ? "type" : "value";

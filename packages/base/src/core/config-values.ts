@@ -24,7 +24,10 @@ export interface Range {
 export function takeText({ value, typed }: Given): string {
   if (typeof value === "string") return value;
   if (typed !== undefined && value !== null) return typed;
-  return refuse(value, isScalar(value) ? `is ${kindOf(value)}; write ${JSON.stringify(String(value))}` : `is ${kindOf(value)}, not a string`);
+  return refuse(
+    value,
+    isScalar(value) ? `is ${kindOf(value)}; write ${JSON.stringify(String(value))}` : `is ${kindOf(value)}, not a string`,
+  );
 }
 
 const booleans: Readonly<Record<string, boolean>> = { true: true, yes: true, on: true, false: false, no: false, off: false };

@@ -90,11 +90,7 @@ export const syncerKeys = block({
   enableGtid: idle("enable-gtid", false),
   disableDetect: idle("disable-detect", false),
   safeMode: flag("safe-mode", false, "always write rows idempotently", incremental("safe_mode")),
-  safeModeDuration: text(
-    "safe-mode-duration",
-    "",
-    "how long safe mode lasts after a start; twice the checkpoint interval by default",
-  ),
+  safeModeDuration: text("safe-mode-duration", "", "how long safe mode lasts after a start; twice the checkpoint interval by default"),
   enableAnsiQuotes: idle("enable-ansi-quotes", false),
 });
 

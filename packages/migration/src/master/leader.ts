@@ -85,8 +85,7 @@ class LeaderWork implements Leader {
     signal.throwIfAborted();
     this.#state = stateFrom(
       items.map((item) => ({ key: item.key, text: textOf(item) })),
-      (key, error) =>
-        this.#log.error("ignoring an unreadable metadata key; fix or delete it", { key, error }),
+      (key, error) => this.#log.error("ignoring an unreadable metadata key; fix or delete it", { key, error }),
     );
     const kept = items.map((item) => decodeHexKey(prefixes.keepalive, item.key)?.[0]).filter((name) => name !== undefined);
     const probes = await Promise.all(

@@ -107,7 +107,7 @@ wait-for-lock-timeout = "2s"
     ["[raftstore]\nprevote = 1", "neither true nor false"],
     ["[storage]\napi-version = 2", "api-version"],
     ['[log]\nlevel = "loud"', "log.level"],
-    ['[security]\nca-path = "x"', "belong together"],
+    ['[security]\nca-path = "x"', "must be set together"],
     ["[pd]\nendpoints = []", "pd.endpoints"],
     ['[coprocessor]\nregion-split-size = "96MB"\nregion-max-size = "1MB"', "region-max-size"],
     ['[security.encryption]\ndata-encryption-method = "aes256-ctr"', "put the data folder on an encrypted disk"],
@@ -173,7 +173,7 @@ describe("values are taken as people write them, and as upstream TiKV's sample h
     ]);
     expect(it.warnings).toEqual([]);
     expect(refusal('log-level = "error"\n[log]\nlevel = "info"')).toContain(
-      "tikv.toml:1: log-level: contradicts log.level, its name today, at tikv.toml:3",
+      "tikv.toml:1: log-level: contradicts log.level, its current name, at tikv.toml:3",
     );
   });
 });

@@ -50,9 +50,7 @@ export class Removal {
   async deleteRange(request: kvrpcpb.DeleteRangeRequest, context: RegionContext): Promise<Answer<kvrpcpb.DeleteRangeResponse>> {
     if (compareBytes(request.start_key, request.end_key) >= 0) {
       const isEmpty = request.end_key.length > 0 && sameBytes(request.start_key, request.end_key);
-      return isEmpty
-        ? {}
-        : { error: "invalid delete range command: the end key is required and must be after the start key" };
+      return isEmpty ? {} : { error: "invalid delete range command: the end key is required and must be after the start key" };
     }
     if (request.notify_only) return {};
     const range = encodedRange(request.start_key, request.end_key);

@@ -200,8 +200,8 @@ describe("a range's removal", () => {
     await commit(["a", "m"], 10n, 11n);
     const remove = (from: string, to: string, key = "") =>
       first.deleteRange(kvrpcpb.DeleteRangeRequest.complete({ start_key: bytes(from), end_key: bytes(to) }), at(key));
-    expect((await remove("", "")).error).toContain("without an end");
-    expect((await remove("b", "")).error).toContain("without an end");
+    expect((await remove("", "")).error).toContain("the end key is required");
+    expect((await remove("b", "")).error).toContain("the end key is required");
     expect((await remove("b", "a")).error).toContain("invalid delete range");
     expect(await remove("b", "b")).toEqual({});
     await regions.split([encodeKey(bytes("k"))]);

@@ -154,7 +154,7 @@ describe("a data folder that is used again", () => {
 
   test("is not used by fewer stores, or another number of placement drivers", () => {
     expect(() => again({ stores: 1, labels: [] })).toThrow("has 2 stores");
-    expect(() => again({ pds: 1, labels: [] })).toThrow("of 3 pd-servers, but --pd is 1");
+    expect(() => again({ pds: 1, labels: [] })).toThrow("for 3 pd-servers, but --pd is 1");
   });
 });
 

@@ -50,7 +50,8 @@ export function parseSaved(text: string): SavedPlayground | null {
  */
 export function planAgain(saved: Topology, flags: Omit<TopologyFlags, "pds"> & { readonly pds?: number }): Topology {
   const pds = flags.pds ?? saved.pds.length;
-  if (pds !== saved.pds.length) throw new TopologyError(`the data folder was created for ${saved.pds.length} pd-servers, but --pd is ${pds}`);
+  if (pds !== saved.pds.length)
+    throw new TopologyError(`the data folder was created for ${saved.pds.length} pd-servers, but --pd is ${pds}`);
   const isSameCount = flags.stores === undefined && flags.zones === undefined;
   const plan = planTopology({ ...flags, pds, ...(isSameCount ? { stores: saved.stores.length } : {}) });
   if (plan.stores.length < saved.stores.length)

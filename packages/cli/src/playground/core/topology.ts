@@ -55,8 +55,7 @@ function parseZones(text: string): string[] {
   const zones: string[] = [];
   for (const part of text.split(",")) {
     const [, name, count] = /^([A-Za-z0-9][\w.\-/]*):(\d{1,4})$/.exec(part.trim()) ?? [];
-    if (name === undefined || Number(count) === 0)
-      throw new TopologyError(`--zones must be a list like east:2,west:2, not ${part}`);
+    if (name === undefined || Number(count) === 0) throw new TopologyError(`--zones must be a list like east:2,west:2, not ${part}`);
     for (let i = 0; i < Number(count); i++) zones.push(name);
   }
   if (zones.length > storesMax) throw new TopologyError(`--zones names ${zones.length} stores; at most ${storesMax} are started`);

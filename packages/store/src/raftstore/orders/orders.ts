@@ -147,7 +147,8 @@ export class Orders {
     const obstacle = whyUnmergeable(region, target);
     if (obstacle !== null) throw refuse(obstacle);
     const local = replicas.peers.get(target.id);
-    if (local === undefined || local.phase.kind !== "normal" || !sameEpoch(local.region, target)) throw refuse("the target region has changed");
+    if (local === undefined || local.phase.kind !== "normal" || !sameEpoch(local.region, target))
+      throw refuse("the target region has changed");
     if (peer.phase.kind !== "normal") throw peer.merging();
     const last = peer.raft.lastIndex;
     let minIndex = last;
