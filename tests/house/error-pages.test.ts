@@ -48,14 +48,14 @@ function sample(definition: Definition): string {
   throw new Error(`the message of ${definition.code} cannot be shown with names in place of values`);
 }
 
-/** The coded errors of all packages whose name is wanted, by code. */
-async function definitions(isWanted: (name: string) => boolean = () => true): Promise<Map<number, Set<Definition>>> {
+/** The coded errors of all packages that pass the filter, by code. */
+async function definitions(isWanted: (name: string, path: string) => boolean = () => true): Promise<Map<number, Set<Definition>>> {
   const found = new Map<number, Set<Definition>>();
   for (const path of filePaths(/^packages\/.*\/src\/.*errors\.ts$/)) {
     const module = (await import(pathToFileURL(join(root, path)).href)) as Record<string, unknown>;
     for (const [tableName, table] of Object.entries(module))
       for (const [name, definition] of Object.entries(typeof table === "object" && table !== null ? table : { [tableName]: table }))
-        if (isDefinition(definition) && (definition === table || isWanted(name)))
+        if (isDefinition(definition) && isWanted(name, path))
           found.set(definition.code, (found.get(definition.code) ?? new Set()).add(definition));
   }
   return found;
@@ -75,10 +75,13 @@ test("docs/errors.md matches the definitions in the code (UPDATE=1 writes it)", 
       // Outside code spans, Markdown would take <table> for HTML and hide it.
       .replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length > 1 ? found : `\\${found}`))
       .trim();
-  // The tables also reserve codes of TiDB DM that this build never raises.
+  // These tables also reserve codes that this build never raises.
+  const reserving = ["packages/migration/src/errors.ts", "packages/placement/src/errors.ts"];
   const sources = [...readSources(/^packages\/.*\/src\/.*(?<!\.test)\.ts$/).values()].join("\n");
   const used = new Set(sources.match(/(?<=[eE]rrors\s*\.)\w+/g));
-  const all = [...(await definitions((name) => used.has(name))).values()].flatMap((same) => [...same]).toSorted((a, b) => a.code - b.code);
+  const all = [...(await definitions((name, path) => used.has(name) || !reserving.includes(path))).values()]
+    .flatMap((same) => [...same])
+    .toSorted((a, b) => a.code - b.code);
   const text = [
     "# Errors",
     "",

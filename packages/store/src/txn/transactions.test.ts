@@ -205,7 +205,7 @@ describe("a range's removal", () => {
     expect((await remove("b", "a")).error).toContain("invalid delete range");
     expect(await remove("b", "b")).toEqual({});
     await regions.split([encodeKey(bytes("k"))]);
-    expect((await remove("k", "", "m")).error).toContain("without an end");
+    expect((await remove("k", "", "m")).error).toContain("the end key is required");
     await expect(remove("", "l")).rejects.toMatchObject({ reason: { kind: "keyNotInRegion" } });
     await expect(remove("", "z", "m")).rejects.toMatchObject({ reason: { kind: "keyNotInRegion" } });
     expect([...(await scan(20n)), ...(await scan(20n, { start_key: bytes("k") }, "m"))]).toEqual(["a=a10", "m=m10"]);
