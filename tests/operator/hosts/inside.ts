@@ -21,8 +21,8 @@ export function enterNetwork(namespace: string, cleanup: AsyncDisposableStack): 
   const enter = `--net=${namespace}`;
   const open = startHelper(enter, cleanup);
   const connectInside: Network["connect"] = async ({ host, port, timeoutMs = 60_000, signal, tls }) => {
-    const limit = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal ? [signal] : [])]);
-    const opening = (open({ action: "connect", host, port }) as Promise<Socket>).then((socket) =>
+    const limit = signal ?? new AbortController().signal;
+    const opening = (open({ action: "connect", host, port, timeoutMs }) as Promise<Socket>).then((socket) =>
       limit.aborted ? socket.destroy() : socket.setNoDelay(),
     );
     const socket = await unlessAborted(opening, limit);

@@ -8,9 +8,9 @@ import { startTestHosts } from "./test-hosts.ts";
 const [count = "3", ...command] = process.argv.slice(2);
 if (!/^[1-9]\d?$/.test(count)) throw new Error(`the number of hosts must be between 1 and 99, not ${count}`);
 await using hosts = await startTestHosts(Number(count));
-console.error(`Hosts:    ${hosts.addresses.join(" ")} (removed on exit)
+process.stderr.write(`Hosts:    ${hosts.addresses.join(" ")} (removed on exit)
 Login:    root or admin, with the key $HOSTS_KEY (${hosts.keyFile}) or the password ${hosts.password}
-Network:  nsenter --net=${hosts.namespace}`);
+Network:  nsenter --net=${hosts.namespace}\n`);
 const env = {
   ...process.env,
   HOSTS_KEY: hosts.keyFile,

@@ -46,11 +46,10 @@ export async function openAudit(world: World, storage: string, argv: readonly st
       written = written.then(() => file.write(at, line));
       written.catch(() => {}); // reported on disposal, so that a full disk does not interrupt a change halfway
     },
-    [Symbol.asyncDispose]: () =>
-      written
-        .then(() => file.sync())
-        .finally(() => file.close())
-        .catch(fail),
+    [Symbol.asyncDispose]: async () => {
+      await using closing = file;
+      await written.then(() => closing.sync()).catch(fail);
+    },
   };
 }
 
