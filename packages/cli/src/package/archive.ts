@@ -73,7 +73,7 @@ async function layOut(world: World, { name, programs: held, folder, bundles, bun
   }
   const nodeLicence = join(process.execPath, "../../LICENSE");
   if ((await world.disk.stat(nodeLicence)) !== null) await copy([nodeLicence], join(lib, "LICENSE.node"));
-  if (held.includes("tikv-server")) await copyEngine(world, lib, [`${process.platform}-${process.arch}`]);
+  if (held.includes("tikv-server") || held.includes("dm-worker")) await copyEngine(world, lib, [`${process.platform}-${process.arch}`]);
 }
 
 /** The storage engine is a native addon, which is looked up next to the bundle. */

@@ -115,6 +115,7 @@ export interface MasterConfig {
   readonly autoCompactionMode: string;
   readonly autoCompactionRetention: string;
   readonly quotaBackendBytes: number;
+  readonly v1SourcesPath: string;
   readonly secretKeyPath: string;
   readonly rpcTimeoutMs: number;
   readonly rpcRateLimit: number;
@@ -175,7 +176,7 @@ export const masterFlags: readonly FlagDefinition[] = [
   { name: "auto-compaction-mode", kind: "text", help: "periodic or revision", defaultText: "periodic" },
   { name: "auto-compaction-retention", kind: "text", help: "how much history the metadata store keeps", defaultText: "1h" },
   { name: "quota-backend-bytes", kind: "number", help: "size limit of the metadata store" },
-  { name: "v1-sources-path", kind: "text", help: "refused: a 1.0 deployment is imported with its own tools first" },
+  { name: "v1-sources-path", kind: "text", help: "folder with the source files of a DM 1.0 cluster to take over" },
   { name: "secret-key-path", kind: "text", help: "path of the key that passwords are encrypted with" },
   { name: "openapi", kind: "boolean", help: "serve /api/v1" },
 ];
@@ -229,8 +230,6 @@ export function launchMaster(argv: readonly string[], context: LaunchContext): L
     );
     const join = endpointsOf(shape.join, (problem) => at.refuse("join", dmErrors.joinEtcd([problem])));
     if (join.length === 1 && join[0] === advertise) throw at.refuse("join", dmErrors.joinEtcd([`join self ${advertise} is forbidden`]));
-    if (shape["v1-sources-path"] !== "")
-      throw at.refuse("v1-sources-path", dmErrors.v1Sources(["a deployment of 1.0 is not imported by this version"]));
     return {
       name,
       masterAddr,
@@ -246,6 +245,7 @@ export function launchMaster(argv: readonly string[], context: LaunchContext): L
       autoCompactionMode: shape["auto-compaction-mode"],
       autoCompactionRetention: shape["auto-compaction-retention"],
       quotaBackendBytes: Math.max(500 * 2 ** 20, shape["quota-backend-bytes"]),
+      v1SourcesPath: shape["v1-sources-path"],
       secretKeyPath: shape["secret-key-path"],
       rpcTimeoutMs,
       rpcRateLimit: shape["rpc-rate-limit"] > 0 ? shape["rpc-rate-limit"] : 10,

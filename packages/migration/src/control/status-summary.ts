@@ -54,6 +54,7 @@ function taskStatus(name: string, parts: readonly Part[]): string {
 export function whyText(status: QueryStatusListMessage): string {
   const lines: string[] = [];
   if (!status.result) lines.push(status.msg, "  next: dmctl query-status, dmctl operate-source show");
+  else if (status.msg !== "") lines.push(status.msg);
   for (const source of status.sources) {
     const id = source.sourceStatus?.source ?? "(unknown source)";
     const worker = source.sourceStatus?.worker ?? "";

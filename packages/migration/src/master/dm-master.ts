@@ -7,7 +7,7 @@
  *
  * A follower forwards what it is asked to the leader.
  */
-import { isAbort, type Logger, TaskGroup, type TlsFiles, type World } from "@skein/base";
+import { isAbort, type Logger, TaskGroup, type TlsFiles, unlessAborted, type World } from "@skein/base";
 import {
   campaign,
   electionLeader,
@@ -25,6 +25,7 @@ import { createPasswordCipher, readSecretKey } from "../config/crypto.ts";
 import type { MasterConfig } from "../config/process-config.ts";
 import { dmErrors } from "../errors.ts";
 import { createMasterHttp } from "../openapi/http.ts";
+import { V1Import } from "../v1-import/v1-import.ts";
 import { releaseVersion } from "../version.ts";
 import { encode, type LeaderValue, prefixes } from "../wire/keys.ts";
 import { masterWire } from "../wire/wire.ts";
@@ -88,6 +89,7 @@ class MasterProcess implements Master {
   #service: MasterService | null = null;
   #workers: WorkerClients | null = null;
   #leader: Leader | null = null;
+  #v1Import: V1Import | null = null;
   #isEvicted = false;
   /** A campaign, or what came of it, has not ended yet. */
   #isInRound = false;
@@ -133,6 +135,8 @@ class MasterProcess implements Master {
     });
     this.#workers = workers;
     const cipher = createPasswordCipher(secretKey, (length) => this.#world.random.bytes(length));
+    if (config.v1SourcesPath !== "")
+      this.#v1Import = new V1Import({ world: this.#world, store: store.store, workers, cipher, secretKey }, config.v1SourcesPath);
     const own = createMasterService({
       world: this.#world,
       name: config.name,
@@ -146,6 +150,7 @@ class MasterProcess implements Master {
       secretKey,
       parts,
       leader: () => this.#leaderInTime(),
+      notice: () => this.#v1Import?.notice ?? "",
       evict: (isEvicted) => this.#evict(isEvicted),
       masterConfigAt: async (url, signal) => {
         using client = createRpcClient(this.#world, url, tls === undefined ? {} : { tls });
@@ -256,6 +261,7 @@ class MasterProcess implements Master {
           );
           this.#leaderStarts++;
           this.#setLeader(leader);
+          if (this.#v1Import !== null) await unlessAborted(this.#v1Import.run(leader, lost), lost);
           await aborted(lost).catch(() => {});
           this.#setLeader(null);
         }

@@ -77,6 +77,8 @@ export interface ServiceContext {
   readonly parts: MasterParts;
   /** Waits a moment for a leader that is starting; throws 46001. Only the leader's methods are called on a leader. */
   readonly leader: () => Promise<Leader>;
+  /** Shown by `query-status` without arguments; usually empty. */
+  readonly notice: () => string;
   readonly evict: (isEvicted: boolean) => Promise<void>;
   /** The configuration of another master, asked there. */
   readonly masterConfigAt: (url: string, signal: AbortSignal) => Promise<string>;

@@ -29,10 +29,16 @@ export function createProcessCluster(world: World) {
     return folder;
   }
 
-  async function start(program: "dm-master" | "dm-worker", name: string, port: number, flags: readonly string[]): Promise<Process> {
+  async function start(
+    program: "dm-master" | "dm-worker",
+    name: string,
+    port: number,
+    flags: readonly string[],
+    cwd = ".",
+  ): Promise<Process> {
     const logFile = join(folder, `${name}.log`);
     const spawn = () =>
-      world.processes.spawn(join(bin, program), ["-name", name, "-log-file", logFile, ...flags], { outputFile: `${logFile}.out` });
+      world.processes.spawn(join(bin, program), ["-name", name, "-log-file", logFile, ...flags], { cwd, outputFile: `${logFile}.out` });
     const each: Process = {
       name,
       address: `127.0.0.1:${port}`,

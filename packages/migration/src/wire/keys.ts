@@ -16,6 +16,7 @@ export const prefixes = {
   cliArgs: "/dm-master/task-cli-args/",
   streamId: "/dm-worker/stream-id/",
   taskTemplate: "/dm-master/openapi-task-template/",
+  v1Import: "/dm-master/v1-import/",
   leader: "/dm-master/leader/",
   clusterVersion: "/dm-cluster/version",
   clusterId: "/dm-cluster/id",

@@ -111,7 +111,7 @@ class WorkerProcess implements Worker {
       services: [
         {
           service: workerWire,
-          unary: workerService({ name: options.name, configToml: options.configToml, source: () => this.#source }),
+          unary: workerService({ world: this.#world, name: options.name, configToml: options.configToml, source: () => this.#source }),
         },
       ],
       http: (request, response) => {

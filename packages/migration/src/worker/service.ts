@@ -1,12 +1,15 @@
 /** `pb.Worker`: what a master asks. Failures of a request are answers with `result: false`, as TiDB DM's masters expect. */
+import type { World } from "@skein/base";
 import type { Message, UnaryHandler } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
+import { operateV1Meta } from "../v1-import/worker-meta.ts";
 import type { CommonWorkerResponse, QueryStatusMessage } from "../wire/messages.ts";
 import type { SourceWorker } from "./source-worker.ts";
 import type { Subtask } from "./subtask.ts";
 import type { SchemaRequest, SyncControl } from "./unit-context.ts";
 
 export interface WorkerServiceOptions {
+  readonly world: World;
   readonly name: string;
   readonly configToml: string;
   readonly source: () => SourceWorker | null;
@@ -48,6 +51,7 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
         if (subtask.state.stage !== "Paused" && op !== "ListMigrateTargets") throw dmErrors.stageNotPaused([subtask.state.stage]);
         return syncControlOf(subtask).operateSchema(request as unknown as SchemaRequest);
       })) as never,
+    OperateV1Meta: (request) => operateV1Meta(options.world, request),
     GetWorkerCfg: async () => ({ cfg: options.configToml }),
     CheckSubtasksCanUpdate: async (request) => {
       try {

@@ -26,7 +26,7 @@ export function queryStatusCommands(context: ServiceContext, questions: WorkerQu
               : questions.queryUnlessDoubted(leader, source, task, signal),
           ),
         );
-        return { result: true, msg: "", sources: answers.map((status) => ({ ...status })) };
+        return { result: true, msg: isOverview ? context.notice() : "", sources: answers.map((status) => ({ ...status })) };
       },
       { sources: [] },
     ),
