@@ -70,7 +70,10 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
   const names = options.initialCluster.split(",").filter((entry) => entry !== "");
   const hasData = (await world.disk.stat(`${dataDir}/member/wal`)) !== null;
   const joinText = await readText(world, `${dataDir}/join`);
-  if (names.length <= 1 && options.join.length === 0 && !hasData && joinText === null) {
+  // An empty `member/` asks for etcd from the start, so that others can join later. Metadata that is already in a file stays there.
+  const wantsEtcd =
+    (await world.disk.stat(`${dataDir}/member`)) !== null && (await world.disk.stat(`${dataDir}/metastore.sqlite`)) === null;
+  if (names.length <= 1 && options.join.length === 0 && !wantsEtcd && !hasData && joinText === null) {
     const store = await openMetastore(world, {
       kind: "embedded",
       path: `${dataDir}/metastore.sqlite`,

@@ -20,6 +20,8 @@ export interface Command extends CommandShape {
   readonly changes?: boolean;
   /** A changing command is refused while the cluster has an unfinished operation, unless this is set. */
   readonly allowsUnfinished?: boolean;
+  /** Whether these flags ask to resume the unfinished command line. Undefined: only repeating that line does. */
+  readonly resumes?: (flags: Flags, unfinished: string) => boolean | undefined;
   readonly subcommands?: readonly Command[];
   readonly run?: (context: Context) => Promise<void>;
 }

@@ -71,7 +71,8 @@ async function invoke(kind: Kind, invocation: Invocation, around: Surroundings, 
     around.signal.addEventListener("abort", announce);
     resources.defer(() => around.signal.removeEventListener("abort", announce));
     const journal = command.allowsUnfinished ? null : await readJournal(around.world.disk, folder);
-    if (journal?.identity === context.identity || context.flags.bool("stage2")) return await continueOperation(context, "forward");
+    if (journal !== null && (command.resumes?.(context.flags, journal.command) ?? journal.identity === context.identity))
+      return await continueOperation(context, "forward");
     if (journal !== null) throw operationErrors.unfinished([name, journal.command]);
   }
   await command.run?.(context);

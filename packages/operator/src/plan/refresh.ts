@@ -1,0 +1,31 @@
+import { quote } from "../remote/quote.ts";
+import type { Renderer } from "../render/render.ts";
+import { instancesOf } from "../topology/instances.ts";
+import type { Instance, Topology } from "../topology/types.ts";
+import { writeFiles } from "./files.ts";
+import { jobOn, jobsByHost, type Stage, shell } from "./plan.ts";
+import { isCoordinator, isMonitor } from "./roles.ts";
+import { controlUnits, ownsUnit, systemdOf } from "./systemd.ts";
+
+/** Restarts nothing. */
+export function writeFilesStage(topology: Topology, renderer: Renderer, instances: readonly Instance[]): Stage {
+  const jobs = jobsByHost(instances, (here) => ({ steps: here.flatMap((one) => writeFiles(systemdOf(topology), renderer, one)) }));
+  return { title: "Write configuration files", jobs };
+}
+
+/** After `changed` joined or left: updates the files that list them. A host that misses this catches up at the next reload. */
+export function planRefresh(topology: Topology, renderer: Renderer, changed: readonly Instance[]): Stage[] {
+  const systemd = systemdOf(topology);
+  const all = instancesOf(topology);
+  const hasNewDatasource = changed.some(({ role }) => role === "prometheus");
+  const jobs = all.flatMap((one) => {
+    const unit = quote(one.unit);
+    const reload = `if ${ownsUnit(systemd, one)} && ${systemd.query} -q is-active ${unit}; then ${systemd.control} reload ${unit}; fi`;
+    if (one.role === "prometheus") return jobOn(one, [shell(`reload ${unit} if running`, reload)]);
+    return one.role === "grafana" && hasNewDatasource ? jobOn(one, [controlUnits(systemd, "try-restart", [one])]) : [];
+  });
+  return [
+    { ...writeFilesStage(topology, renderer, changed.some(isCoordinator) ? all : all.filter(isMonitor)), tolerates: "failures" },
+    { title: "Reload monitoring", jobs, tolerates: "failures" },
+  ];
+}
