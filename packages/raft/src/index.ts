@@ -11,8 +11,9 @@ export {
   majorityIndex,
   peersOf,
 } from "./core/membership.ts";
+export type { RaftOptions } from "./core/options.ts";
 export type { Progress } from "./core/progress.ts";
-export { type ProposeResult, Raft, type RaftOptions } from "./core/raft.ts";
+export { Raft } from "./core/raft.ts";
 export type {
   Entry,
   HardState,
@@ -22,6 +23,7 @@ export type {
   Message,
   MessageBody,
   PeerId,
+  ProposeResult,
   ReadState,
   Ready,
   Role,

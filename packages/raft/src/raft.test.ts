@@ -253,6 +253,18 @@ describe("leases", () => {
     expect([follower.leader, asked()]).toEqual([0, 1]);
   });
 
+  test.each([
+    ["releases an inherited promise", { promiseTicks: 9 }, 1],
+    ["keeps the silence after a restart", { isRestarted: true }, 0],
+  ])("R9: the end of the leader's lease %s", (_, origin, answers) => {
+    const follower = peer(1, { term: 3, ...origin });
+    follower.step({ from: 2, to: 1, term: 3, kind: "heartbeat", commit: 0, context: 7 });
+    settle(follower);
+    follower.leaderGone(2, 3);
+    follower.step({ from: 3, to: 1, term: 4, kind: "preVote", lastIndex: 9, lastTerm: 3, isTransfer: false, priority: 0 });
+    expect(settle(follower)).toHaveLength(answers);
+  });
+
   test("R9: a restarted peer that is sure that nobody leads votes and stands at once, but not for what it promised since", () => {
     const restarted = () => peer(1, { term: 1, draw: () => 1, isRestarted: true });
     const raft = restarted();

@@ -8,73 +8,31 @@
  *      └───────── a higher term, or a leader of this term ─────────┴── no quorum heard ─┘
  */
 import { assert, assertNever } from "@skein/base";
-import { type CommitGroups, groupCommit } from "./commit-groups.ts";
-import { countSurvivorVotes, type IsFailed, survivorsHaveQuorum, survivorsIndex } from "./forced-quorum.ts";
-import { applyChange, committedIndex, countVotes, decodeChange, encodeChange, isJoint, isVoter, peersOf } from "./membership.ts";
-import { Progress } from "./progress.ts";
+import { countSurvivorVotes, type IsFailed, survivorsHaveQuorum } from "./forced-quorum.ts";
+import { Leadership } from "./leadership.ts";
+import { applyChange, countVotes, decodeChange, isVoter } from "./membership.ts";
+import type { RaftOptions } from "./options.ts";
+import type { Progress } from "./progress.ts";
 import { RaftLog } from "./raft-log.ts";
+import { Silence } from "./silence.ts";
 import type {
   Entry,
   HardState,
-  LogView,
   Membership,
   MembershipChange,
   Message,
   MessageBody,
   PeerId,
+  ProposeResult,
   ReadState,
   Ready,
   Role,
-  SnapshotMeta,
 } from "./types.ts";
-
-/** What a peer starts with. Sizes are bytes, times are ticks: whoever drives it says how long a tick is. */
-export interface RaftOptions {
-  readonly id: PeerId;
-  readonly log: LogView;
-  readonly hardState: HardState;
-  readonly membership: Membership;
-  /** What the state machine has applied durably. */
-  readonly applied: number;
-  /** Ticks without a leader before an election; each peer draws from [electionTicks, 2 × electionTicks). */
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
-  /** Draws a whole number in [0, limit). */
-  readonly draw: (limit: number) => number;
-  /** Bytes of one append message. */
-  readonly appendBytesMax: number;
-  /** Appends on their way to one peer. */
-  readonly inflightMax: number;
-  /** Bytes of proposals that are not committed yet; over it `propose` says "busy". */
-  readonly uncommittedBytesMax: number;
-  /** Bytes of committed entries in one Ready. */
-  readonly applyBytesMax: number;
-  /** A peer does not vote for one of lower priority while their logs are equal. Default 0. */
-  readonly priority?: number;
-  /** Whoever leads when a joint configuration is applied proposes the way out. Default true. */
-  readonly autoLeave?: boolean;
-  /**
-   * It may have promised a leader to help nobody else for an election timeout, and forgotten (a restart): it votes for nobody
-   * until that time is over, or leases of leaders would mean nothing (SPEC R9). Default false.
-   */
-  readonly isRestarted?: boolean;
-  /** Ticks for which it has promised a leader to vote for nobody, as another replica of this peer (`Raft.promiseTicks`). Default 0. */
-  readonly promiseTicks?: number;
-  /** Committed entries that are handed out and not reported as applied; over it no more are handed out. Default 16 384. */
-  readonly applyingMax?: number;
-  /** Asked before every commit; null means a plain majority. Call `commitGroupsChanged` when the answer changes. */
-  readonly commitGroups?: () => CommitGroups | null;
-}
-
-/**
- * Where the proposal stands in the log, if it is committed in that term; else why it was not taken: this peer does not lead, too much is
- * not committed yet (`uncommittedBytesMax`), or the lead is being handed over.
- */
-export type ProposeResult = { readonly index: number; readonly term: number } | "notLeader" | "busy" | "transferring";
 
 /** Early elections after a restart of all: how often, and the ticks between them (up to twice as many). */
 const soonTriesMax = 3;
 const soonTicksAgain = 2;
+const noProgress: ReadonlyMap<PeerId, Progress> = new Map();
 
 /** One peer of one group. Calls put inputs in; `ready` gives what is to be done for them. It throws only for what would break SPEC.md. */
 export class Raft {
@@ -89,34 +47,15 @@ export class Raft {
   #priority: number;
 
   #electionElapsed = 0;
-  #heartbeatElapsed = 0;
   #electionTimeout = 0;
   readonly #answers = new Map<PeerId, boolean>();
-  #progress = new Map<PeerId, Progress>();
-  #uncommittedBytes = 0;
-  /** No second membership change is proposed before this index is applied. */
-  #pendingChangeIndex = 0;
-  #transferee: PeerId = 0;
-  #transferElapsed = 0;
-
-  /** Reads that wait for a round of heartbeats, oldest first. */
-  #pendingReads: { readonly round: number; readonly index: number; readonly context: string; readonly from: PeerId }[] = [];
-  /** Reads that came before this leader had committed an entry of its term. */
-  #earlyReads: { readonly context: string; readonly from: PeerId }[] = [];
-  /** The last round of heartbeats. */
-  #readRound = 0;
-  /** What the next Ready sends: everything that one turn asked for goes out together. */
-  #appendDue = false;
-  #commitDue = false;
-  #roundDue = false;
-  /** Somebody was told to stand for election at once in this term: leases are off until the next. */
-  #leaseBroken = false;
+  /** Set while it leads. */
+  #leadership: Leadership | null = null;
+  /** The last round of heartbeats of its earlier terms. */
+  #pastRound = 0;
   /** This leader's term is durable: others may hear of it. Else a crash could have it lead the same term twice. */
   #isTermOpen = true;
-  /** Votes for nobody before so many ticks. */
-  #silentTicks: number;
-  /** For what it may have promised before it was restarted, and for nothing since. */
-  #isSilentOfRestart: boolean;
+  readonly #silence: Silence;
   /** Ticks until it stands for election before its time, and how often it will; 0: it waits like everyone. */
   #soonTicks = 0;
   #soonTries = 0;
@@ -139,8 +78,7 @@ export class Raft {
     this.#membership = options.membership;
     this.#priority = options.priority ?? 0;
     this.#saidHardState = options.hardState;
-    this.#isSilentOfRestart = options.isRestarted === true;
-    this.#silentTicks = Math.max(options.promiseTicks ?? 0, this.#isSilentOfRestart ? options.electionTicks : 0);
+    this.#silence = new Silence(options.isRestarted === true ? options.electionTicks : 0, options.promiseTicks ?? 0);
     this.#drawElectionTimeout();
   }
 
@@ -168,7 +106,7 @@ export class Raft {
   }
   /** What the leader knows of its peers; empty elsewhere. */
   get progress(): ReadonlyMap<PeerId, Progress> {
-    return this.#progress;
+    return this.#leadership?.progress ?? noProgress;
   }
   /** It leads, or tries to, without a quorum. */
   get isForced(): boolean {
@@ -178,30 +116,23 @@ export class Raft {
     return this.#log.lastTerm;
   }
   get isTransferring(): boolean {
-    return this.#transferee !== 0;
+    return this.#leadership?.isTransferring === true;
   }
   /** The number of the last round of heartbeats that went out; a Ready's heartbeats carry it. */
   get round(): number {
-    return this.#readRound;
+    return this.#leadership?.round ?? this.#pastRound;
   }
   /** The last round that a majority answered. Only a leader's means something. */
   get confirmedRound(): number {
-    if (this.#role !== "leader") return 0;
-    const round = committedIndex(this.#membership, (peer) =>
-      peer === this.id ? this.#readRound : (this.#progress.get(peer)?.heardRound ?? 0),
-    );
-    return Number.isFinite(round) ? round : 0;
+    return this.#leadership?.confirmedRound ?? 0;
   }
   /** Whether a read may rest on the time of a confirmed round: it knows what earlier leaders committed, and hands leadership to nobody. */
   get mayLease(): boolean {
-    if (this.#role !== "leader" || this.#leaseBroken || this.isForced || this.#transferee !== 0) return false;
-    // Restarted members ask each other whether anyone leads (`endSilence`): one that they do not know must not rest on them.
-    if (this.#pendingChangeIndex > this.#log.applied || !isVoter(this.#membership, this.id)) return false;
-    return this.#log.term(this.#log.committed) === this.#term;
+    return this.#leadership?.mayLease === true;
   }
   /** It votes for nobody, for what it may have promised in its last life; nobody has led it in this one. */
   get isSilentOfRestart(): boolean {
-    return this.#isSilentOfRestart && this.#silentTicks > 0 && this.#leader === 0 && this.#role !== "leader";
+    return this.#silence.isOfRestart && this.#leader === 0 && this.#role !== "leader";
   }
   /**
    * Its leader counts on what this log does not have, though only this peer can have said that it has it: its disk went back to an
@@ -213,18 +144,11 @@ export class Raft {
   /** Ticks for which it votes for nobody, as a leader that heard of it may read by its lease meanwhile (SPEC R9). */
   get promiseTicks(): number {
     const ofLeader = this.#role === "follower" && this.#leader !== 0 ? this.#options.electionTicks - this.#electionElapsed : 0;
-    return Math.max(this.#silentTicks, ofLeader, 0);
+    return Math.max(this.#silence.ticks, ofLeader, 0);
   }
   /** Nothing is on its way: every peer has everything and knows that it is committed. */
   get isQuiet(): boolean {
-    if (this.#role !== "leader" || this.#transferee !== 0 || this.#pendingReads.length > 0 || this.#earlyReads.length > 0) return false;
-    const last = this.#log.lastIndex;
-    if (this.#log.committed !== last || this.#log.applied !== last || this.#log.term(last) !== this.#term) return false;
-    for (const progress of this.#progress.values()) {
-      if (progress.peer === this.id) continue;
-      if (progress.match !== last || progress.sentCommit !== last || progress.state.kind !== "replicate") return false;
-    }
-    return !isJoint(this.#membership) && !this.isForced;
+    return this.#leadership?.isQuiet === true;
   }
   setPriority(priority: number): void {
     this.#priority = priority;
@@ -235,8 +159,8 @@ export class Raft {
   /** Time has passed: elections, heartbeats, the check of the quorum. */
   tick(): void {
     this.#electionElapsed++;
-    if (this.#silentTicks > 0) this.#silentTicks--;
-    if (this.#role === "leader") this.#tickLeader();
+    this.#silence.tick();
+    if (this.#leadership !== null) this.#tickLeader(this.#leadership);
     else if (this.#electionElapsed >= this.#electionTimeout && this.#mayCampaign()) this.#campaign("preVote", false);
     else if (this.#soonTicks > 0) this.#tickSoon();
   }
@@ -257,7 +181,7 @@ export class Raft {
    */
   endSilence(ticks: number): void {
     if (!this.isSilentOfRestart) return;
-    this.#silentTicks = 0;
+    this.#silence.end();
     this.standSoon(ticks);
   }
 
@@ -272,7 +196,9 @@ export class Raft {
    * News about another term is ignored, so late news unseats nobody.
    */
   leaderGone(leader: PeerId, term: number): void {
-    if (this.#role === "follower" && this.#leader === leader && this.#term === term) this.#leader = 0;
+    if (this.#role !== "follower" || this.#leader !== leader || this.#term !== term) return;
+    this.#leader = 0;
+    this.#silence.releasePromise();
   }
 
   /** Stands for election now. */
@@ -306,28 +232,17 @@ export class Raft {
 
   /** A command for the state machine. It is done once the entry is applied, in the term that the result names. */
   propose(data: Uint8Array): ProposeResult {
-    return this.#propose({ kind: "normal", data });
+    return this.#leadership?.propose(data) ?? "notLeader";
   }
 
   /** One change at a time; "busy" while one is not applied. An empty list of steps leaves a joint configuration. */
   proposeChange(change: MembershipChange): ProposeResult | "impossible" {
-    if (this.#role !== "leader") return "notLeader";
-    if (this.#pendingChangeIndex > this.#log.applied) return "busy";
-    const next = applyChange(this.#membership, change);
-    // A leader does not propose its own end: those who stay could not know that it is committed. It transfers first.
-    if (next === null || !next.voters.includes(this.id)) return "impossible";
-    const result = this.#propose({ kind: "change", data: encodeChange(change) });
-    if (typeof result === "object") this.#pendingChangeIndex = result.index;
-    return result;
+    return this.#leadership?.proposeChange(change) ?? "notLeader";
   }
 
   /** Like `proposeChange`, for a state machine that keeps the membership itself: `next` is what `data` makes of it (`setMembership`). */
   proposeMembership(next: Membership, data: Uint8Array): ProposeResult {
-    if (this.#role !== "leader") return "notLeader";
-    if (this.#pendingChangeIndex > this.#log.applied || next.voters.length === 0) return "busy";
-    const result = this.#propose({ kind: "change", data });
-    if (typeof result === "object") this.#pendingChangeIndex = result.index;
-    return result;
+    return this.#leadership?.proposeMembership(next, data) ?? "notLeader";
   }
 
   /**
@@ -356,39 +271,27 @@ export class Raft {
 
   /** A committed change is applied: from now on this membership counts. */
   setMembership(membership: Membership): void {
-    this.#setMembership(membership);
+    this.#membership = membership;
+    this.#leadership?.membershipChanged();
   }
 
   /** Asks for a point from which a read sees all that was acknowledged before. Answered in `Ready.reads`; lost when the leader changes. */
   readIndex(context: string): void {
-    if (this.#role === "leader") this.#readAtLeader(context, this.id);
+    if (this.#leadership !== null) this.#leadership.readIndex(context, this.id);
     else if (this.#leader !== 0) this.#send(this.#leader, { kind: "readIndex", context });
   }
 
   /** Hands leadership to a voter that has caught up, or will soon; given up after an election timeout. */
   transferLeader(to: PeerId): boolean {
-    if (this.#role !== "leader" || this.isForced || !isVoter(this.#membership, to)) return false;
-    if (to === this.id) {
-      this.#transferee = 0;
-      return true;
-    }
-    const progress = this.#progress.get(to);
-    if (progress === undefined) return false;
-    this.#transferee = to;
-    this.#transferElapsed = 0;
-    if (progress.match === this.#log.lastIndex) this.#tellToCampaign(to);
-    else this.#sendAppend(progress, true);
-    return true;
+    return this.#leadership?.transferLeader(to) === true;
   }
 
   /** Entries of a Ready are durable. `index` and `term` are those of its last entry. */
   persisted(index: number, term: number): void {
     this.#log.persisted(index, term);
-    const self = this.#progress.get(this.id);
-    if (this.#role !== "leader") return;
+    if (this.#leadership === null) return;
     if (term === this.#term) this.#isTermOpen = true;
-    if (self === undefined) return;
-    if (self.agreed(this.#log.durableIndex) && this.#advanceCommit()) this.#commitDue = true;
+    this.#leadership.persisted();
   }
 
   /** The snapshot of a Ready, log and state machine, is durable. */
@@ -399,34 +302,26 @@ export class Raft {
   reportApplied(index: number): void {
     assert(index <= this.#log.committed, "only what is committed is applied");
     this.#log.applied = Math.max(this.#log.applied, index);
-    if (this.#role === "leader") this.#leaveJoint();
-  }
-
-  /** A joint configuration ends by itself: whoever leads when its entry is applied proposes the way out, or when it may propose again. */
-  #leaveJoint(): void {
-    if (this.#options.autoLeave === false || !isJoint(this.#membership) || this.#transferee !== 0) return;
-    if (this.#pendingChangeIndex > this.#log.applied) return;
-    const result = this.#propose({ kind: "change", data: encodeChange({ steps: [] }) });
-    if (typeof result === "object") this.#pendingChangeIndex = result.index;
+    this.#leadership?.leaveJoint();
   }
 
   /** A committed change entry is applied: from now on its membership counts. Gives the new one, or null when it was refused. */
   applyChange(data: Uint8Array): Membership | null {
     const next = applyChange(this.#membership, decodeChange(data));
     if (next === null) return null;
-    this.#setMembership(next);
+    this.setMembership(next);
     return next;
   }
 
   /** The transport lost a peer: what was on its way is not assumed to arrive. */
   reportUnreachable(peer: PeerId): void {
-    const progress = this.#progress.get(peer);
+    const progress = this.progress.get(peer);
     if (progress?.state.kind === "replicate") progress.becomeProbe();
   }
 
   /** A snapshot that was asked for arrived at the peer, or could not be delivered. */
   reportSnapshot(peer: PeerId, isInstalled: boolean): void {
-    const progress = this.#progress.get(peer);
+    const progress = this.progress.get(peer);
     if (progress === undefined || progress.state.kind !== "snapshot") return;
     if (!isInstalled) progress.state = { kind: "snapshot", index: 0 };
     progress.becomeProbe();
@@ -435,12 +330,12 @@ export class Raft {
 
   /** Commits the entries that only the previous commit groups held back. */
   commitGroupsChanged(): void {
-    if (this.#role === "leader" && this.#advanceCommit()) this.#broadcastCommit();
+    this.#leadership?.commitGroupsChanged();
   }
 
   /** Starts a round of heartbeats now. */
   ping(): void {
-    if (this.#role === "leader") this.#roundDue = true;
+    this.#leadership?.ping();
   }
 
   /** A message of another peer, from any time: what is old, doubled or not for this term is answered or dropped. */
@@ -449,7 +344,7 @@ export class Raft {
     if (message.kind === "heartbeat" && message.commit > 0 && message.term >= this.#term)
       this.#hasForgotten ||= message.term > this.#term || message.commit > this.#log.lastIndex;
     if (this.#hasForgotten) return;
-    if (this.#silentTicks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
+    if (this.#silence.ticks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
     if (message.term > this.#term) {
       const isVoteRequest = message.kind === "vote" || message.kind === "preVote";
       // A peer that hears a leader does not help to unseat it (check-quorum), unless the leader itself asks (transfer).
@@ -482,15 +377,14 @@ export class Raft {
         this.#followLeader(message.from);
         return this.#onSnapshot(message);
       case "appendAnswer":
-        return this.#onAppendAnswer(message);
+        return this.#leadership?.onAppendAnswer(message);
       case "heartbeatAnswer":
-        return this.#onHeartbeatAnswer(message);
+        return this.#leadership?.onHeartbeatAnswer(message);
       case "timeoutNow":
         if (this.#role === "follower" && this.#mayCampaign()) this.#campaign("vote", true);
         return;
       case "readIndex":
-        if (this.#role === "leader") this.#readAtLeader(message.context, message.from);
-        return;
+        return this.#leadership?.readIndex(message.context, message.from);
       case "readIndexAnswer":
         this.#reads.push({ index: message.index, context: message.context });
         return;
@@ -503,9 +397,7 @@ export class Raft {
 
   get hasReady(): boolean {
     return (
-      this.#appendDue ||
-      this.#commitDue ||
-      this.#roundDue ||
+      this.#leadership?.hasWork === true ||
       this.#messages.length > 0 ||
       this.#messagesAfterPersist.length > 0 ||
       this.#reads.length > 0 ||
@@ -515,7 +407,7 @@ export class Raft {
   }
 
   takeReady(): Ready {
-    this.#flush();
+    this.#leadership?.flush();
     const hardState = this.#hardState();
     const changed = !sameHardState(hardState, this.#saidHardState);
     this.#saidHardState = hardState;
@@ -539,28 +431,6 @@ export class Raft {
     return ready;
   }
 
-  /** Appends, news of commits and heartbeats of one turn, one message a peer where possible. */
-  #flush(): void {
-    if (this.#role === "leader") {
-      if (this.#appendDue || this.#commitDue) {
-        for (const progress of this.#progress.values()) {
-          if (progress.peer === this.id) continue;
-          if (this.#appendDue) this.#sendAppend(progress, false);
-          // Followers apply as soon as they hear of the commit: with the next append, or at once when there is none.
-          if (this.#commitDue && progress.sentCommit < this.#log.committed) this.#sendAppend(progress, true);
-        }
-      }
-      if (this.#roundDue) {
-        this.#readRound++;
-        this.#broadcastHeartbeat();
-        this.#releaseReads(); // alone it is its own majority
-      }
-    }
-    this.#appendDue = false;
-    this.#commitDue = false;
-    this.#roundDue = false;
-  }
-
   #hardState(): HardState {
     return { term: this.#term, vote: this.#vote, commit: this.#log.committed };
   }
@@ -582,9 +452,7 @@ export class Raft {
 
   /** A term that ends without a leader of the next ends no lease: whom this peer heard may read on for a while (SPEC R9). */
   #keepPromise(): void {
-    if (this.#role !== "follower" || this.#leader === 0) return;
-    this.#isSilentOfRestart = false;
-    this.#silentTicks = this.promiseTicks;
+    if (this.#role === "follower" && this.#leader !== 0) this.#silence.promise(this.#options.electionTicks - this.#electionElapsed);
   }
 
   #followLeader(leader: PeerId): void {
@@ -652,67 +520,29 @@ export class Raft {
     this.#leader = this.id;
     this.#answers.clear();
     this.#electionElapsed = 0;
-    this.#heartbeatElapsed = 0;
-    this.#progress = new Map(peersOf(this.#membership).map((peer) => [peer, new Progress(peer, this.#log.lastIndex + 1)]));
-    const self = this.#progress.get(this.id);
-    if (self !== undefined) {
-      self.match = this.#log.durableIndex;
-      self.state = { kind: "replicate", inflight: [] };
-    }
-    // A change may be among the entries that are not applied yet: none is proposed before they are.
-    this.#pendingChangeIndex = this.#log.lastIndex;
-    this.#uncommittedBytes = 0;
-    this.#leaseBroken = false;
-    // Who asks others for votes has told its term durably by now; who needs nobody's has not.
+    // A peer that asked for votes has stored its term by now; a sole voter has not.
     this.#isTermOpen = this.#saidHardState.term === this.#term;
-    this.#appendOwn({ kind: "normal", data: new Uint8Array(0) }); // opens the term: only entries of this term commit by count (R5)
-    this.#broadcastAppend();
+    this.#leadership = new Leadership(this.#options, this.#log, this.#term, this.#pastRound, {
+      membership: () => this.#membership,
+      isFailed: () => this.#isFailed,
+      send: (to, body) => this.#send(to, body),
+      onRead: (read) => this.#reads.push(read),
+    });
   }
 
   #leaveLeadership(): void {
-    this.#progress = new Map();
-    this.#pendingReads = [];
-    this.#earlyReads = [];
-    this.#transferee = 0;
+    this.#pastRound = this.round;
+    this.#leadership = null;
     this.#answers.clear();
-    this.#appendDue = false;
-    this.#commitDue = false;
-    this.#roundDue = false;
   }
 
-  #tickLeader(): void {
-    if (this.#transferee !== 0 && ++this.#transferElapsed >= this.#options.electionTicks) this.#transferee = 0;
+  #tickLeader(leadership: Leadership): void {
     if (this.#electionElapsed >= this.#options.electionTicks && !this.isForced) {
       this.#electionElapsed = 0;
-      if (!this.#hasQuorum()) return this.#becomeFollower(this.#term, 0); // nobody hears it: it must not serve reads
-      if (!isVoter(this.#membership, this.id)) this.#handOver();
+      if (!leadership.checkQuorum()) return this.#becomeFollower(this.#term, 0); // nobody hears it: it must not serve reads
+      if (!isVoter(this.#membership, this.id)) leadership.handOver();
     }
-    if (++this.#heartbeatElapsed >= this.#options.heartbeatTicks) {
-      this.#heartbeatElapsed = 0;
-      this.#roundDue = true;
-    }
-    this.#leaveJoint();
-  }
-
-  #tellToCampaign(peer: PeerId): void {
-    this.#leaseBroken = true; // it may be elected at any moment, however late the message arrives
-    this.#send(peer, { kind: "timeoutNow" });
-  }
-
-  /**
-   * A leader that is no longer a voter (its removal was proposed by the one before it) leads on until a voter that has
-   * everything takes over: if it just stopped, those who stay might never learn that the removal is committed.
-   */
-  #handOver(): void {
-    for (const { peer, match } of this.#progress.values()) {
-      if (this.#membership.voters.includes(peer) && match === this.#log.lastIndex) return this.#tellToCampaign(peer);
-    }
-  }
-
-  #hasQuorum(): boolean {
-    const heard = countVotes(this.#membership, (peer) => peer === this.id || this.#progress.get(peer)?.isActive === true);
-    for (const progress of this.#progress.values()) progress.isActive = false;
-    return heard === "won";
+    leadership.tick();
   }
 
   #drawElectionTimeout(): void {
@@ -799,175 +629,10 @@ export class Raft {
       if (this.#log.matches(snapshot.index, snapshot.term)) this.#log.commitTo(snapshot.index);
       else {
         this.#log.restore(snapshot);
-        this.#setMembership(snapshot.membership);
+        this.setMembership(snapshot.membership);
       }
     }
     this.#sendAfterPersist(message.from, { kind: "appendAnswer", index: this.#log.committed, rejected: false });
-  }
-
-  // ── the leader's log ────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #propose(body: Pick<Entry, "kind" | "data">): ProposeResult {
-    if (this.#role !== "leader" || !this.#progress.has(this.id)) return "notLeader";
-    if (this.#transferee !== 0) return "transferring";
-    if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + body.data.length > this.#options.uncommittedBytesMax) return "busy";
-    const entry = this.#appendOwn(body);
-    this.#broadcastAppend();
-    return { index: entry.index, term: entry.term };
-  }
-
-  #appendOwn(body: Pick<Entry, "kind" | "data">): Entry {
-    const entry: Entry = { term: this.#term, index: this.#log.lastIndex + 1, ...body };
-    this.#log.append([entry]);
-    this.#uncommittedBytes += body.data.length;
-    return entry;
-  }
-
-  #broadcastAppend(): void {
-    this.#appendDue = true;
-  }
-
-  /** Sends what the peer lacks, as far as its window allows. With `evenIfEmpty` one message goes out even without news. */
-  #sendAppend(progress: Progress, evenIfEmpty: boolean): void {
-    let mustSend = evenIfEmpty;
-    while (!progress.isPaused(this.#options.inflightMax)) {
-      const prevIndex = progress.next - 1;
-      const prevTerm = this.#log.term(prevIndex);
-      const entries = this.#log.entries(progress.next, this.#options.appendBytesMax);
-      if (prevTerm === undefined || entries === null) return this.#sendSnapshot(progress);
-      if (entries.length === 0 && !mustSend) return; // it has everything, or what it lacks is not in memory now (`LogView.entries`)
-      this.#send(progress.peer, { kind: "append", prevIndex, prevTerm, entries, commit: this.#log.committed });
-      progress.sentCommit = Math.min(this.#log.committed, prevIndex + entries.length);
-      progress.sent(prevIndex + entries.length, entries.length);
-      mustSend = false;
-      if (entries.length === 0) return;
-    }
-  }
-
-  #sendSnapshot(progress: Progress): void {
-    if (!progress.isActive) return; // it would not arrive; its next sign of life asks again
-    const snapshot: SnapshotMeta = this.#options.log.snapshot();
-    assert(snapshot.index > 0, "a compacted log has a snapshot");
-    this.#send(progress.peer, { kind: "snapshot", snapshot });
-    progress.sentSnapshot(snapshot.index);
-  }
-
-  #onAppendAnswer(message: Extract<Message, { kind: "appendAnswer" }>): void {
-    const progress = this.#role === "leader" ? this.#progress.get(message.from) : undefined;
-    if (progress === undefined) return;
-    progress.isActive = true;
-    if (message.rejected) {
-      // Skip the whole of a term that the peer does not have (the paper's §5.3 optimisation).
-      const { index } = this.#log.conflictHint(message.hintIndex, message.hintTerm);
-      if (progress.rejected(message.index, index)) this.#sendAppend(progress, true);
-      return;
-    }
-    if (message.index > this.#log.lastIndex) return; // of an earlier life of this log; nothing that this leader sent
-    const wasPaused = progress.isPaused(this.#options.inflightMax);
-    const isNews = progress.agreed(message.index);
-    if (isNews && this.#advanceCommit()) this.#broadcastCommit();
-    else if (wasPaused || progress.next <= this.#log.lastIndex) this.#sendAppend(progress, false);
-    if (this.#transferee === message.from && progress.match === this.#log.lastIndex) this.#tellToCampaign(message.from);
-  }
-
-  /** Commits what a majority has, if it is of this term (paper §5.4.2; SPEC R5). True when the commit index moved. */
-  #advanceCommit(): boolean {
-    const index = this.#replicatedIndex();
-    if (!Number.isFinite(index) || index <= this.#log.committed || this.#log.term(index) !== this.#term) return false;
-    const before = this.#log.committed;
-    this.#log.commitTo(index);
-    if (this.#uncommittedBytes > 0) {
-      const settled = this.#log.entries(before + 1, Number.POSITIVE_INFINITY, index + 1) ?? [];
-      this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - settled.reduce((bytes, entry) => bytes + entry.data.length, 0));
-    }
-    this.#releaseEarlyReads();
-    return true;
-  }
-
-  /** The highest index that enough voters have (SPEC R11). */
-  #replicatedIndex(): number {
-    const matchOf = (peer: PeerId) => this.#progress.get(peer)?.match ?? 0;
-    if (this.#isFailed !== null) return Math.min(this.#log.durableIndex, survivorsIndex(this.#membership, this.#isFailed, matchOf));
-    const groups = this.#options.commitGroups?.() ?? null;
-    if (groups === null) return committedIndex(this.#membership, matchOf);
-    const indexIn = (membership: Membership) => groupCommit(membership, matchOf, (peer) => groups.groupOf(peer)).index;
-    let index = indexIn(this.#membership);
-    if (this.#pendingChangeIndex <= this.#log.applied) return index;
-    // A removed voter deletes its data, so from its removal on it must not be the only one of its group with an entry.
-    for (const entry of this.#log.entries(this.#log.applied + 1, Number.POSITIVE_INFINITY, this.#pendingChangeIndex + 1) ?? []) {
-      const next = entry.kind === "change" ? groups.membershipAfter(entry.data) : null;
-      if (next === null || this.#membership.voters.every((voter) => isVoter(next, voter))) continue;
-      index = Math.min(index, Math.max(entry.index - 1, indexIn(next)));
-    }
-    return index;
-  }
-
-  #broadcastCommit(): void {
-    this.#commitDue = true;
-    this.#appendDue = true;
-  }
-
-  #broadcastHeartbeat(): void {
-    for (const progress of this.#progress.values()) {
-      if (progress.peer === this.id) continue;
-      // Never beyond what the peer is known to have: its log may disagree there.
-      const commit = Math.min(progress.match, this.#log.committed);
-      progress.sentCommit = Math.max(progress.sentCommit, commit);
-      this.#send(progress.peer, { kind: "heartbeat", commit, context: this.#readRound });
-    }
-  }
-
-  #onHeartbeatAnswer(message: Extract<Message, { kind: "heartbeatAnswer" }>): void {
-    const progress = this.#role === "leader" ? this.#progress.get(message.from) : undefined;
-    if (progress === undefined) return;
-    progress.heardOf(this.#options.inflightMax);
-    // Even without news: an append that was lost at the end of the log is noticed only by a later one that does not fit.
-    if (progress.match < this.#log.lastIndex) this.#sendAppend(progress, true);
-    progress.heardRound = Math.max(progress.heardRound, message.context);
-    if (this.#pendingReads.length > 0) this.#releaseReads();
-  }
-
-  // ── reads ───────────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #readAtLeader(context: string, from: PeerId): void {
-    if (this.#log.term(this.#log.committed) !== this.#term) {
-      this.#earlyReads.push({ context, from }); // it does not know yet what earlier leaders committed (dissertation §6.4)
-      return;
-    }
-    // All reads of a turn share the round that the next Ready sends.
-    this.#pendingReads.push({ round: this.#readRound + 1, index: this.#log.committed, context, from });
-    this.#roundDue = true;
-  }
-
-  #releaseEarlyReads(): void {
-    if (this.#earlyReads.length === 0 || this.#log.term(this.#log.committed) !== this.#term) return;
-    for (const { context, from } of this.#earlyReads.splice(0)) this.#readAtLeader(context, from);
-  }
-
-  /** A read is good once a majority has confirmed the leader after it was asked; so are all that were asked before it. */
-  #releaseReads(): void {
-    const confirmed = this.confirmedRound;
-    let done = 0;
-    while (done < this.#pendingReads.length && (this.#pendingReads[done] as { round: number }).round <= confirmed) done++;
-    for (const { index, context, from } of this.#pendingReads.splice(0, done)) {
-      if (from === this.id) this.#reads.push({ index, context });
-      else this.#send(from, { kind: "readIndexAnswer", index, context });
-    }
-  }
-
-  // ── membership ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
-  #setMembership(membership: Membership): void {
-    this.#membership = membership;
-    if (this.#role !== "leader") return;
-    const peers = new Set(peersOf(membership));
-    if (this.isForced) peers.add(this.id); // removed by its own log, it must be able to propose its return
-    for (const peer of this.#progress.keys()) if (!peers.has(peer)) this.#progress.delete(peer);
-    for (const peer of peers) if (!this.#progress.has(peer)) this.#progress.set(peer, new Progress(peer, this.#log.lastIndex + 1));
-    if (this.#transferee !== 0 && !isVoter(membership, this.#transferee)) this.#transferee = 0;
-    if (this.#advanceCommit())
-      this.#broadcastCommit(); // a smaller majority may have what is needed
-    else this.#broadcastAppend();
   }
 
   #send(to: PeerId, body: MessageBody): void {

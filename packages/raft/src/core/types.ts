@@ -125,3 +125,9 @@ export interface LogView {
   entries(from: number, to: number, bytesMax: number): readonly Entry[];
   snapshot(): SnapshotMeta;
 }
+
+/**
+ * Where the proposal stands in the log, if it is committed in that term; else why it was not taken: this peer does not lead, too much is
+ * not committed yet (`uncommittedBytesMax`), or the lead is being handed over.
+ */
+export type ProposeResult = { readonly index: number; readonly term: number } | "notLeader" | "busy" | "transferring";

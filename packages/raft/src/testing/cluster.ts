@@ -4,7 +4,8 @@
  * All that happens is told to the checkers of SPEC.md.
  */
 import { assert, type Random, seededRandom } from "@skein/base";
-import { Raft, type RaftOptions } from "../core/raft.ts";
+import type { RaftOptions } from "../core/options.ts";
+import { Raft } from "../core/raft.ts";
 import type { Entry, HardState, LogView, Membership, Message, PeerId, Ready, SnapshotMeta } from "../core/types.ts";
 import { Checkers } from "./checkers.ts";
 

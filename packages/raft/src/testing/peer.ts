@@ -1,5 +1,6 @@
 /** One peer, its log on a disk that is as quick as a test wants. */
-import { Raft, type RaftOptions } from "../core/raft.ts";
+import type { RaftOptions } from "../core/options.ts";
+import { Raft } from "../core/raft.ts";
 import type { Entry, LogView, Membership, Message, PeerId } from "../core/types.ts";
 
 export const voters = (...ids: PeerId[]): Membership => ({ voters: ids, votersOutgoing: [], learners: [], learnersNext: [] });
@@ -36,6 +37,7 @@ interface PeerOptions {
   priority?: number;
   draw?: () => number;
   isRestarted?: boolean;
+  promiseTicks?: number;
   applyingMax?: number;
   commitGroups?: RaftOptions["commitGroups"];
 }
@@ -48,6 +50,7 @@ export function peer(id: PeerId, options: PeerOptions = {}): Raft {
   const raft = new Raft({
     id,
     log,
+    promiseTicks: options.promiseTicks ?? 0,
     hardState: { term: options.term ?? 0, vote: 0, commit },
     membership,
     applied: commit,

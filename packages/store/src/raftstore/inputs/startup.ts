@@ -44,6 +44,7 @@ export class Startup {
     for await (const block of engine.scan("local", regionStates)) for (const { value } of block) states.push(decodeRegionState(value));
     await this.#giveUpDamaged(states, damagedSpans);
     await this.#dropLeftLogs(states);
+    for (const { regionId } of runtime.log.logs()) replicas.loggedAtStart.add(regionId);
     const installs = new Map<Peer, SnapshotFile>();
     for (const state of states) {
       const { kind, region, peerId, snapshot } = state;

@@ -36,7 +36,10 @@ async function started(seed: number, stores: number, storeLeaseMs = defaultRaftS
   return { cluster, ...leader, others, successors, isolate };
 }
 
-describe.each(seeds({ fixed: 3, fresh: 2 }))("S15, seed %i", (seed) => {
+/** With this seed a store votes for the new regions before it applies their split. */
+const lateSplitSeed = 162006654;
+
+describe.each([lateSplitSeed, ...seeds({ fixed: 3, fresh: 1 })])("S15, seed %i", (seed) => {
   test.each([
     [3, "awake"],
     [3, "asleep"],

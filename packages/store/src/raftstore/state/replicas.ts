@@ -30,6 +30,8 @@ export class Replicas {
   readonly leaving = new Set<number>();
   /** Stores whose connection broke, and from which nothing has come since. */
   readonly silentStores = new Set<number>();
+  /** Regions that had a log, with or without data, when this process started. */
+  readonly loggedAtStart = new Set<number>();
   readonly #reserved = new RegionIndex<{ readonly region: Region }>();
   readonly #runtime: Runtime;
   readonly #events: Events;
@@ -84,8 +86,8 @@ export class Replicas {
 
   /** A replica that had a log before this process started may have promised a leader something that no log records. */
   mayHaveForgotten(regionId: number): boolean {
-    const { tick, options, log } = this.#runtime;
-    return tick < options.electionTicks && log.log(regionId) !== undefined;
+    const { tick, options } = this.#runtime;
+    return tick < options.electionTicks && this.loggedAtStart.has(regionId);
   }
 
   add(origin: PeerOrigin): Peer {
