@@ -1,8 +1,12 @@
 /** A migration cluster of real processes on loopback: dm-masters, dm-workers and dmctl, as an operator starts them. */
+
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { type Child, nodeWorld, type World } from "@skein/base";
+import { PassThrough, Readable } from "node:stream";
+import { json as readJson } from "node:stream/consumers";
+import { type Child, freePorts, nodeWorld, terminalOf, type World } from "@skein/base";
+import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
 
 export interface Endpoint {
   readonly host: string;
@@ -110,6 +114,15 @@ export class MigrationCluster implements AsyncDisposable {
     return { code, stdout, stderr, json };
   }
 
+  /** Runs dmctl in this process. Starting one for every poll would keep a core busy. */
+  async #poll(...args: readonly string[]): Promise<DmctlAnswer> {
+    const output = new PassThrough();
+    const io = terminalOf({ stdin: Readable.from([]), stdout: output, stderr: new PassThrough(), env: {} });
+    const argv = ["--master-addr", this.masters.map(({ address }) => address).join(","), ...args];
+    await runDmctl(this.world, { argv, io, versionText: "", signal: new AbortController().signal });
+    return (await readJson(output.end()).catch(() => ({}))) as DmctlAnswer;
+  }
+
   /** Polls until `met` gives a value; on time-out the error shows what was seen last and the ends of the logs. */
   async eventually<T>(what: string, met: () => Promise<T | undefined | false>, timeoutMs = 60_000): Promise<T> {
     const endMs = this.world.clock.monotonicMs() + timeoutMs;
@@ -131,7 +144,7 @@ export class MigrationCluster implements AsyncDisposable {
 
   async ready(): Promise<void> {
     await this.eventually("all workers are free", async () => {
-      const { json } = await this.dmctl("list-member", "--worker");
+      const json = await this.#poll("list-member", "--worker");
       const workers = json.members?.flatMap((member) => member.worker?.workers ?? []) ?? [];
       return workers.filter(({ stage }) => stage === "free" || stage === "bound").length >= this.workers.length;
     });
@@ -154,7 +167,7 @@ export class MigrationCluster implements AsyncDisposable {
 
   /** The one subtask of a task with one source. */
   async subtask(task: string): Promise<SubtaskAnswer | undefined> {
-    const { json } = await this.dmctl("query-status", task);
+    const json = await this.#poll("query-status", task);
     return json.sources?.[0]?.subTaskStatus?.[0];
   }
 
@@ -215,13 +228,4 @@ export interface SubtaskAnswer {
   } | null;
   readonly load?: Record<string, string | number | boolean>;
   readonly sync?: Record<string, string | number | boolean> & { readonly synced: boolean; readonly syncerBinlog: string };
-}
-
-/** Ports that were free a moment ago. */
-async function freePorts(world: World, count: number): Promise<number[]> {
-  const listeners = [];
-  for (let i = 0; i < count; i++) listeners.push(await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy()));
-  const ports = listeners.map(({ port }) => port);
-  for (const listener of listeners) await listener.close();
-  return ports;
 }

@@ -88,7 +88,7 @@ export {
 export { isAbort, TaskGroup } from "./task-group.ts";
 export { unlessAborted } from "./unless-aborted.ts";
 export { type Build, builtFrom, isInstalled, isWritableCheckout, skeinFolder } from "./world/build.ts";
-export { freePort, isPortFree } from "./world/free-port.ts";
+export { freePort, freePorts, isPortFree } from "./world/free-port.ts";
 export { logFile } from "./world/log-file.ts";
 export { nodeClock, nodeDisk, nodeWorld } from "./world/node-world.ts";
 export { type RunningServer, runServerProcess, type ServerLog, type ServerText } from "./world/server-process.ts";

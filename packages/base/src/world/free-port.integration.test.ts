@@ -1,14 +1,23 @@
 import { expect, test } from "vitest";
-import { freePort } from "./free-port.ts";
+import { freePort, freePorts } from "./free-port.ts";
 import { nodeWorld } from "./node-world.ts";
+import type { World } from "./world.ts";
 
-test("free ports are none that outgoing connections are given, and none that is taken", async () => {
-  const world = nodeWorld();
-  const taken = await freePort(world);
-  expect(taken).toBeLessThan(32_768);
-  await using listener = await world.network.listen({ host: "127.0.0.1", port: taken }, (stream) => stream.destroy());
-  const draws = [listener.port, listener.port, 20_001];
-  const random = { ...world.random, between: () => draws.shift() ?? 20_002 };
-  expect([20_001, 20_002]).toContain(await freePort({ ...world, random }));
-  expect(draws.length).toBe(0);
+const world = nodeWorld();
+
+test("free ports differ, and lie below those of outgoing connections", async () => {
+  const ports = await freePorts(world, 20);
+  expect(new Set(ports).size).toBe(20);
+  expect(Math.max(...ports)).toBeLessThan(32_768);
+});
+
+test("a port that is taken is skipped", async () => {
+  await using stack = new AsyncDisposableStack();
+  let taken = 0;
+  const listen: World["network"]["listen"] = async (...args) => {
+    if (taken === 0) taken = stack.use(await world.network.listen(...args)).port;
+    return await world.network.listen(...args);
+  };
+  expect(await freePort({ ...world, network: { ...world.network, listen } })).not.toBe(taken);
+  expect(taken).toBeGreaterThan(0);
 });

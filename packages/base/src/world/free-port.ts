@@ -3,17 +3,29 @@ import type { World } from "./world.ts";
 /** Below Linux's ephemeral range (32768 and up), where an outgoing connection could take the port before it is used. */
 const lowest = 15_000;
 const highest = 32_000;
-const triesMax = 20;
+const triesMax = 200;
+
+/**
+ * A port looks free until its server has started. Counting up from a random start never hands one out twice, and meets another
+ * process's ports far less often than drawing each at random.
+ */
+let lastPort: number | null = null;
 
 /** A port of the loopback that was free a moment ago; another process may take it before it is used. */
 export async function freePort(world: World): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {
-    const port = world.random.between(lowest, highest);
+    lastPort ??= world.random.between(lowest, highest);
+    const port = lastPort < highest ? lastPort + 1 : lowest;
+    lastPort = port;
     if (await isPortFree(world, port)) return port;
   }
   const listener = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
   await listener.close();
   return listener.port;
+}
+
+export function freePorts(world: World, count: number): Promise<number[]> {
+  return Promise.all(Array.from({ length: count }, () => freePort(world)));
 }
 
 /** Whether a port of the loopback can be listened on at this moment. */

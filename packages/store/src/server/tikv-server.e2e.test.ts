@@ -1,12 +1,12 @@
 /** A placement driver and a store as real processes: started, stopped, killed, and started where they do not belong. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { nodeWorld, type TlsFiles } from "@skein/base";
+import { freePorts, nodeWorld, type TlsFiles } from "@skein/base";
 import { createPdClient } from "@skein/placement/client";
 import { createRpcClient } from "@skein/rpc";
 import { listeningPorts } from "@skein/servers";
@@ -20,17 +20,6 @@ const { methods } = tikvpb.tikv;
 
 let folder = "";
 const children = new Set<ChildProcess>();
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  const ports: number[] = [];
-  for (const server of servers) {
-    if (!server.listening) await once(server, "listening");
-    ports.push((server.address() as { port: number }).port);
-  }
-  for (const server of servers) server.close();
-  return ports;
-}
 
 interface Running {
   readonly child: ChildProcess;
@@ -67,7 +56,7 @@ async function says(it: Running, text: string): Promise<void> {
 }
 
 async function startPd(name: string, args: readonly string[] = [], scheme = "http"): Promise<{ pd: Running; endpoint: string }> {
-  const [client, peer] = (await freePorts(2)) as [number, number];
+  const [client, peer] = (await freePorts(world, 2)) as [number, number];
   const endpoint = `127.0.0.1:${client}`;
   const urls = ["--client-urls", `${scheme}://${endpoint}`, "--peer-urls", `${scheme}://127.0.0.1:${peer}`];
   const pd = run("pd-server", ["--name", name, "--data-dir", join(folder, name), ...urls, ...args]);
@@ -94,7 +83,7 @@ afterAll(async () => {
 describe("a store's process", { timeout: 60_000 }, () => {
   test("keeps what it acknowledged over a stop and a kill, and serves its status pages", async () => {
     const { pd, endpoint } = await startPd("pd-a");
-    const ports = (await freePorts(2)) as [number, number];
+    const ports = (await freePorts(world, 2)) as [number, number];
     const args = storeArgs(endpoint, "store-a", ports);
     const client = createRpcClient(world, `127.0.0.1:${ports[0]}`);
     const page = async (path: string) => (await fetch(`http://127.0.0.1:${ports[1]}${path}`)).text();
@@ -145,7 +134,7 @@ describe("a store's process", { timeout: 60_000 }, () => {
 
   test("ends with code 1 and a coded error where it does not belong", async () => {
     const [first, second] = await Promise.all([startPd("pd-b"), startPd("pd-c")]);
-    const ports = (await freePorts(4)) as [number, number, number, number];
+    const ports = (await freePorts(world, 4)) as [number, number, number, number];
     const args = storeArgs(first.endpoint, "store-b", [ports[0], ports[1]]);
     const store = run("tikv-server", args);
     await says(store, "the store serves");
@@ -170,7 +159,7 @@ describe("a store's process", { timeout: 60_000 }, () => {
 
 describe("a store's process and its placement driver", { timeout: 60_000 }, () => {
   test("it waits for one that comes late, and says so; it ends with 0 while it waits", async () => {
-    const [client, peer, port, status] = (await freePorts(4)) as [number, number, number, number];
+    const [client, peer, port, status] = (await freePorts(world, 4)) as [number, number, number, number];
     const args = storeArgs(`127.0.0.1:${client}`, "store-early", [port, status]);
     const given = run("tikv-server", args);
     await says(given, "waiting for a placement driver to respond");
@@ -192,7 +181,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
   test("it serves on while there is none, and says that it is alone", async () => {
     await writeFile(join(folder, "quick.toml"), `[raftstore]\npd-store-heartbeat-tick-interval = "1s"\n`);
     const first = await startPd("pd-away");
-    const ports = (await freePorts(2)) as [number, number];
+    const ports = (await freePorts(world, 2)) as [number, number];
     const args = [...storeArgs(first.endpoint, "store-away", ports), "--config", join(folder, "quick.toml")];
     const store = run("tikv-server", args);
     await says(store, "the store serves");
@@ -212,7 +201,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     await writeFile(join(folder, "often.toml"), often);
     await writeFile(join(folder, "older.toml"), `${often}[storage]\naccept-older-data = true\n`);
     const { pd, endpoint } = await startPd("pd-copy");
-    const ports = (await freePorts(4)) as [number, number, number, number];
+    const ports = (await freePorts(world, 4)) as [number, number, number, number];
     const withConfig = (name: string, at: readonly [number, number], config = "often.toml") => [
       ...storeArgs(endpoint, name, at),
       "--config",
@@ -261,7 +250,7 @@ describe("two stores' processes with one port each", { timeout: 60_000 }, () => 
     await writeFile(join(folder, `${name}.toml`), `[replication]\nmax-replicas = 2\n`);
     await writeFile(join(folder, `${name}-store.toml`), storeConfig);
     const { pd, endpoint } = await startPd(name, ["--config", join(folder, `${name}.toml`), ...pdArgs], tls === null ? "http" : "https");
-    const ports = await freePorts(2);
+    const ports = await freePorts(world, 2);
     const withTls = tls === null ? {} : { tls };
     const stores = ports.map((port, i) => {
       const place = [`--addr=127.0.0.1:${port}`, "--status-addr=", `--data-dir=${join(folder, `${name}-${i}`)}`];
