@@ -9,6 +9,8 @@ const kind = (name: string, include: string[], exclude: string[], timeoutMs: num
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     pool: "forks" as const,
+    // Pure tests share their processes: importing the packages anew for each file takes longer than most of the tests.
+    isolate: name !== "unit" && name !== "simulation",
     // CommonJS libraries are imported as Node imports them; the default wrapper breaks one that exports a promise.
     deps: { interopDefault: false },
   },

@@ -27,6 +27,7 @@ test("they have leaders within half of it, also when leadership moves while the 
     const madeMs = clock.nowMs;
     await cluster.until("all keys have a leader", () => cluster.cover() !== null);
     expect(clock.nowMs - madeMs, `seed ${seed}`).toBeLessThan((electionTicks / 2) * tickMs);
+    await cluster.sim.pass(tickMs); // the last follower may not have applied the split yet
     if (cluster.up.every(({ store }) => store.peers.size === 2) && cluster.leader(parent)?.store === other) moved++;
   }
   expect(moved).toBeGreaterThan(20);
