@@ -13,7 +13,7 @@ has() {
     dpkg -s "$1" 2>/dev/null | grep -q '^Status: .* ok installed' || return 1
   fi
   case $1 in
-    mysql-8) [ -x "$cache/$1/bin/mysqld" ] ;;
+    mysql-8) [ -x "$cache/$1/bin/mysqld" ] && [ -d "$cache/$1/conda-meta" ] ;;
     mysql-9) has_mysql_9 ;;
     mariadb-11) [ -x "$cache/$1/usr/sbin/mariadbd" ] ;;
     host-image) [ -x "$cache/$1/usr/sbin/sshd" ] ;;
