@@ -420,14 +420,24 @@ export const dmErrors = {
   ),
   unprintableMember: check(
     26102,
-    (column: string) => `a member of ${column} contains "?", which is also how the source prints an emoji`,
-    "Unless it is a real question mark, please create the table in the target first, with the correct members.",
+    (column: string) => `a member or the default of ${column} contains "?", which is also how the source prints an emoji`,
+    "Unless it is a real question mark, please create the table in the target first, with the correct definition.",
   ),
   counterMayLag: check(
     26103,
     (column: string) =>
-      `the AUTO_INCREMENT counter of ${column} may fall behind the source's: the table has another unique key and does not use InnoDB`,
-    "Please create the table in the target with InnoDB, or compare the counters before you switch over.",
+      `the AUTO_INCREMENT counter of ${column} may fall behind the source's: the table has another unique key and does not use InnoDB in the target`,
+    "Please compare the counters before you switch over, or create the table with InnoDB if the target is not TiDB.",
+  ),
+  settingDependentColumn: check(
+    26104,
+    (column: string, settings: string) => `generated column ${column} may depend on ${settings}, which the binlog does not record`,
+    "Unless all sessions of both servers use the same value, please make it a plain column in the target before the table is copied.",
+  ),
+  jsonTypesLost: check(
+    26105,
+    (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
+    "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
   ),
 
   // ── relay ──

@@ -33,7 +33,7 @@ export {
   parsePosition,
 } from "./binlog/core/position.ts";
 export type { RowDecoder } from "./binlog/core/row-decoder.ts";
-export type { MappedColumn, TableMap } from "./binlog/core/table-map.ts";
+export { columnType, type MappedColumn, type TableMap } from "./binlog/core/table-map.ts";
 export { logOwner } from "./binlog/log-owner.ts";
 export {
   type BinlogFileFacts,
@@ -60,6 +60,7 @@ export { MysqlConnectionError, MysqlServerError } from "./client/errors.ts";
 export { createPool, type Lease, type Pool, type PoolOptions } from "./client/pool.ts";
 export { type ListedReplica, listReplicas, replicaHost } from "./client/replicas.ts";
 export { charsetOfCollation, decodeText, utf8ByteString } from "./core/charset.ts";
+export { exactJsonSql, hasJsonMarks, jsonTypesSql, markJson, withoutJsonMarks } from "./core/exact-json.ts";
 export { parametersMax, type RowSpan } from "./core/prepared-rows.ts";
 export { quoteByteString, quoteIdentifier, quoteTable, quoteText } from "./core/quote.ts";
 export type { ResultColumn } from "./core/result-packets.ts";

@@ -2,6 +2,7 @@
  * Prechecks: can this task run on these sources and this target? Only reads. Every item has the name by which
  * `ignore-checking-items` leaves it out, and says what is wrong and what to do.
  */
+
 import { isCodedError, type World } from "@skein/base";
 import {
   type Connection,
@@ -18,12 +19,13 @@ import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
+import { hasJsonTable } from "../sync/server-defaults.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
-import { valueRisks } from "./core/value-risks.ts";
+import { jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedSchemas, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
@@ -391,13 +393,20 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
             );
           const routed = routedTables(source);
           const existing = await readTables(target, routed, signal);
+          const servers = [source.connection, target];
+          const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
           for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {
             if (own.definition === null) problems.push(...fail(`structure of ${quoteTable(own.schema, own.table)}: ${own.problem}`));
             else {
               problems.push(...tableProblems(own.definition, charsets));
-              for (const risk of valueRisks(own.definition, existing[index]?.definition ?? null)) problems.push(...warn(risk.message));
+              const there = existing[index]?.definition ?? null;
+              const risks = [
+                ...valueRisks(own.definition, there, target.isTiDB),
+                ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
+              ];
+              for (const risk of risks) problems.push(...warn(risk.message));
               const columns = extracted.map(({ column }) => column);
-              problems.push(...targetProblems(own.definition, existing[index]?.definition ?? null, { schema, table }, columns));
+              problems.push(...targetProblems(own.definition, there, { schema, table }, columns));
             }
           }
         }

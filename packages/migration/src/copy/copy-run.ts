@@ -29,6 +29,7 @@ export interface CopyRun {
   readonly store: CopyStore;
   /** Family of the source. */
   readonly flavor: "mysql" | "mariadb";
+  readonly isJsonExact: boolean;
   readonly router: Router;
   readonly tables: readonly CopyTable[];
   /** Condition of the user on every table's rows; "" for none. */

@@ -17,6 +17,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, TableProgress, Unit, UnitStatus } from "../unit.ts";
@@ -175,7 +176,8 @@ class CopyUnit implements Unit {
     await target.ensure(createCopyTables(config), signal);
     await using control = new SourceLink(this.#world, config.from, signal);
     const writer = this.#options.writer ?? "auto";
-    const { flavor } = await control.get();
+    const source = await control.get();
+    const { flavor } = source;
     const run: CopyRun = {
       world: this.#world,
       config,
@@ -186,6 +188,7 @@ class CopyUnit implements Unit {
       target,
       store: createCopyStore(target, config, flavor),
       flavor,
+      isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router: createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId }),
       tables: this.#tables,
       where: bytesOf(asked.where || config.dumper.where),

@@ -1,9 +1,11 @@
 /** `task-mode: dump`: one consistent snapshot into files of the documented layout. It cannot continue elsewhere; it begins again. */
+
 import { TaskGroup, type World } from "@skein/base";
 import { type Connection, MysqlServerError, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
@@ -150,11 +152,12 @@ class DumpUnit implements Unit {
       `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${source.create};\n`,
     );
     if (kind === "merge") return; // its rows are those of other tables
-    const columns = copyColumns(source.definition, null, []);
+    const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));
     if ("missing" in columns) return;
     const where = asked.where || this.#config.dumper.where;
     const encoder = createRowEncoder(columns.encoded, {
       format: "sql",
+      isPortable: true,
       constants: [],
       head: `INSERT INTO ${quoteIdentifier(bytesOf(table))} (${columns.insert}) VALUES\n`,
       separator: ",\n",

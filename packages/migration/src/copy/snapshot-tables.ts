@@ -3,8 +3,10 @@
  * snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a connection is
  * lost, or when a table was changed since, is planned again with its whole group.
  */
+
 import { type Connection, comparePositions } from "@skein/mysql";
-import { type CopyRun, type CopyTable, move } from "./copy-run.ts";
+import { readGrants } from "../check/source-facts.ts";
+import { type CopyRun, type CopyTable, move, sharing } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
@@ -14,6 +16,7 @@ import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
 import { logsCascades, openSource, readDefinition, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
+import { targetHasStricterKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
 
 /** Of the small groups that share a snapshot. */
@@ -45,7 +48,9 @@ export async function planSnapshots(
   for (const [table, source] of await readDefinitions(present, connection, signal)) {
     if (source === null) continue;
     const isLocked = consistency !== "none" && ignoresSnapshots(source.definition);
-    facts.push({ ...factsOf(table, source, keysMatter), of: table, isLocked });
+    const own = factsOf(table, source, keysMatter);
+    const isAlone = own.isAlone || (consistency === null && (await replayMayCollide(run, table, source, connection, signal)));
+    facts.push({ ...own, isAlone, of: table, isLocked });
   }
   const isOpen = ({ state }: CopyTable) => state.kind !== "finished";
   const groups = snapshotGroups(facts).filter((group) => {
@@ -115,6 +120,26 @@ export async function openSnapshots(
     wake();
     while (!isStopping() && !tables.every(({ state }) => state.kind === "parked" || isRead(state))) await moved(signal);
   }
+}
+
+/**
+ * A stricter key of the target rules out REPLACE, so changes that are replayed over newer rows could look like duplicates. A snapshot
+ * leaves nothing to replay. Merged tables do without one, since they could not start again if it were lost.
+ */
+async function replayMayCollide(
+  run: CopyRun,
+  table: CopyTable,
+  { definition }: SourceDefinition,
+  connection: Connection,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { row, route } = table;
+  if (row.isTargetOurs || table.state.kind === "finished" || (row.state === "copying" && row.high === null)) return false;
+  if (!(await targetHasStricterKey(run.target, definition, route, signal))) return false;
+  if (sharing(run, table).length > 0 || (await run.store.hasOtherSource(route.schema, route.table, signal))) return false;
+  if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
+  const grants = await sourceWork(() => readGrants(connection, signal), signal);
+  return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !ignoresSnapshots(definition));
 }
 
 /** All are copied, at the same position. */

@@ -18,6 +18,7 @@ import type { DbConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
@@ -169,12 +170,12 @@ export async function readDefinition(
 ): Promise<SourceDefinition | null> {
   try {
     const { rows } = await connection.query(`SHOW CREATE TABLE ${sourceTable(schema, table)}`, signal);
-    const text = textOf(rows[0]?.[1] ?? "");
+    const text = shownTable(rows[0]?.[1] ?? "");
     const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
     let create = text;
     if (connection.flavor === "mariadb" && text.includes("/* `")) {
       const sql = `SET STATEMENT sql_mode = 'IGNORE_BAD_TABLE_OPTIONS' FOR SHOW CREATE TABLE ${sourceTable(schema, table)}`;
-      create = textOf((await connection.query(sql, signal)).rows[0]?.[1] ?? "");
+      create = shownTable((await connection.query(sql, signal)).rows[0]?.[1] ?? "");
     }
     return { definition, text: text.replaceAll(/ AUTO_INCREMENT=\d+/g, ""), create };
   } catch (error) {

@@ -2,6 +2,7 @@
  * A source table's place in the target: made when it is missing, taken as it is when its columns fit. Between servers of one family
  * the source's own text makes it; else, and where the target's server does not know all of that, it is printed from the structure.
  */
+
 import {
   type ByteString,
   isRowStart,
@@ -18,6 +19,7 @@ import { dmErrors } from "../errors.ts";
 import type { Route, Router } from "../filter/core/router.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
 import { hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
@@ -86,6 +88,7 @@ export async function prepareTargetTable(
   route: Route,
   signal: AbortSignal,
   options: StructureSource & {
+    readonly isJsonExact?: boolean;
     readonly lateIndexes?: boolean;
     readonly beforeCreate?: () => Promise<void>;
     readonly referenceSystems?: () => Promise<ReadonlyMap<string, number>>;
@@ -123,7 +126,7 @@ export async function prepareTargetTable(
   const constants = route.extracted.map(({ column }) => column);
   const takesHistory = target.flavor === "mariadb" && commentVersion(target.serverVersion) >= historySince;
   const keepsRowStart = takesHistory && found.definition.columns.some(isRowStart);
-  const columns = copyColumns(definition, found.definition, constants, keepsRowStart);
+  const columns = copyColumns(definition, found.definition, constants, keepsRowStart, options.isJsonExact);
   if ("missing" in columns) {
     throw dmErrors.loadRun(
       [],
@@ -260,6 +263,11 @@ function withExtracted(table: TableDefinition, route: Route): TableDefinition {
   };
 }
 
+export async function targetHasStricterKey(target: Target, source: TableDefinition, route: Route, signal: AbortSignal): Promise<boolean> {
+  const found = await readTargetTable(target, route, signal);
+  return found !== null && hasStricterKey(source, found.definition, dialectOf(target));
+}
+
 async function readTargetTable(
   target: Target,
   route: Route,
@@ -267,7 +275,7 @@ async function readTargetTable(
 ): Promise<Pick<SourceDefinition, "definition" | "create"> | null> {
   try {
     const { rows } = await target.query(`SHOW CREATE TABLE ${targetName(route)}`, signal);
-    const create = textOf(rows[0]?.[1] ?? "");
+    const create = shownTable(rows[0]?.[1] ?? "");
     return { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
   } catch (error) {
     const cause = error instanceof Error ? error.cause : undefined;

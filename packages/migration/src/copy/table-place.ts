@@ -32,6 +32,7 @@ export async function makePlace(
   return await prepareTargetTable(run.target, source, table.route, signal, {
     flavor: run.flavor,
     router: run.router,
+    isJsonExact: run.isJsonExact,
     referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
     // Whoever shares the target table would wait for the index, and may be finished when it comes.
     lateIndexes: sharing(run, table).length === 0,

@@ -1,13 +1,20 @@
 /** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
+
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
+import { createDumpUnit } from "../copy/dump-unit.ts";
+import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { contents, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
+import type { CopyWatermarks } from "./tables.ts";
+import { contents, expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
 interface History {
   /** Tables that the user has made in the target. */
@@ -21,11 +28,13 @@ const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
 let other: DatabaseServer;
 let mysql: DatabaseServer;
+let mysql8: DatabaseServer;
 beforeAll(async () => {
-  [mariadb, other, mysql] = await Promise.all([
+  [mariadb, other, mysql, mysql8] = await Promise.all([
     startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then((server) => servers.use(server)),
     startMariadb(world).then((server) => servers.use(server)),
-    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
+    startMysql(world, { settings: { "binlog-row-metadata": "MINIMAL" }, gtid: true }).then((server) => servers.use(server)),
+    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then((server) => servers.use(server)),
   ]);
 });
 afterAll(() => servers.disposeAsync());
@@ -43,8 +52,8 @@ async function prepare(source: DatabaseServer, target: DatabaseServer, { prepare
   return testSubtask(source, target, { meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } });
 }
 
-async function catchUp(config: SubtaskConfig, inWorld = world): Promise<void> {
-  const running = start(config, "w1", inWorld);
+async function catchUp(config: SubtaskConfig, inWorld = world, copy: CopyWatermarks | null = null): Promise<void> {
+  const running = start(config, "w1", inWorld, copy);
   try {
     await synced(running, config);
   } finally {
@@ -138,7 +147,6 @@ const withinMariadb: Record<string, History> = {
       SET time_zone = '+09:00'; INSERT INTO t (e, at) VALUES (1, '2025-01-01 01:00')`,
     logged: "SET time_zone = '+09:00'; INSERT INTO t (e, at) VALUES (1, '2025-01-02 01:00')",
   },
-  "a binary default that the server cannot print": { copied: "CREATE TABLE t (b BINARY(2) DEFAULT x'ff80')", logged: "", stopsWith: 10006 },
   "an update through a MERGE table": {
     copied: `CREATE TABLE a (k INT) ENGINE=MyISAM; CREATE TABLE b LIKE a; INSERT INTO a VALUES (1);
       CREATE TABLE m (k INT) ENGINE=MERGE UNION=(a,b) INSERT_METHOD=LAST`,
@@ -162,6 +170,11 @@ const withinMariadb: Record<string, History> = {
 };
 
 const toMysql: Record<string, History> = {
+  "MyISAM and InnoDB change together under GTID consistency": {
+    copied: `${twoRows}; CREATE TABLE n SELECT * FROM t; CREATE TABLE m ENGINE=MyISAM SELECT * FROM t;
+      CREATE TABLE k (k INT PRIMARY KEY) ENGINE=MyISAM`,
+    logged: "UPDATE t SET a = 2; UPDATE n SET a = a + 1; INSERT INTO k VALUES (1); UPDATE m SET a = a + 1; DELETE FROM k;".repeat(9),
+  },
   "UUID and INET values": {
     copied: "CREATE TABLE t (u UUID PRIMARY KEY, a INET6, b INET4); INSERT INTO t (u) VALUES (UUID())",
     logged: "DELETE FROM t; INSERT INTO t VALUES (UUID(), '2001:db8::', '10.0.0.0')",
@@ -208,11 +221,18 @@ test.each(Object.entries(betweenFamilies))("between families: %s", async (_name,
 test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", async (family) => {
   const target = family === "mysql" ? mysql : other;
   const endings = ["KEY (id))", "KEY (id), UNIQUE (u))", "PRIMARY KEY (id), UNIQUE (u))"];
-  if (family === "mariadb") endings.push("KEY (id)) ENGINE=MyISAM");
+  if (family === "mariadb") {
+    endings.push(
+      "KEY (id)) ENGINE=MyISAM",
+      "s DATE DEFAULT 20200101, e DATE DEFAULT 20210101, PERIOD FOR p (s, e), KEY (id), UNIQUE (u, p WITHOUT OVERLAPS))",
+      `s TIMESTAMP(6) AS ROW START INVISIBLE, e TIMESTAMP(6) AS ROW END INVISIBLE, PERIOD FOR SYSTEM_TIME (s, e),
+        PRIMARY KEY (id), UNIQUE (u)) WITH SYSTEM VERSIONING`,
+    );
+  }
   const forEach = (sql: (table: string, ending: string) => string) => endings.map((ending, at) => sql(`d.t${at}`, ending)).join(";");
   await check(mariadb, target, {
-    copied: forEach((t, ending) => `CREATE TABLE ${t} (id INT AUTO_INCREMENT, u INT, ${ending}; INSERT INTO ${t} VALUES (1, 1)`),
-    logged: forEach((t) => `BEGIN; INSERT INTO ${t} VALUES (50, 2); DELETE FROM ${t} WHERE id = 50; UPDATE ${t} SET u = 2; COMMIT`),
+    copied: forEach((t, ending) => `CREATE TABLE ${t} (id INT AUTO_INCREMENT, u INT, ${ending}; INSERT INTO ${t} (id, u) VALUES (1, 1)`),
+    logged: forEach((t) => `BEGIN; INSERT INTO ${t} (id, u) VALUES (50, 2); DELETE FROM ${t} WHERE id = 50; UPDATE ${t} SET u = 2; COMMIT`),
   });
   for (const server of [mariadb, target]) await server.sql(forEach((t) => `INSERT INTO ${t} (u) VALUES (3)`));
   expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
@@ -229,20 +249,22 @@ test("a new column that depends on the time zone is reported once", async () => 
   expect(warn.mock.calls.flatMap(([, fields]) => fields?.["error"] ?? [])).toMatchObject([{ code: 26101 }]);
 });
 
-test("from MySQL: a hidden generated key stops the task", async () => {
+test("from MySQL: a hidden generated key is migrated", async () => {
   await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF");
   try {
-    const copied = "SET sql_generate_invisible_primary_key = ON; CREATE TABLE t (a BIGINT)";
-    await check(mysql, other, { copied, logged: "INSERT INTO t VALUES (9)", stopsWith: 36027 });
+    const copied = "SET sql_generate_invisible_primary_key = ON; CREATE TABLE t (a BIGINT); INSERT INTO t VALUES (1), (1)";
+    await check(mysql, other, { copied, logged: "INSERT INTO t VALUES (9); DELETE FROM t WHERE my_row_id = 1" });
+    expect(await other.sql("SELECT my_row_id id FROM d.t ORDER BY 1")).toEqual([{ id: "2" }, { id: "3" }]);
   } finally {
     await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = DEFAULT");
   }
 });
 
-test("from MySQL 8.0: a functional index stops the task", async () => {
-  await using source = await startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } });
-  await check(source, mysql, { copied: "CREATE TABLE t (a INT, KEY ((a + 1)))", logged: "INSERT INTO t VALUES (1)", stopsWith: 36027 });
-});
+test("from MySQL 8.0: functional indexes", () =>
+  check(mysql8, mysql, {
+    copied: "CREATE TABLE t (a INT, s CHAR(9), KEY ((a + 1)), UNIQUE ((LOWER(s))))",
+    logged: "INSERT INTO t VALUES (1, 'A'), (2, 'B'); ALTER TABLE t ADD b INT; UPDATE t SET b = 7; DELETE FROM t WHERE a = 1",
+  }));
 
 test("to MySQL: long texts stay unique", async () => {
   await check(mariadb, mysql, {
@@ -253,8 +275,7 @@ test("to MySQL: long texts stay unique", async () => {
 });
 
 test("to MySQL 8.0: a delete cascades into a table that was copied before its parent", async () => {
-  await using target = await startMysql(world, { release: "mysql-8" });
-  await check(mariadb, target, { copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1)`, logged: "DELETE FROM p WHERE id = 1" });
+  await check(mariadb, mysql8, { copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1)`, logged: "DELETE FROM p WHERE id = 1" });
 });
 
 test("from MySQL: CREATE TABLE IF NOT EXISTS of a table that exists", () =>
@@ -304,4 +325,99 @@ test("statements that follow a deadlock are applied once", async () => {
   await rival.query("UPDATE t SET a = 0 WHERE k = 0; ROLLBACK");
   await replication;
   expect(await contents(other, "d.c")).toEqual(await contents(mariadb, "d.c"));
+});
+
+test("binary defaults that are not UTF-8", async () => {
+  const copied = "CREATE TABLE t (b BINARY(2) DEFAULT x'ff80', v VARBINARY(9) NOT NULL DEFAULT x'e9275c000a0d1a')";
+  for (const [source, target] of [
+    [mariadb, other],
+    [mariadb, mysql],
+    [mysql, other],
+  ] as const) {
+    await check(source, target, { copied, logged: "ALTER TABLE t ADD c BINARY(1) DEFAULT 0xfe; INSERT INTO t () VALUES ()" });
+    await target.sql("INSERT INTO d.t () VALUES ()");
+    expect(await target.sql("SELECT DISTINCT HEX(CONCAT(b, v, c)) h FROM d.t")).toEqual([{ h: "FF80E9275C000A0D1AFE" }]);
+  }
+});
+
+test("a table gets the default engine of the session that created it", async () => {
+  await check(mariadb, other, {
+    copied: twoRows,
+    logged: `CREATE TABLE altered (b BLOB); ALTER TABLE altered MODIFY b INT, ENGINE=MEMORY;
+      CREATE TABLE replaced (b BLOB); CREATE OR REPLACE TABLE replaced (b INT) ENGINE=MEMORY;
+      SET default_storage_engine = MyISAM; CREATE TABLE m (a INT); CREATE OR REPLACE TABLE n (a INT)`,
+  });
+  await expectSameStructures(mariadb, other, "d");
+});
+
+test("a value of a stricter key moves to another row during the copy", async () => {
+  await prepare(mariadb, other, { copied: "", logged: twoRows });
+  await other.sql("DROP DATABASE dm_meta; CREATE TABLE d.t (k INT PRIMARY KEY, a DECIMAL(5,2) UNIQUE)");
+  const config = testSubtask(mariadb, other, { mode: "all" });
+  // The source changes at every step of the copy, so also between the table's low watermark and its read.
+  const at = async () => void (await mariadb.sql("UPDATE d.t SET k = k + 10"));
+  await using copy = createCopyUnit({ ...world, faults: { ...world.faults, at } }, config, { worker: "w1" });
+  await copy.run(never);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const state = await loadCopyState(connection, config, "mariadb", never);
+  const { low, high } = state?.table("d", "t") ?? expect.unreachable();
+  expect(high.offset).toBe(low.offset);
+  await catchUp(config, world, state);
+  expect(await expectEqual(mariadb, other, "d")).toBe(2);
+});
+
+describe("values inside MySQL JSON", () => {
+  const documents = [
+    `JSON_OBJECT('price', 1.50, 'at', JSON_ARRAY(DATE'2024-02-29', '2024-02-29', JSON_OBJECT('t', TIME'-1:02:03.4'), JSON_ARRAY(2.10)),
+      'é"*/', 'it''s; /* \\\\ \\t😀', 'z', JSON_ARRAY(TRUE, NULL, 1e0, -7, JSON_OBJECT(), TIMESTAMP'2024-01-01 10:00:00'))`,
+    "CAST(12345678901234567890.123456789 AS JSON)",
+    "CAST(CAST(5 AS DECIMAL) AS JSON)",
+    "CAST(DATE'2024-02-29' AS JSON)",
+    "(SELECT JSON_ARRAY(x'ff', flag, id, body) FROM kinds)",
+    `JSON_ARRAY(${Array.from({ length: 50 }, (_, at) => `RAND(${at})`).join()}, 1.1e-300, -0e0)`,
+    `'{"plain": [1.5, " 1e5"]}'`,
+    "NULL",
+  ];
+  const insert = (from: number) =>
+    ["t", "keyless"].flatMap((table) => documents.map((sql, at) => `INSERT INTO ${table} VALUES (${from + at}, ${sql});`)).join("");
+  const copied = `CREATE TABLE kinds (flag BIT(9), id BINARY(2), body BLOB); INSERT INTO kinds VALUES (5, x'ff', REPEAT(x'80', 99));
+    CREATE TABLE t (id INT PRIMARY KEY, j JSON); CREATE TABLE keyless (id INT, j JSON); ${insert(0)} ${insert(10)}`;
+  const values = (server: DatabaseServer) =>
+    server.sql(`SELECT id, JSON_TYPE(v) type, CAST(v AS CHAR) text FROM (SELECT * FROM d.t UNION ALL SELECT id + 1000, j FROM d.keyless) r,
+      JSON_TABLE(JSON_EXTRACT(j, '$', '$**.*', '$**[*]'), '$[*]' COLUMNS (n FOR ORDINALITY, v JSON PATH '$')) v ORDER BY id, n`);
+
+  test("keep their types and digits when copied and replicated", async () => {
+    const logged = `${insert(20)} UPDATE keyless SET id = id + 100 WHERE id < 10;
+      SET binlog_row_value_options = PARTIAL_JSON; UPDATE t SET j = JSON_REPLACE(j, '$.price', 2.50) WHERE id = 0`;
+    for (const [source, target] of [
+      [mysql8, mysql],
+      [mysql, mysql8],
+    ] as const) {
+      await check(source, target, { copied, logged });
+      expect(await values(target)).toEqual(await values(source));
+    }
+  });
+
+  test.each(["", ", ADD extra INT"])("find a row without a key that was loaded as text%s", async (extra) => {
+    const config = await prepare(mysql8, mysql, { copied, logged: "DELETE FROM keyless" });
+    await mysql.sql(`UPDATE d.keyless SET j = CAST(j AS CHAR) WHERE id < 10; ALTER TABLE d.keyless FORCE${extra}`);
+    await catchUp(config);
+    expect(await contents(mysql, "d.keyless")).toEqual([]);
+  });
+
+  test("survive a dump, which MariaDB can load too", async () => {
+    for (const target of [mysql, other]) {
+      await prepare(mysql8, target, { copied: "", logged: copied });
+      await target.sql("DROP DATABASE dm_meta");
+      await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
+      const usual = testSubtask(mysql8, target, { mode: "full" });
+      const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
+      await using dump = createDumpUnit(world, config);
+      await dump.run(never);
+      await using load = createLoadUnit(world, config, { worker: "w1" });
+      await load.run(never);
+      await expectEqual(mysql8, target, "d");
+    }
+    expect(await values(mysql)).toEqual(await values(mysql8));
+  });
 });

@@ -36,6 +36,7 @@ import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
+import { sessionEngine } from "./session-engine.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
@@ -88,7 +89,8 @@ export class DdlHandler {
     else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
     else outcomes.push(await this.#statement(event, sqlMode, signal));
     const outcome = merge(outcomes);
-    for (const error of outcome.changes.flatMap(addedRisks)) log.warn("data may differ in the target", { error });
+    for (const error of outcome.changes.flatMap((change) => addedRisks(change, this.#options.target.isTiDB)))
+      log.warn("data may differ in the target", { error });
     return outcome;
   }
 
@@ -295,8 +297,11 @@ export class DdlHandler {
     const tracked = [...before.values()][0]?.tracked;
     const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
+    const [place] = names;
+    const engine =
+      outline.what === "create table" && place !== undefined ? await sessionEngine(this.#options, place, event.sql, signal) : null;
     const session = writtenSession(event, {
-      defaults: await this.#defaults(signal),
+      defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },
       flavor,
       targetVersion: commentVersion(target.serverVersion),
       timezone: await this.#zones.of(event, signal),
@@ -336,7 +341,6 @@ export class DdlHandler {
       );
     }
     await checkSurvivors?.();
-    const [place] = names;
     if (place !== undefined && numbersRows(outline, tracked)) {
       const to = route(place.schema, place.name);
       const definition = await tables.targetDefinition(to.schema, to.name, signal);

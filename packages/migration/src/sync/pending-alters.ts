@@ -49,7 +49,7 @@ export class PendingAlters {
   }
 
   #altersIn(event: QueryEvent): DdlStatement[] {
-    if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP)\b/i.test(event.sql)) return [];
+    if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP|REPLACE)\b/i.test(event.sql)) return [];
     const { flavor, version } = this.#options;
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     try {

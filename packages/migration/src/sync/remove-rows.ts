@@ -2,7 +2,8 @@
  * Removes many rows from a table without a key in a few scans. SQL cannot say "two copies of this row and one of that" in one
  * statement, so the target is asked first what a DELETE would hit. Nothing relies on a rollback, which MyISAM and Aria lack.
  */
-import type { ByteString, ResultSet } from "@skein/mysql";
+
+import { type ByteString, type ResultSet, withoutJsonMarks } from "@skein/mysql";
 import {
   copiesIn,
   countQuery,
@@ -15,6 +16,7 @@ import {
   selectList,
 } from "./core/counted-rows.ts";
 import type { CountedRow } from "./core/net-changes.ts";
+import { isMarked } from "./core/plan-column.ts";
 import { StatementGroups } from "./core/statement-groups.ts";
 
 /** An open transaction of the target. */
@@ -33,6 +35,31 @@ const scanSurplusMin = 1_000;
 const restoreBytesMax = 256 * 1024;
 
 export async function removeRows(session: RowSession, list: RemovalList): Promise<void> {
+  const parsed = await copiesParsedFromText(session, list);
+  await removeCopies(session, list);
+  if (parsed.length > 0) await session.execute(deleteEach({ ...list, rows: parsed }));
+}
+
+/** Copies that the target lacks in their exact form. Loaded from another tool's dump, they hold what their JSON text parses to. */
+async function copiesParsedFromText(session: RowSession, list: RemovalList): Promise<CountedRow[]> {
+  const json = list.plan.columns.filter(({ isExactJson }) => isExactJson).map(({ sourceIndex }) => sourceIndex);
+  if (json.length === 0) return [];
+  const marked = { ...list, rows: list.rows.filter(({ row }) => json.some((at) => isMarked(row[at] ?? null))) };
+  if (marked.rows.length === 0) return [];
+  const finder = new RowFinder(marked);
+  const { rows: groups } = await session.query(countQuery(list.plan, listCondition(marked)));
+  const found = new Map(groups.map((group) => [finder.find(group), Number(group.at(-1))]));
+  // An unidentified group may be any of the rows, which would then be removed twice.
+  if (found.has(null)) return [];
+  return marked.rows
+    .map((counted) => ({
+      row: counted.row.map((value, at) => (json.includes(at) && value !== null ? withoutJsonMarks(String(value)) : value)),
+      count: counted.count - (found.get(counted) ?? 0),
+    }))
+    .filter(({ count }) => count > 0);
+}
+
+async function removeCopies(session: RowSession, list: RemovalList): Promise<void> {
   const { plan } = list;
   if (list.rows.length < listRowsMin) return await session.execute(deleteEach(list));
   if (!plan.hasIndex && (await removeFirstMatches(session, list, roughCondition(list)))) return;

@@ -12,8 +12,10 @@ export async function runLane(target: Target, lane: Lane, checkpoint: readonly B
   }
   await target.transactionWith(async (connection) => {
     const session = new OverlappingSession(connection, options.signal);
-    for (const list of lane.removals) await removeRows(session, list);
-    await session.execute([...lane.statements, ...checkpoint]);
+    for (const part of lane.parts) {
+      for (const list of part.removals) await removeRows(session, list);
+      await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
+    }
     await session.running;
   }, options);
 }

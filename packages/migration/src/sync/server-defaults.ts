@@ -53,7 +53,12 @@ async function otherEngine(
   signal: AbortSignal,
 ): Promise<string | null> {
   const engine = (await source.query("SELECT @@global.default_storage_engine", signal)).rows[0]?.[0] ?? "";
-  if (!/^\w+$/.test(engine) || engine === present) return null;
+  return engine === present ? null : await supportedEngine(target, engine, signal);
+}
+
+/** Null if the target lacks the engine. */
+export async function supportedEngine(target: Pick<Target, "query">, engine: string, signal: AbortSignal): Promise<string | null> {
+  if (!/^\w+$/.test(engine)) return null;
   const supported = `SELECT 1 FROM information_schema.engines WHERE engine = _utf8mb4'${engine}' AND support IN (_utf8mb4'YES', _utf8mb4'DEFAULT')`;
   return (await target.query(supported, signal)).rows.length === 0 ? null : engine;
 }
@@ -95,4 +100,9 @@ export function differInDefaults(a: ServerDefaults, b: ServerDefaults): boolean 
       .sort()
       .join();
   return series(a) !== series(b) || a.charset !== b.charset || a.collation !== b.collation || collations(a) !== collations(b);
+}
+
+/** Whether the server has what it takes to read and write JSON documents exactly. */
+export function hasJsonTable(server: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">): boolean {
+  return server.flavor === "mysql" && !server.isTiDB && commentVersion(server.serverVersion) >= 80_017;
 }

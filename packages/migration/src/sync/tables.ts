@@ -5,6 +5,7 @@
 
 import {
   type Connection,
+  columnType,
   createRowDecoder,
   hasHiddenPeriod,
   isRowEnd,
@@ -27,8 +28,16 @@ import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
-import { firstStructure, lacksCharset, withFoundCharsets, withLoggedCharsets, withSourceCharsets } from "./core/first-structure.ts";
+import {
+  firstStructure,
+  lacksCharset,
+  withFoundCharsets,
+  withIndexColumns,
+  withLoggedCharsets,
+  withSourceCharsets,
+} from "./core/first-structure.ts";
 import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
@@ -36,6 +45,7 @@ import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
+import { commentVersion, hasJsonTable } from "./server-defaults.ts";
 
 /** Of the full copy: what was copied when. */
 export interface CopyWatermarks {
@@ -182,7 +192,7 @@ export class Tables {
     let definition: TableDefinition | null = null;
     try {
       const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
-      if (text !== null) definition = parseCreateTable(textOf(text), { flavor: target.flavor, schema });
+      if (text !== null) definition = parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
     } catch (error) {
       if (!isMissing(error)) throw error;
     }
@@ -206,19 +216,22 @@ export class Tables {
     };
     this.#roles ??= await this.#readRoles(signal);
     const copied = copy?.table(schema, table) ?? null;
+    const server = this.#options.target;
+    const role = this.#roles.get(keyOf(route.schema, route.table)) ?? "none";
+    const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
+    const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, jsonColumns);
+    const exactJson = plan.columns.filter(({ isExactJson }) => isExactJson).map(({ sourceIndex }) => sourceIndex);
+    const logged =
+      map.columns.length > definition.columns.length
+        ? withIndexColumns(definition, commentVersion((await this.#options.source()).serverVersion))
+        : definition;
     return {
       schema,
       table,
       map,
       rows: {
-        plan: planTable(
-          definition,
-          target,
-          route.extracted,
-          this.#roles.get(keyOf(route.schema, route.table)) ?? "none",
-          this.#options.target.isTiDB ? "tidb" : this.#options.target.flavor,
-        ),
-        decoder: createRowDecoder(map, definition),
+        plan,
+        decoder: createRowDecoder(map, logged, exactJson),
         periodEnd: periodEndOf(definition),
         filter: expressionFilter.isEmpty ? null : expressionFilter.forTable(definition),
         ignoresInsert: ignores("insert"),

@@ -26,9 +26,14 @@ const unpackedAtOnceBytesMax = 4 * 1024 * 1024;
  * Compiles a decoder for the rows of a table map. The definition gives what a log with minimal metadata leaves out: names,
  * signs, members. Errors: coded 36027 when it has another number of columns than the log, 36069 for columns that cannot be.
  */
-export function createRowDecoder(table: TableMap, definition: TableDefinition | null): RowDecoder {
+export function createRowDecoder(
+  table: TableMap,
+  definition: TableDefinition | null,
+  /** Indexes of the columns whose documents are marked for `exactJsonSql`. */
+  exactJson: readonly number[] = [],
+): RowDecoder {
   try {
-    return compileRowDecoder(table, definition, binlogTools);
+    return compileRowDecoder(table, definition, binlogTools, exactJson);
   } catch (error) {
     if (error instanceof MalformedBinlogError) throw binlogErrors.getEvent([error.message], error);
     throw error;

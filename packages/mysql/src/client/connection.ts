@@ -150,6 +150,8 @@ export class SocketConnection implements Connection {
     const assignments = Object.entries(session).map(([name, value]) => `SESSION ${quoteIdentifier(name)} = ${sessionValue(value)}`);
     const sqls = [this.mode === "text" ? "SET NAMES utf8mb4" : "SET NAMES binary"];
     if (assignments.length > 0) sqls.push(`SET ${this.mode === "text" ? assignments.join(", ") : latin1Of(assignments.join(", "))}`);
+    // The binlog has generated primary keys even if the server is set to hide them.
+    if (this.flavor === "mysql" && !this.isTiDB) sqls[0] += " /*!80030 , SESSION show_gipk_in_create_table_and_information_schema = ON */";
     await this.executeAll(sqls, signal);
     if ((this.#status & serverStatus.noBackslashEscapes) !== 0) {
       // Literals of this package escape by backslash: quoting and the session must agree.

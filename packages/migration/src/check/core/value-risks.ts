@@ -4,24 +4,35 @@ import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinitio
 import { dmErrors } from "../../errors.ts";
 
 /** `existing` is null if the target has no such table yet. */
-export function valueRisks(source: TableDefinition, existing: TableDefinition | null): CodedError[] {
+export function valueRisks(source: TableDefinition, existing: TableDefinition | null, isTiDB: boolean): CodedError[] {
   const table = quoteTable(source.schema, source.name);
   const target = existing ?? source;
   const risks: CodedError[] = [];
   for (const column of target.columns) {
     const name = `${table}.${quoteIdentifier(column.name)}`;
     if (isPersisted(column, target) && dependsOnZone(column, target.columns)) risks.push(dmErrors.zoneDependentColumn([name]));
+    if (isPersisted(column, target)) {
+      const settings = settingsOf(column, target.columns);
+      if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
+    }
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
-    if (column.autoIncrement === true && counterMayLag(column, target)) risks.push(dmErrors.counterMayLag([name]));
+    if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }
   return risks;
 }
 
+/** For servers that both have a JSON type, but can exchange documents only as text. */
+export function jsonRisks({ schema, name, columns }: TableDefinition, existing: TableDefinition | null): CodedError[] {
+  return (existing?.columns ?? columns)
+    .filter(({ type }) => type.name === "json")
+    .map((column) => dmErrors.jsonTypesLost([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
+}
+
 /** The risks that a replicated schema change introduces, after the prechecks have run. */
-export function addedRisks(change: TrackedChange): CodedError[] {
+export function addedRisks(change: TrackedChange, isTiDB: boolean): CodedError[] {
   if (change.kind !== "tableCreated" && change.kind !== "tableAltered") return [];
-  const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before) : [];
-  return valueRisks(change.table, change.table).filter(({ message }) => !known.some((risk) => risk.message === message));
+  const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before, isTiDB) : [];
+  return valueRisks(change.table, change.table, isTiDB).filter(({ message }) => !known.some((risk) => risk.message === message));
 }
 
 /** A virtual column without an index is computed by the session that reads it. */
@@ -39,12 +50,38 @@ function dependsOnZone(column: ColumnDefinition, columns: readonly ColumnDefinit
     .some((input) => input.type.name === "timestamp" || dependsOnZone(input, others));
 }
 
-/** Servers print definitions in three-byte UTF-8, with `?` for any other character. */
-function mayHideEmoji({ type }: ColumnDefinition): boolean {
-  return /^(?:utf8mb4|utf16|utf32|gb18030)/.test(type.charset ?? "") && type.members?.some((member) => member.includes("?")) === true;
+/** What makes an expression depend on each setting. The binlog records none of them with rows. */
+const settingUses: Readonly<Record<string, RegExp>> = {
+  div_precision_increment: /\//,
+  default_week_format: /\bweek\((?![^(),]*,)/,
+  lc_time_names: /\b(?:monthname|dayname)\(|%name/,
+  block_encryption_mode: /\baes_(?:en|de)crypt\(/,
+};
+
+function settingsOf(column: ColumnDefinition, columns: readonly ColumnDefinition[]): string[] {
+  const inputs = new Set([column]);
+  let code = "";
+  for (const { generated } of inputs) {
+    if (generated === undefined) continue;
+    const { expression } = generated;
+    for (const other of columns) if (expression.toLowerCase().includes(quoteIdentifier(other.name.toLowerCase()))) inputs.add(other);
+    // Of quoted text, only a date format with the name of a month or day matters.
+    const formatsDates = /\b(?:date_format|from_unixtime)\(/i.test(expression);
+    code += ` ${expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;
+  }
+  return Object.entries(settingUses)
+    .filter(([, use]) => use.test(code.toLowerCase()))
+    .map(([setting]) => setting);
 }
 
-function counterMayLag({ name }: ColumnDefinition, { engine, indexes }: TableDefinition): boolean {
-  if (engine?.toLowerCase() === "innodb") return false;
+/** Servers print definitions in three-byte UTF-8, with `?` for any other character. */
+function mayHideEmoji({ type, defaultSql = "" }: ColumnDefinition): boolean {
+  return (
+    /^(?:utf8mb4|utf16|utf32|gb18030)/.test(type.charset ?? "") && [defaultSql, ...(type.members ?? [])].some((text) => text.includes("?"))
+  );
+}
+
+function counterMayLag({ name }: ColumnDefinition, { engine, indexes }: TableDefinition, isTiDB: boolean): boolean {
+  if (!isTiDB && engine?.toLowerCase() === "innodb") return false;
   return indexes.some(({ kind, parts }) => (kind === "primary" || kind === "unique") && parts.every(({ column }) => column !== name));
 }

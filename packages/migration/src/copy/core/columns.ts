@@ -16,6 +16,7 @@ import {
   type ColumnDefinition,
   isRowEnd,
   isRowStart,
+  jsonTypesSql,
   quoteIdentifier,
   type TableDefinition,
   typeFacts,
@@ -53,6 +54,8 @@ export function copyColumns(
   constants: readonly string[],
   /** The target's server takes the source's times for a column that is ROW START. */
   takesRowStart = false,
+  /** Both servers can keep the types inside JSON documents. */
+  isJsonExact = false,
 ): CopyColumns | ColumnMismatch {
   const targets = new Map((target ?? source).columns.map((column) => [column.name.toLowerCase(), column]));
   // A generated column that the target stores as a plain one is data like any other.
@@ -68,11 +71,14 @@ export function copyColumns(
   const numbered = new Set(written.filter((column) => target !== null && needsNumbers(column, targets.get(column.name.toLowerCase()))));
   const encoded = written.map(
     (column): EncodedColumn =>
-      numbered.has(column) ? { kind: "plain", introducer: "" } : encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column),
+      numbered.has(column)
+        ? { kind: "plain", introducer: "" }
+        : encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column, isJsonExact),
   );
   return {
     select: written
       .map((column) => nameOf(column.name) + (numbered.has(column) ? " + 0" : column.type.name === "float" ? " + 0e0" : ""))
+      .map((sql, at) => (encoded[at]?.kind === "json" ? `${jsonTypesSql(sql)}, ${sql}` : sql))
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
     encoded,
@@ -90,7 +96,7 @@ function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | und
   );
 }
 
-function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition): EncodedColumn {
+function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition, isJsonExact: boolean): EncodedColumn {
   const { family, textForm } = typeFacts[type.name];
   switch (family) {
     case "integer":
@@ -104,6 +110,7 @@ function encodedColumn({ type }: ColumnDefinition, target: ColumnDefinition): En
     case "vector":
       return { kind: "hex", introducer: "" };
     case "json":
+      return { kind: isJsonExact && target.type.name === "json" ? "json" : "escaped", introducer: "_utf8mb4" };
     case "xml":
       return { kind: "escaped", introducer: "_utf8mb4" };
     case "bytes":

@@ -5,10 +5,13 @@
  *   sql      ('hel\'o',42,NULL)
  *   tsv      hel'o ⇥ 42 ⇥ \N ↵
  */
-import type { ByteString } from "@skein/mysql";
+import { type ByteString, exactJsonSql, hasJsonMarks, markJson, quoteByteString } from "@skein/mysql";
 
-/** plain: digits that need no quotes; quoted: no byte of it can need an escape; escaped: any bytes; hex: `x'0a'`, SQL only. */
-export type LiteralKind = "plain" | "quoted" | "escaped" | "hex";
+/**
+ * plain: digits that need no quotes; quoted: no byte of it can need an escape; escaped: any bytes. For SQL only, hex: `x'0a'`;
+ * json: two fields of the packet, the result of `jsonTypesSql` and the document.
+ */
+export type LiteralKind = "plain" | "quoted" | "escaped" | "hex" | "json";
 
 export interface EncodedColumn {
   readonly kind: LiteralKind;
@@ -20,6 +23,8 @@ export interface EncoderOptions {
   readonly format: "sql" | "tsv";
   /** Literals of columns that follow those of the packet, the same in every row: SQL text, or TSV fields already escaped. */
   readonly constants: readonly ByteString[];
+  /** The SQL must also run on servers other than MySQL 8. */
+  readonly isPortable?: boolean;
   /** Begins each piece: `REPLACE INTO … VALUES `. */
   readonly head: ByteString;
   /** Between rows of SQL. Default `,`. */
@@ -69,7 +74,7 @@ const shortBytesMax = 24;
 export function createRowEncoder(columns: readonly EncodedColumn[], options: EncoderOptions): RowEncoder {
   const isSql = options.format === "sql";
   const escapes = isSql ? sqlEscapes : tsvEscapes;
-  const kinds = Uint8Array.from(columns, ({ kind }) => (kind === "plain" ? 0 : kind === "quoted" ? 1 : kind === "escaped" ? 2 : 3));
+  const kinds = Uint8Array.from(columns, ({ kind }) => ["plain", "quoted", "escaped", "hex", "json"].indexOf(kind));
   const introducers = columns.map(({ introducer }) => (isSql && introducer !== "" ? Buffer.from(introducer, "latin1") : null));
   const introducerBytes = introducers.reduce((sum, one) => sum + (one?.length ?? 0), 0);
   const head = Buffer.from(options.head, "latin1");
@@ -134,6 +139,15 @@ export function createRowEncoder(columns: readonly EncodedColumn[], options: Enc
     let position = start;
     for (let column = 0; column < kinds.length; column++) {
       if (column > 0) out[at++] = isSql ? comma : tab;
+      if (kinds[column] === 4) {
+        const types = readField(bytes as Buffer, position);
+        const document = readField(bytes as Buffer, types.end);
+        const literal = document.text === null ? "NULL" : jsonLiteral(document.text, types.text, options.isPortable === true);
+        position = document.end;
+        reserve(literal.length + (end - position) * 2 + overhead);
+        at += out.write(literal, at, "latin1");
+        continue;
+      }
       let length = bytes[position++] as number;
       if (length === 0xfb) {
         if (isSql) {
@@ -223,4 +237,22 @@ export function createRowEncoder(columns: readonly EncodedColumn[], options: Enc
       return piece;
     },
   };
+}
+
+function readField(bytes: Buffer, at: number): { readonly text: ByteString | null; readonly end: number } {
+  const first = bytes[at] as number;
+  if (first === 0xfb) return { text: null, end: at + 1 };
+  const width = first < 0xfb ? 0 : first === 0xfc ? 2 : first === 0xfd ? 3 : 8;
+  const start = at + 1 + width;
+  const end = start + (width === 0 ? first : bytes.readUIntLE(at + 1, Math.min(width, 6)));
+  return { text: bytes.toString("latin1", start, end), end };
+}
+
+function jsonLiteral(text: ByteString, types: string | null, isPortable: boolean): ByteString {
+  const marked = markJson(text, types);
+  const plain = `_utf8mb4${quoteByteString(text)}`;
+  if (!hasJsonMarks(marked)) return plain;
+  const exact = exactJsonSql(marked);
+  // These characters occur only inside strings, where they must not open or close a comment.
+  return isPortable ? `/*!80017 COALESCE(${exact.replaceAll(/[*/]/g, "\\$&")},CAST(*/${plain}/*!80017 AS JSON))*/` : exact;
 }

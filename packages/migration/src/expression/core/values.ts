@@ -2,7 +2,7 @@
  * Values of expressions, with the servers' comparison rules: exact numbers stay exact, text is compared by its collation, dates
  * against text as dates, numbers against text as numbers.
  */
-import { type ColumnDefinition, type ColumnType, decodeText, typeFacts, type Value } from "@skein/mysql";
+import { type ColumnDefinition, type ColumnType, decodeText, typeFacts, type Value, withoutJsonMarks } from "@skein/mysql";
 import { jsonLeaf } from "./json.ts";
 
 /** null is SQL's NULL; bigint is any whole number; number is DOUBLE. */
@@ -80,7 +80,9 @@ export function columnReader(column: ColumnDefinition, localTime: (utc: string) 
     case "members":
       return unlessNull(type.name === "enum" ? (value) => enumMember(type, value) : (value) => setMembers(type, value));
     case "json":
-      return unlessNull((value) => new Text(Buffer.from(String(value), "latin1").toString("utf8"), "utf8mb4_bin", "json"));
+      return unlessNull(
+        (value) => new Text(Buffer.from(withoutJsonMarks(String(value)), "latin1").toString("utf8"), "utf8mb4_bin", "json"),
+      );
     case "geometry":
     case "vector":
     case "xml":

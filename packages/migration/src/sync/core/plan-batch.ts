@@ -28,6 +28,8 @@ export interface Lane {
   readonly statements: readonly ByteString[];
   /** Rows of tables without a key, to be removed before the statements run. */
   readonly removals: readonly RemovalList[];
+  /** The lane in the order of execution. With GTIDs, MySQL refuses a write to MyISAM once the transaction has written to InnoDB. */
+  readonly parts: readonly Pick<Lane, "statements" | "removals">[];
   /** The statements in the form that may run again over a part of itself (safe mode). Made when it is asked for. */
   repeat(): readonly ByteString[];
   /** Source tables whose changes in this lane are right only when they run once; without any the lane may be repeated. */
@@ -112,29 +114,50 @@ class PlannedLane implements Lane {
   readonly onceTables: readonly SourceTable[];
   readonly rowCount: number;
   readonly removals: readonly RemovalList[];
+  readonly parts: readonly PlannedLane[];
   #usual: readonly ByteString[] | null = null;
 
   constructor(work: LaneWork, limits: BatchLimits) {
     this.#work = work;
     this.#limits = limits;
     this.onceTables = sourceTables(work);
-    this.removals = removalLists(work.counted, limits);
+    this.parts = mixesEngines(work) ? [false, true].map((kind) => new PlannedLane(partOf(work, kind), limits)) : [this];
+    this.removals = this.parts.length > 1 ? this.parts.flatMap(({ removals }) => removals) : removalLists(work.counted, limits);
     this.rowCount = work.items.length + work.serial.length + [...work.counted.values()].reduce((sum, { rows }) => sum + rows.size, 0);
   }
 
   get statements(): readonly ByteString[] {
-    this.#usual ??= laneStatements(this.#work, this.#limits, "usual");
+    this.#usual ??= this.parts.flatMap((part) => laneStatements(part.#work, this.#limits, "usual"));
     return this.#usual;
   }
   get stricterTables(): readonly ByteString[] {
-    const { items, serial, counted } = this.#work;
-    const plans = [...items.map(({ entry }) => entry.plan), ...serial.map(({ plan }) => plan), ...counted.keys()];
-    return [...new Set(plans.filter((plan) => plan.hasStricterKey).map(({ target }) => target))];
+    return [...new Set([...plansOf(this.#work)].filter((plan) => plan.hasStricterKey).map(({ target }) => target))];
   }
 
   repeat(): readonly ByteString[] {
-    return laneStatements(this.#work, this.#limits, "repeat");
+    return this.parts.flatMap((part) => laneStatements(part.#work, this.#limits, "repeat"));
   }
+}
+
+function plansOf({ items, serial, counted, passing }: LaneWork): Set<TablePlan> {
+  const plans = new Set(counted.keys());
+  for (const { entry } of items) plans.add(entry.plan);
+  for (const { plan } of [...serial, ...passing]) plans.add(plan);
+  return plans;
+}
+
+function mixesEngines(work: LaneWork): boolean {
+  return new Set([...plansOf(work)].map(({ isTransactional }) => isTransactional)).size > 1;
+}
+
+function partOf({ items, serial, counted, passing }: LaneWork, isTransactional: boolean): LaneWork {
+  const belongs = ({ plan }: { readonly plan: TablePlan }) => plan.isTransactional === isTransactional;
+  return {
+    items: items.filter(({ entry }) => belongs(entry)),
+    serial: serial.filter(belongs),
+    counted: new Map([...counted].filter(([plan]) => belongs({ plan }))),
+    passing: passing.filter(belongs),
+  };
 }
 
 function sourceTables({ items, serial, counted }: LaneWork): SourceTable[] {

@@ -2,11 +2,14 @@
 import {
   type ByteString,
   type ColumnDefinition,
+  exactJsonSql,
+  hasJsonMarks,
   quoteByteString,
   quoteIdentifier,
   type TypeFamily,
   typeFacts,
   type Value,
+  withoutJsonMarks,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
@@ -39,6 +42,8 @@ export interface PlanColumn {
   } | null;
   /** For telling whole rows apart by every byte, in a list of rows; null where only the server can compare. */
   readonly image: ColumnImage | null;
+  /** Its values are marked for `exactJsonSql`. */
+  readonly isExactJson?: boolean;
 }
 
 export interface ColumnImage {
@@ -121,6 +126,30 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
             dropsBlanks: target?.type.name === "char" && source.type.name !== "char",
           },
   };
+}
+
+/** For a JSON column in both servers whose documents may hold values that text cannot carry. */
+export function withExactJson(column: PlanColumn): PlanColumn {
+  const { sqlName, image } = column;
+  return {
+    ...column,
+    isExactJson: true,
+    literal: (value) => (isMarked(value) ? exactJsonSql(String(value)) : column.literal(value)),
+    // A row that was loaded from another tool's dump holds what the text parses to.
+    matches: (value) =>
+      isMarked(value)
+        ? ` = IF(${sqlName} = ${exactJsonSql(String(value))}, ${sqlName}, CAST(${column.literal(value)} AS JSON))`
+        : column.matches(value),
+    image: image && {
+      ...image,
+      literal: (value) => (isMarked(value) ? quoteByteString(withoutJsonMarks(String(value))) : image.literal(value)),
+      selected: (value) => withoutJsonMarks(String(value)),
+    },
+  };
+}
+
+export function isMarked(value: Value): boolean {
+  return typeof value === "string" && hasJsonMarks(value);
 }
 
 /** MariaDB logs UUID, INET4 and INET6 values as bytes. Other families keep them in text columns. */

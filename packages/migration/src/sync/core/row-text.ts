@@ -1,6 +1,6 @@
 /** Rows as parts of statements. */
 import { type ByteString, quoteByteString, type Row, type Value } from "@skein/mysql";
-import type { PlanColumn } from "./plan-column.ts";
+import { isMarked, type PlanColumn } from "./plan-column.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 export function valueOf(column: PlanColumn, row: Row): Value {
@@ -82,14 +82,15 @@ export class LargeValues {
 
   /** Null: the value is not large. */
   stored(column: PlanColumn, value: Value): ByteString | null {
-    if (typeof value !== "string" || value.length < largeBytesMin) return null;
+    if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
     const variable = this.#set(value);
     return column.introducer === "" ? variable : `CONVERT(${variable} USING ${column.introducer.slice(1)})`;
   }
 
   matched(column: PlanColumn, value: Value): ByteString | null {
-    if (typeof value !== "string" || value.length < largeBytesMin) return null;
+    if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
     const variable = this.#set(value);
+    if (column.isExactJson) return ` = CAST(CONVERT(${variable} USING utf8mb4) AS JSON)`;
     const { comparison } = column;
     // A variable's own collation would count as much as the column's.
     if (comparison === null) return ` = ${variable}`;

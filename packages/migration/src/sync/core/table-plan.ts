@@ -14,11 +14,12 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { ignoresSnapshots } from "../../copy/core/row-rules.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { strictMode, takesSameValues } from "../../target/core/strictness.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
-import { type PlanColumn, planColumn } from "./plan-column.ts";
+import { type PlanColumn, planColumn, withExactJson } from "./plan-column.ts";
 
 export interface UniqueKey {
   /** Null: computed by the target from what is not known here, so any change of the row may change it. */
@@ -63,6 +64,7 @@ export interface TablePlan {
   readonly image: (row: Row) => string;
   /** Number of the source's column that the target counts on from (AUTO_INCREMENT); -1 when there is none. */
   readonly counterIndex: number;
+  readonly isTransactional: boolean;
   /** Changes to the target table can be rolled back to a savepoint. */
   readonly hasSavepoints: boolean;
   /** The target takes rows of this table by INSERT only: neither REPLACE nor ON DUPLICATE KEY UPDATE works on it. */
@@ -104,6 +106,8 @@ export function planTable(
   extracted: readonly ExtractedValue[] = [],
   role: ForeignKeyRole = "none",
   dialect: DdlDialect = "mariadb",
+  /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
+  jsonColumns: readonly number[] = [],
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   const columns: PlanColumn[] = [];
@@ -113,7 +117,8 @@ export function planTable(
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
     if (there === undefined && column.generated !== undefined) return;
-    columns.push(planColumn(column, there, index));
+    const planned = planColumn(column, there, index);
+    columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);
   });
   for (const { column, value } of extracted) {
@@ -150,6 +155,9 @@ export function planTable(
       index.parts.every(({ prefixLength }) => prefixLength === undefined),
   );
   const keyColumns = key === undefined ? null : (key.parts as number[]);
+  const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
+  // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
+  const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || (keepsRowStart && uniques.length > 1)));
   return {
     sourceSchema: source.schema,
     sourceTable: source.name,
@@ -161,7 +169,7 @@ export function planTable(
     key: keyColumns,
     cascades: role === "cascades",
     countsRows:
-      keyColumns === null && role === "none" && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
+      keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
     hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
     scansInOrder:
       dialect !== "tidb" &&
@@ -170,7 +178,8 @@ export function planTable(
       !hasPeriodKey &&
       uniques.length === 0,
     image: imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0)),
-    counterIndex: columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1,
+    counterIndex,
+    isTransactional: !ignoresSnapshots(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb",
     plainInserts: hasPeriodKey || keepsRowStart || isSequence,
     hasStricterKey: hasStricterKey(source, target, dialect),
@@ -179,7 +188,7 @@ export function planTable(
     // Only the last state of a sequence counts.
     identity: isSequence
       ? () => 0
-      : keyColumns === null || role !== "none"
+      : keyColumns === null || keepsOrder
         ? null
         : identityOf(keyColumns.map((part) => columns[part] as PlanColumn)),
     uniques: uniques.flatMap((unique) => {

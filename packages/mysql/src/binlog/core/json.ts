@@ -7,6 +7,7 @@
  *
  * Offsets may point anywhere, so a hostile document could describe far more than it holds: depth, nodes and text are limited.
  */
+import { markDouble, typeMark, withoutJsonMarks } from "../../core/exact-json.ts";
 import { decimalBytes, decimalText } from "../../core/numbers.ts";
 import { packedTemporal } from "../../core/temporal.ts";
 import type { ByteString } from "../../core/value.ts";
@@ -19,7 +20,7 @@ const depthMax = 101;
 export type JsonNode =
   | { readonly kind: "object"; readonly members: Map<ByteString, JsonNode> }
   | { readonly kind: "array"; readonly items: JsonNode[] }
-  /** Printed already. */
+  /** Printed, with the marks of `exact-json.ts`. */
   | { readonly kind: "leaf"; readonly text: ByteString };
 
 /** The document in `bytes[start … end)`. An empty one is JSON's null, as the server reads it. */
@@ -28,19 +29,23 @@ export function parseJsonDocument(bytes: Buffer, start: number, end: number): Js
   return new DocumentReader(bytes, end, end - start).node(bytes[start] as number, start + 1, 1);
 }
 
-export function jsonText(bytes: Buffer, start: number, end: number): ByteString {
-  return printJson(parseJsonDocument(bytes, start, end));
+export function jsonText(bytes: Buffer, start: number, end: number, isExact = false): ByteString {
+  return printJson(parseJsonDocument(bytes, start, end), isExact);
 }
 
-export function printJson(node: JsonNode): ByteString {
+export function printJson(node: JsonNode, isExact = false): ByteString {
+  return isExact ? markedText(node) : withoutJsonMarks(markedText(node));
+}
+
+function markedText(node: JsonNode): ByteString {
   switch (node.kind) {
     case "leaf":
       return node.text;
     case "array":
-      return `[${node.items.map(printJson).join(", ")}]`;
+      return `[${node.items.map(markedText).join(", ")}]`;
     case "object": {
       const parts: string[] = [];
-      for (const [key, value] of node.members) parts.push(`${quoted(key)}: ${printJson(value)}`);
+      for (const [key, value] of node.members) parts.push(`${quoted(key)}: ${markedText(value)}`);
       return `{${parts.join(", ")}}`;
     }
   }
@@ -143,7 +148,7 @@ class DocumentReader {
         return `${bytes.readBigUInt64LE(at)}`;
       case 11:
         this.#need(at, 8);
-        return jsonDouble(bytes.readDoubleLE(at));
+        return markDouble(jsonDouble(bytes.readDoubleLE(at)));
       case 12: {
         const [from, length] = this.#variable(at);
         return quoted(bytes.toString("latin1", from, from + length));
@@ -151,7 +156,7 @@ class DocumentReader {
       case 15: {
         this.#need(at, 1);
         const [from, length] = this.#variable(at + 1);
-        return opaqueText(bytes, bytes[at] as number, from, length);
+        return typeMark + opaqueText(bytes, bytes[at] as number, from, length);
       }
       default:
         throw new MalformedBinlogError(`JSON value of type ${type}`);

@@ -86,15 +86,22 @@ interface CompiledColumn {
   readonly members: readonly ByteString[] | null;
   /** Absent from images: computed by whoever reads the table. */
   readonly isGenerated: boolean;
+  readonly isExactJson?: boolean;
 }
 
 /** Throws a coded error when the definition has other columns than the log; hidden ones come last in each row. */
-export function compileRowDecoder(table: TableMap, definition: TableDefinition | null, tools: BinlogTools): RowDecoder {
+export function compileRowDecoder(
+  table: TableMap,
+  definition: TableDefinition | null,
+  tools: BinlogTools,
+  exactJson: readonly number[] = [],
+): RowDecoder {
   if (definition !== null && hiddenColumnCount(table, definition) === null) {
     throw binlogErrors.columnCount([definition.columns.length, table.columns.length]);
   }
   const columns = table.columns.map((column, index) => {
     const compiled = compileColumn(column, definition?.columns[index]);
+    if (exactJson.includes(index)) return { ...compiled, isExactJson: true };
     return isHiddenHash(column, index, definition) ? { ...compiled, isGenerated: true } : compiled;
   });
   const names = table.columns.map(({ name }, index) => definition?.columns[index]?.name ?? name ?? (definition === null ? null : ""));
@@ -256,7 +263,7 @@ class CompiledDecoder implements RowDecoder {
       }
     }
     if (this.#at !== end) throw new MalformedBinlogError("a JSON difference ends too early");
-    return printJson(document);
+    return printJson(document, this.#columns[index]?.isExactJson);
   }
 
   #packedLength(bytes: Buffer): number {
@@ -411,7 +418,7 @@ class CompiledDecoder implements RowDecoder {
         const from = at + column.meta;
         if (from + length > bytes.length) throw new MalformedBinlogError("a JSON document ends too early");
         this.#at = from + length;
-        return jsonText(bytes, from, from + length);
+        return jsonText(bytes, from, from + length, column.isExactJson);
       }
       case step.padded1:
       case step.padded2: {

@@ -114,6 +114,8 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
     }
     default: {
       const text = isHex ? hexText() : value;
+      // Bytes beyond ASCII are not characters: they stay hexadecimal.
+      if (isHex && /[\x80-\xff]/.test(text)) return undefined;
       if (type.name === "char") return text.replace(/ +$/, "");
       return type.name === "binary" ? text.padEnd(type.length ?? 1, "\0") : text;
     }

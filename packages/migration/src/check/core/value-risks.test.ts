@@ -1,0 +1,36 @@
+import { parseCreateTable } from "@skein/mysql";
+import { expect, test } from "vitest";
+import { jsonRisks, valueRisks } from "./value-risks.ts";
+
+function codes(columns: string, isTiDB = false): number[] {
+  const table = parseCreateTable(`CREATE TABLE t (a INT, d DATE, ${columns}) ENGINE=InnoDB CHARSET=utf8mb4`, {
+    flavor: "mysql",
+    schema: "d",
+  });
+  return valueRisks(table, null, isTiDB).map(({ code }) => code);
+}
+
+test.each(["`a` / 3", "week(`d`)", "monthname(`d`)", "date_format(`d`,'%M')", "aes_encrypt(`a`,'k')"])("%s depends on a setting", (sql) => {
+  expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([26104]);
+  expect(codes(`g TEXT AS (${sql})`)).toEqual([]);
+  expect(codes(`g TEXT AS (${sql}), h TEXT AS (\`g\`) STORED`)).toEqual([26104]);
+});
+
+test.each(["concat(`a`,'/')", "week(`d`,3)", "date_format(`d`,'%Y/%m')"])("%s depends on none", (sql) => {
+  expect(codes(`g TEXT AS (${sql}) STORED`)).toEqual([]);
+});
+
+test("a counter may lag in TiDB", () => {
+  const columns = "id INT AUTO_INCREMENT PRIMARY KEY, UNIQUE (a)";
+  expect([codes(columns), codes(columns, true)]).toEqual([[], [26103]]);
+});
+
+test("a default may hide an emoji", () => {
+  expect(codes("v CHAR(1) DEFAULT '?'")).toEqual([26102]);
+});
+
+test("JSON that travels as text is at risk only if the target parses it", () => {
+  const table = (type: string) => parseCreateTable(`CREATE TABLE t (j ${type})`, { flavor: "mysql", schema: "d" });
+  expect(jsonRisks(table("JSON"), null)).toMatchObject([{ code: 26105 }]);
+  expect(jsonRisks(table("JSON"), table("LONGTEXT"))).toEqual([]);
+});
