@@ -15,7 +15,7 @@ const address = "203.0.113.101";
 let hosts: TestHosts;
 beforeAll(async () => {
   hosts = await startTestHosts(1);
-  await hosts.on(address, "echo 'echo Welcome' >/root/.bashrc; mkdir /small; mount -t tmpfs -o size=64k tmpfs /small");
+  await hosts.on(address, "echo 'echo Welcome' >~/.bashrc; mkdir /small; mount -t tmpfs -o size=64k tmpfs /small");
 });
 afterAll(() => hosts?.[Symbol.asyncDispose]());
 
@@ -80,7 +80,7 @@ describe.each(["builtin", "system"] as const)("%s over SSH", (client) => {
     const file = join(hosts.folder, client, "id_rsa");
     const line = await provideClusterKey(hosts.world, file);
     expect(await provideClusterKey(hosts.world, file)).toBe(line);
-    await hosts.on(address, `echo ${line} >>/root/.ssh/authorized_keys`);
+    await hosts.on(address, `echo ${line} >>~/.ssh/authorized_keys`);
     expect(await mustRun(open(client, { credential: { kind: "key", file } }), "id -un")).toBe("root\n");
     await hosts.world.processes.run("ssh-keygen", ["-p", "-a", "1", "-N", "open sesame", "-f", file]);
     const unlock = (answer: string) =>
@@ -120,7 +120,7 @@ test("the host ends scripts that timed out", async () => {
 });
 
 test("a test host keeps its files across a crash", async () => {
-  await hosts.on(address, "echo kept >/root/note; touch /run/note");
+  await hosts.on(address, "echo kept >~/note; touch /run/note");
   await hosts.crash(address);
   await hosts.boot(address);
   expect(await mustRun(open("builtin"), "[ ! -e /run/note ] && cat note")).toBe("kept\n");

@@ -168,7 +168,9 @@ export function usageText(path: readonly CommandShape[]): string {
       parts.push(`  ${nameOf(each).padEnd(width)} ${each.about}`);
   }
   parts.push("", "Flags:", ...flagLines([...(command.flags ?? []), ...(command.persistentFlags ?? []), helpFlag(nameOf(command))]));
-  const inherited = above.flatMap((each) => each.persistentFlags ?? []);
+  const inherited = above
+    .flatMap((each) => each.persistentFlags ?? [])
+    .filter((flag) => !command.flags?.some((own) => own.name === flag.name));
   if (inherited.length > 0) parts.push("", "Global Flags:", ...flagLines(inherited));
   if (below.length > 0) parts.push("", `Use "${name} [command] --help" for more information about a command.`);
   return `${parts.join("\n")}\n`;

@@ -1,6 +1,12 @@
+import { auditCommand } from "./audit.ts";
+import { checkCommand } from "./check/check.ts";
 import type { Command } from "./command.ts";
 import { deployCommand } from "./deploy.ts";
+import { displayCommand } from "./display/display.ts";
+import { execCommand } from "./exec.ts";
+import { listCommand } from "./list.ts";
 import { patchCommand } from "./patch.ts";
+import { pullCommand, pushCommand } from "./push-pull.ts";
 import { reloadCommand } from "./reload.ts";
 import { destroyCommand, pruneCommand, scaleInCommand } from "./removal.ts";
 import { replayCommand, resumeCommand, rollbackCommand } from "./resume.ts";
@@ -22,6 +28,13 @@ export const commandList: readonly Command[] = [
   restartCommand,
   enableCommand,
   disableCommand,
+  listCommand,
+  displayCommand,
+  checkCommand,
+  execCommand,
+  pushCommand,
+  pullCommand,
+  auditCommand,
   resumeCommand,
   rollbackCommand,
   replayCommand,

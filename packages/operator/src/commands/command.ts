@@ -36,6 +36,8 @@ export interface Context {
   readonly identity: string;
   readonly args: readonly string[];
   readonly flags: Flags;
+  /** The audit entry of this command. */
+  readonly auditId: string;
   readonly isDryRun: boolean;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;

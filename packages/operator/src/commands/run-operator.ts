@@ -98,6 +98,7 @@ async function createContext(
   return {
     ...basics,
     ...createAccess(basics, isDryRun && !(await clusters.names()).includes(args[0] ?? ""), resources),
+    auditId: audit.id,
     identity: await identityOf(world, invocation),
     cluster: () => clusters.load(args[0] ?? ""),
     lock: async (name) => {

@@ -18,7 +18,7 @@ export const hostErrors = {
   hostKeyChanged: error(
     80203,
     (host: string) => `the SSH host key of ${host} has changed; another machine may be using its address`,
-    "If the host was reinstalled, remove its line from the cluster's ssh/known_hosts.",
+    "If the host was reinstalled, remove its old key with the `ssh-keygen -R` command that the error shows.",
   ),
   noCredential: error(80204, () => "no SSH key in ~/.ssh and no SSH agent", "Name a private key with -i, or use -p to enter a password."),
   badKey: error(80205, (file: string) => `cannot use the SSH key ${file}`, "Use a readable private key in OpenSSH or PEM format."),
@@ -87,5 +87,25 @@ export const hostErrors = {
     80233,
     (file: string) => `cannot write the audit log ${file}`,
     "Check that the folder is writable and that its disk has space.",
+  ),
+  failedOnHosts: error(
+    80240,
+    (what: string, hosts: string) => `${what} failed on ${hosts}`,
+    "The output above has the reasons. Use -N to repeat the command on these hosts only.",
+  ),
+  unknownField: error(
+    80241,
+    (field: string, instance: string, known: string) => `${instance} has no template field ${field}; its fields are ${known}`,
+    'Write {{"{{"}} for literal braces.',
+  ),
+  sameDestination: error(
+    80242,
+    (path: string) => `several sources would be copied to ${path}`,
+    "Select one instance with -N, or put {{.Host}} and {{.Port}} in the destination.",
+  ),
+  checksFailed: error(
+    80243,
+    (count: number) => `${count} of the checks failed`,
+    "Fix the rows marked Fail and check again. Rows marked Warn do not prevent a deployment.",
   ),
 } as const;

@@ -21,6 +21,8 @@ export interface RunOptions {
 
 export interface TransferOptions extends RunOptions {
   readonly mode?: number;
+  /** For downloads only. */
+  readonly compress?: boolean;
   readonly bytesPerSecondMax?: number | undefined;
 }
 

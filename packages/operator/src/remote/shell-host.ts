@@ -56,8 +56,8 @@ export class ShellHost implements Host, AsyncDisposable {
     using deadline = this.#deadline(options);
     const startMs = clock.monotonicMs();
     const progress = async (doneBytes: number) => {
-      deadline.restart();
       const aheadMs = (doneBytes / (options.bytesPerSecondMax ?? Number.POSITIVE_INFINITY)) * 1000 - (clock.monotonicMs() - startMs);
+      deadline.restart(Math.max(0, aheadMs));
       if (aheadMs > 0) await clock.sleep(aheadMs, deadline.signal);
     };
     const run = async (script: string, streams: Streams) => {
@@ -65,7 +65,7 @@ export class ShellHost implements Host, AsyncDisposable {
       if (code !== 0) throw new Error(stderr.trim());
     };
     try {
-      await copy(this.#world, { localPath, remotePath, mode: options.mode, run, progress });
+      await copy(this.#world, { ...options, localPath, remotePath, run, progress });
     } catch (error) {
       if (isCodedError(error) || options.signal?.aborted) throw error;
       const remote = `${remotePath} on ${this.label}`;
@@ -111,9 +111,9 @@ export class ShellHost implements Host, AsyncDisposable {
 
   #deadline({ timeoutMs = this.#timeoutMs, signal }: RunOptions) {
     const own = new AbortController();
-    const start = () =>
+    const start = (pauseMs = 0) =>
       this.#world.clock.timer(
-        Math.min(timeoutMs, 2 ** 31 - 1),
+        Math.min(pauseMs + timeoutMs, 2 ** 31 - 1),
         () => own.abort(hostErrors.timedOut([this.label, String(timeoutMs / 1000)])),
         {
           keepAlive: true,
@@ -122,10 +122,10 @@ export class ShellHost implements Host, AsyncDisposable {
     let timer = start();
     return {
       signal: AbortSignal.any([own.signal, this.#closing.signal, ...(signal === undefined ? [] : [signal])]),
-      restart: () => {
+      restart: (pauseMs: number) => {
         own.signal.throwIfAborted();
         timer.cancel();
-        timer = start();
+        timer = start(pauseMs);
       },
       [Symbol.dispose]: () => {
         timer.cancel();

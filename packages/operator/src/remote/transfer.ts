@@ -1,5 +1,7 @@
 /** Files travel through the shell, so a host needs neither scp nor sftp. */
 import { dirname } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
 import type { World } from "@skein/base";
 import type { Streams } from "./exchange.ts";
 import { quote } from "./quote.ts";
@@ -7,7 +9,8 @@ import { quote } from "./quote.ts";
 export interface Transfer {
   readonly localPath: string;
   readonly remotePath: string;
-  readonly mode: number | undefined;
+  readonly mode?: number;
+  readonly compress?: boolean;
   /** Throws if the script fails. */
   readonly run: (script: string, streams: Streams) => Promise<void>;
   /** Waited for after each part, with the total so far. */
@@ -37,7 +40,7 @@ mv -fT -- "$part" ${quote(remotePath)}`;
   await run(script, { input: parts() });
 }
 
-export async function receiveFile(world: World, { localPath, remotePath, mode = 0o600, run, progress }: Transfer): Promise<void> {
+export async function receiveFile(world: World, { localPath, remotePath, mode = 0o600, compress, run, progress }: Transfer): Promise<void> {
   await world.disk.makeFolder(dirname(localPath));
   const partial = `${localPath}.${Buffer.from(world.random.bytes(4)).toString("hex")}.part`;
   try {
@@ -50,7 +53,10 @@ export async function receiveFile(world: World, { localPath, remotePath, mode = 
         await progress(offset);
       }
     };
-    await run(`cat -- ${quote(remotePath)}`, { output });
+    // gzip ends its output properly even if cat fails, so that cat's message is the one reported.
+    if (compress)
+      await run(`set -o pipefail; cat -- ${quote(remotePath)} | gzip -1`, { output: (parts) => pipeline(parts, createGunzip(), output) });
+    else await run(`cat -- ${quote(remotePath)}`, { output });
     await file.sync();
     await world.disk.rename(partial, localPath);
   } finally {

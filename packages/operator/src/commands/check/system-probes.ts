@@ -1,0 +1,81 @@
+/** Checks of a host's hardware and operating system. */
+import { quote } from "../../remote/quote.ts";
+import { type Finding, fail, type Probe, pass, warn } from "./finding.ts";
+
+const coresMin = 16;
+/** What the kernel leaves of 32 GiB. */
+const memoryGibMin = 30;
+const hugePages = "/sys/kernel/mm/transparent_hugepage/enabled";
+const governors = "/sys/devices/system/cpu/cpu*/cpufreq/scaling_governor";
+
+export function systemProbes(enforced: { readonly cpu: boolean; readonly memory: boolean }): Probe[] {
+  return [
+    probe('. /etc/os-release; echo "$PRETTY_NAME, $(uname -m)"', (system) =>
+      /(x86_64|aarch64)$/.test(system) ? pass("os-version", `OS is ${system}`) : fail("os-version", `${system} is not x86_64 or aarch64`),
+    ),
+    probe("[ -d /run/systemd/system ] && systemctl --version | head -n 1", (version) =>
+      version === "" ? fail("service", "systemd is not running") : pass("service", version),
+    ),
+    probe("nproc", (cores) =>
+      enforced.cpu && Number(cores) < coresMin
+        ? fail("cpu-cores", `${cores} cores; ${coresMin} are recommended`)
+        : pass("cpu-cores", `${cores} cores`),
+    ),
+    probe("grep MemTotal /proc/meminfo | tr -dc 0-9", (kib) => {
+      const gib = Number(kib) / 2 ** 20;
+      const size = `${gib.toFixed(1)} GiB`;
+      return enforced.memory && gib < memoryGibMin ? fail("memory", `${size}; 32 GiB are recommended`) : pass("memory", size);
+    }),
+    probe("tail -n +2 /proc/swaps", (areas) =>
+      areas === "" ? pass("swap", "swap is off") : warn("swap", "swap is on; a server that is swapped out misses heartbeats"),
+    ),
+    probe(`cat ${governors} | grep -v -m 1 performance`, (governor) =>
+      governor === ""
+        ? pass("cpu-governor", "no power-saving governor")
+        : {
+            ...warn("cpu-governor", `the governor is ${governor}; use performance`),
+            fix: writeAtBoot("governor", governors, "performance"),
+          },
+    ),
+    probe(`cat ${hugePages}`, (modes) =>
+      modes.includes("[always]")
+        ? { ...warn("thp", "transparent huge pages cause latency spikes; turn them off"), fix: writeAtBoot("thp", hugePages, "never") }
+        : pass("thp", "transparent huge pages are not forced"),
+    ),
+    probe("cat /sys/fs/selinux/enforce", (enforcing) =>
+      enforcing === "1"
+        ? warn("selinux", "SELinux is enforcing; its policy must let systemd run the deployed programs")
+        : pass("selinux", "SELinux is not enforcing"),
+    ),
+    sysctl("fs.file-max", "at least", 1_000_000),
+    sysctl("net.core.somaxconn", "at least", 32_768),
+    sysctl("vm.swappiness", "at most", 0),
+    sysctl("vm.overcommit_memory", "at most", 1),
+  ];
+}
+
+/** The host read its clock between `sentMs` and `receivedMs`, so only a time outside that span proves an offset. */
+export function judgeClock(hostMs: number, sentMs: number, receivedMs: number): Finding {
+  const offsetMs = Math.max(hostMs - receivedMs, sentMs - hostMs);
+  return offsetMs > 500
+    ? warn("ntp", `the clock is ${(offsetMs / 1000).toFixed(1)} s ${hostMs > sentMs ? "ahead of" : "behind"} this machine's`)
+    : pass("ntp", "the clock agrees with this machine's");
+}
+
+function probe(script: string, judge: (output: string) => Finding): Probe {
+  return { script, judge: (output) => [judge(output)] };
+}
+
+function sysctl(key: string, bound: "at least" | "at most", wanted: number): Probe {
+  const file = `/proc/sys/${key.replaceAll(".", "/")}`;
+  return probe(`cat ${file}`, (value) => {
+    if (value === "") return warn("sysctl", `cannot read ${key}`);
+    if (bound === "at least" ? Number(value) >= wanted : Number(value) <= wanted) return pass("sysctl", `${key} = ${value}`);
+    const fix = `echo ${wanted} >${file} && echo '${key} = ${wanted}' >/etc/sysctl.d/99-tiup-${key}.conf`;
+    return { ...warn("sysctl", `${key} = ${value}; should be ${bound} ${wanted}`), fix };
+  });
+}
+
+function writeAtBoot(name: string, files: string, value: string): string {
+  return `echo ${value} | tee ${files} && echo ${quote(`w ${files} - - - - ${value}`)} >/etc/tmpfiles.d/tiup-${name}.conf`;
+}
