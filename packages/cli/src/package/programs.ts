@@ -1,2 +1,2 @@
 /** The programs of an installation. Each starts at `bin/<name>.ts`. */
-export const programs: readonly string[] = ["dm-master", "dm-worker", "dmctl", "pd-server", "tikv-server", "pd-ctl", "skein"];
+export const programs: readonly string[] = ["dm-master", "dm-worker", "dmctl", "pd-server", "tikv-server", "pd-ctl", "tiup", "skein"];

@@ -5,6 +5,7 @@ import { tiupErrors } from "../errors/tiup-errors.ts";
 import { lockFile } from "../home/file-lock.ts";
 import { checkName, exists, listIfPresent, sha256Of, writeText, writeVerified } from "../home/files.ts";
 import { isVersion, selectVersion } from "../home/version.ts";
+import { isRemote, withoutPassword } from "./core/address.ts";
 import {
   currentFile,
   type Kind,
@@ -17,7 +18,7 @@ import {
   roles,
 } from "./core/manifests.ts";
 import { generateKey, type Key, readPrivateKeys, signersOf, signManifest, writeKey } from "./keys.ts";
-import { fetchText, isRemote, withoutPassword } from "./source.ts";
+import { fetchText } from "./source.ts";
 
 /** Nothing re-signs a mirror in a folder, so a short lifetime would only make it fail when it is needed. */
 const lifetimeMs = 50 * 365 * 86_400_000;
@@ -35,7 +36,6 @@ export interface Publication extends Omit<Release, "url" | "released"> {
 export interface MirrorEditor {
   /** The private keys in the mirror's own `keys/`. */
   readonly keys: readonly Key[];
-  has(component: string): boolean;
   grant(id: string, name: string, key: Key): void;
   /** Adds an owner whose key is kept in the mirror, unless it exists. */
   ensureOwner(id: string): Promise<void>;
@@ -115,7 +115,7 @@ class Editor implements MirrorEditor {
     this.#manifests = manifests;
   }
 
-  has(component: string): boolean {
+  #has(component: string): boolean {
     return Object.hasOwn(this.#manifests.index.components, component);
   }
 
@@ -144,7 +144,7 @@ class Editor implements MirrorEditor {
     if (existing?.hashes.sha256 === sha256 && existing.entry === entry) return;
     if (existing !== undefined) throw tiupErrors.versionExists([component, version, platform]);
 
-    if (!this.has(component))
+    if (!this.#has(component))
       this.#manifests.index.components[component] = {
         owner: this.#ownerWith(keys) ?? "",
         url: `/${component}.json`,
@@ -184,7 +184,7 @@ class Editor implements MirrorEditor {
   async #component(id: string): Promise<Manifest<"component">> {
     const manifest =
       this.#components.get(id) ??
-      (this.has(id)
+      (this.#has(id)
         ? await read(this.#world, this.#folder, "component", currentFile(this.#manifests.snapshot, id).file)
         : { ...unwritten("component"), id, description: "", platforms: {} });
     this.#components.set(id, manifest);

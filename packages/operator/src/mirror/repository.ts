@@ -5,6 +5,7 @@ import { tiupErrors } from "../errors/tiup-errors.ts";
 import { checkName, checksumOf, exists, readIfPresent, sha256Of, writeText, writeVerified } from "../home/files.ts";
 import { type Environment, homeFolder } from "../home/home.ts";
 import { selectVersion } from "../home/version.ts";
+import { withoutPassword } from "./core/address.ts";
 import {
   anyPlatform,
   currentFile,
@@ -18,7 +19,7 @@ import {
   type Signers,
 } from "./core/manifests.ts";
 import { isSignedBy } from "./keys.ts";
-import { fetchChunks, fetchText, withoutPassword } from "./source.ts";
+import { fetchChunks, fetchText } from "./source.ts";
 import { manifestFolder, mirrorAddress, parseRoot, trustedRoot } from "./trust.ts";
 
 export type { Release };

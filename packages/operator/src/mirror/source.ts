@@ -3,15 +3,12 @@ import { join, resolve } from "node:path";
 import type { World } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { readChunks } from "../home/files.ts";
+import { isRemote, withoutPassword } from "./core/address.ts";
 
 const silenceMsMax = 30_000;
 const manifestBytesMax = 32 * 1024 * 1024;
 
-export const isRemote = (address: string): boolean => /^https?:\/\//i.test(address);
-
 export const normalizeAddress = (address: string): string => (isRemote(address) ? address.replace(/\/+$/, "") : resolve(address));
-
-export const withoutPassword = (text: string): string => text.replace(/(:\/\/[^/:]*):[^/]*@/, "$1:******@");
 
 export async function* fetchChunks(world: World, address: string, file: string, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
   try {

@@ -4,9 +4,10 @@ import { type Disk, parseToml, stringifyToml, type World } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { readIfPresent, writeText } from "../home/files.ts";
 import { type Environment, homeFolder } from "../home/home.ts";
+import { isRemote, withoutPassword } from "./core/address.ts";
 import { type Manifest, parseEnvelope } from "./core/manifests.ts";
 import { isSignedBy } from "./keys.ts";
-import { fetchText, isRemote, normalizeAddress, withoutPassword } from "./source.ts";
+import { fetchText, normalizeAddress } from "./source.ts";
 
 const configFile = (home: string) => join(home, "tiup.toml");
 const rootFile = (home: string) => join(home, "bin/root.json");

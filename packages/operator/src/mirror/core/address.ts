@@ -1,0 +1,3 @@
+export const isRemote = (address: string): boolean => /^https?:\/\//i.test(address);
+
+export const withoutPassword = (text: string): string => text.replace(/(:\/\/[^/:]*):[^/]*@/, "$1:******@");
