@@ -44,6 +44,7 @@ export const layers: Readonly<Record<string, Layer>> = {
 
 /** Entries of packages besides their index: what a user needs without the whole package. Their `package.json` exports them. */
 export const entries: Readonly<Record<string, readonly string[]>> = {
+  cli: ["testing"],
   mysql: ["testing"],
   placement: ["client", "testing", "wire"],
   store: ["testing", "wire"],

@@ -1,3 +1,4 @@
+export { tiupErrors } from "./errors/tiup-errors.ts";
 export { lockFile } from "./home/file-lock.ts";
 export { sha256Of } from "./home/files.ts";
 export { isVersion } from "./home/version.ts";

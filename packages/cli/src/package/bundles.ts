@@ -10,6 +10,7 @@ const jqCode = "jq.wasm";
 const jqFolder = "node_modules/jq-web/";
 
 export interface Bundles {
+  readonly folder: string;
   /** The files that a program needs, by its name: its own, and those that it shares with others. */
   readonly filesOf: ReadonlyMap<string, readonly string[]>;
 }
@@ -51,6 +52,7 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     outExtension: { ".js": ".mjs" },
     chunkNames: "shared-[hash]",
     splitting: true,
+    external: ["cpu-features", "*/sshcrypto.node"], // optional native parts of ssh2, which works without them
     target: "node24",
     banner: { js: commonJsGlobals },
   });
@@ -68,7 +70,7 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     }
     return seen;
   };
-  return { filesOf: new Map(programs.map((name) => [name, [...filesFrom(`${name}.mjs`)].sort()])) };
+  return { folder, filesOf: new Map(programs.map((name) => [name, [...filesFrom(`${name}.mjs`)].sort()])) };
 }
 
 /** The licences of the libraries that these files belong to. */

@@ -27,8 +27,18 @@ import { requireInstalled } from "./install.ts";
 import { runComponent, runPlayground } from "./run-component.ts";
 import { note, print, type Session } from "./session.ts";
 
+/** Loaded on demand: `tiup dmctl` should not wait for SSH and certificate libraries. */
+const operator =
+  (kind: "dm" | "cluster") =>
+  async (session: Session, { args }: Invocation) =>
+    (await import("../commands/run-operator.ts")).runOperator(kind, args, session);
+
 /** These need no installation, so a cluster can be managed while the mirror is down. With `:version`, the mirror's package runs. */
-const builtIn = new Map<string, (session: Session, invocation: Invocation) => Promise<number>>([["playground", runPlayground]]);
+const builtIn = new Map<string, (session: Session, invocation: Invocation) => Promise<number>>([
+  ["dm", operator("dm")],
+  ["cluster", operator("cluster")],
+  ["playground", runPlayground],
+]);
 
 const about = `Installs and runs Skein's components.
 

@@ -28,7 +28,7 @@ export async function appendHistory(disk: Disk, home: string, entry: HistoryEntr
   await disk.makeFolder(historyFolder(home));
   const last = (await fileNumbers(disk, home)).at(-1) ?? 0;
   const isFull = ((await disk.stat(fileOf(home, last)))?.sizeBytes ?? 0) > fileBytesMax;
-  logFile(fileOf(home, isFull ? last + 1 : last), {}).write(`${JSON.stringify(entry)}\n`);
+  logFile(fileOf(home, isFull ? last + 1 : last)).write(`${JSON.stringify(entry)}\n`);
 }
 
 /** The last `countMax` entries, oldest first. */

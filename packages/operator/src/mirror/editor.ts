@@ -36,6 +36,7 @@ export interface Publication extends Omit<Release, "url" | "released"> {
 export interface MirrorEditor {
   /** The private keys in the mirror's own `keys/`. */
   readonly keys: readonly Key[];
+  hasRelease(component: string, version: string, platform: string): Promise<boolean>;
   grant(id: string, name: string, key: Key): void;
   /** Adds an owner whose key is kept in the mirror, unless it exists. */
   ensureOwner(id: string): Promise<void>;
@@ -115,8 +116,8 @@ class Editor implements MirrorEditor {
     this.#manifests = manifests;
   }
 
-  #has(component: string): boolean {
-    return Object.hasOwn(this.#manifests.index.components, component);
+  async hasRelease(component: string, version: string, platform: string): Promise<boolean> {
+    return (await this.#component(component)).platforms[platform]?.[version] !== undefined;
   }
 
   grant(id: string, name: string, key: Key): void {
@@ -175,6 +176,10 @@ class Editor implements MirrorEditor {
     this.#manifests.timestamp.meta["/snapshot.json"] = { hashes: { sha256: sha256Of(snapshot) }, length: Buffer.byteLength(snapshot) };
     this.#staged.set("snapshot.json", snapshot).set("timestamp.json", this.#sign("timestamp"));
     for (const [file, text] of this.#staged) await writeText(this.#world.disk, join(this.#folder, file), text);
+  }
+
+  #has(component: string): boolean {
+    return Object.hasOwn(this.#manifests.index.components, component);
   }
 
   #ownerWith(keys: readonly Key[]): string | undefined {

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
-import { copyEngine } from "../archive.ts";
 import { makeBundles } from "../bundles.ts";
+import { engineFolder } from "../installation.ts";
 import { mustRun } from "../must-run.ts";
 import { makeClientBundle } from "./client-bundle.ts";
 
@@ -16,10 +16,10 @@ const makeTypes = async () => {
 };
 
 await world.disk.remove(lib, { recursive: true });
-await world.disk.makeFolder(lib, { mode: 0o777 });
+await world.disk.makeFolder(join(lib, "prebuilds"), { mode: 0o777 });
 await Promise.all([
   makeBundles(world, lib),
   makeClientBundle(world, lib),
   makeTypes(),
-  copyEngine(world, lib, ["linux-x64", "linux-arm64", "darwin-x64+arm64"]),
+  mustRun(world, "cp", ["-rL", "linux-x64", "linux-arm64", "darwin-x64+arm64", join(lib, "prebuilds")], { cwd: engineFolder }),
 ]);
