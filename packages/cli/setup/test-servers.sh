@@ -16,6 +16,11 @@ install_test_server() {
       ;;
     mariadb-11) unpack "$1" from_debian trixie mariadb-server-core ;;
     mysql-8) unpack "$1" from_conda_forge mysql-server=8.0.33 ;;
+    # The root file system of the operator's test hosts; tests/operator/hosts/configure.sh replaces the packages' own scripts.
+    host-image)
+      unpack "$1" from_debian bookworm \
+        '?or(?essential,?name("^(systemd|systemd-sysv|systemd-container|libpam-systemd|dbus|openssh-server|sudo|iproute2|procps|mawk)$"))'
+      ;;
   esac
 }
 
