@@ -9,6 +9,7 @@
 import { causeText, freePort, type TlsFiles, type World } from "@skein/base";
 import { metastoreErrors } from "./errors.ts";
 import { type EtcdCluster, initialClusterOf, openEtcdCluster } from "./etcd/etcd-cluster.ts";
+import type { EtcdConnectionOptions } from "./etcd/etcd-connection.ts";
 import { type EtcdMember, startEtcdMember } from "./etcd/etcd-member.ts";
 import type { Metastore } from "./metastore.ts";
 import { openMetastore } from "./open-metastore.ts";
@@ -115,12 +116,20 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
   const etcd = { endpoints, ...(tls === null ? {} : { tls: { ...tls.files, serverName } }) };
   try {
     await member.waitHealthy({ timeoutMs: startTimeoutMs, ...(options.signal === undefined ? {} : { signal: options.signal }) });
+    if (hasData && names.length === 1) await refreshPeerUrls(world, etcd, options.advertisePeerUrls);
     const store = await openMetastore(world, { kind: "etcd", ...etcd, operationsMax, requestBytesMax });
     return memberStore(store, openEtcdCluster(world, etcd), member);
   } catch (error) {
     await member.stop();
     throw options.errors.startFailed(error);
   }
+}
+
+/** etcd keeps the peer URLs of its first start. After a switch to or from TLS, nobody could join a single member under those. */
+async function refreshPeerUrls(world: World, etcd: EtcdConnectionOptions, peerUrls: readonly string[]): Promise<void> {
+  using cluster = openEtcdCluster(world, etcd);
+  const [only, second] = await cluster.members();
+  if (only !== undefined && second === undefined && only.peerUrls.join() !== peerUrls.join()) await cluster.setPeerUrls(only.id, peerUrls);
 }
 
 function memberStore(store: Metastore, cluster: EtcdCluster | null, member: EtcdMember | null): MemberStore {

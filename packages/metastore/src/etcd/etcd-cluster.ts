@@ -18,6 +18,7 @@ export interface EtcdCluster extends Disposable {
   /** Throws `refused` (for example when the cluster would lose its majority) and `outcomeUnknown`. */
   addMember(peerUrls: readonly string[]): Promise<{ readonly added: ClusterMember; readonly members: readonly ClusterMember[] }>;
   removeMember(id: bigint): Promise<void>;
+  setPeerUrls(id: bigint, peerUrls: readonly string[]): Promise<void>;
   close(): void;
 }
 
@@ -35,6 +36,9 @@ export function openEtcdCluster(world: World, options: EtcdConnectionOptions): E
     },
     removeMember: async (id) => {
       await connection.call({ service: clusterService, method: "MemberRemove", isRepeatable: false }, { ID: id.toString() });
+    },
+    setPeerUrls: async (id, peerURLs) => {
+      await connection.call({ service: clusterService, method: "MemberUpdate", isRepeatable: true }, { ID: id.toString(), peerURLs });
     },
     close,
     [Symbol.dispose]: close,

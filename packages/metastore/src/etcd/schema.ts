@@ -68,6 +68,8 @@ message MemberAddRequest { repeated string peerURLs = 1; bool isLearner = 2; }
 message MemberAddResponse { ResponseHeader header = 1; Member member = 2; repeated Member members = 3; }
 message MemberRemoveRequest { uint64 ID = 1; }
 message MemberRemoveResponse { ResponseHeader header = 1; repeated Member members = 2; }
+message MemberUpdateRequest { uint64 ID = 1; repeated string peerURLs = 2; }
+message MemberUpdateResponse { ResponseHeader header = 1; repeated Member members = 2; }
 message MemberListRequest { bool linearizable = 1; }
 message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
 message StatusRequest {}
@@ -94,6 +96,7 @@ service Lease {
 service Cluster {
   rpc MemberAdd (MemberAddRequest) returns (MemberAddResponse);
   rpc MemberRemove (MemberRemoveRequest) returns (MemberRemoveResponse);
+  rpc MemberUpdate (MemberUpdateRequest) returns (MemberUpdateResponse);
   rpc MemberList (MemberListRequest) returns (MemberListResponse);
 }
 service Maintenance { rpc Status (StatusRequest) returns (StatusResponse); }

@@ -31,6 +31,8 @@ export interface Deployment extends InstallOptions {
   readonly name: string;
   readonly version: string;
   readonly topology: Topology;
+  /** They run before the installation. */
+  readonly firstStages?: readonly Stage[];
   /** They run after the installation, before the cluster is saved. */
   readonly extraStages?: readonly Stage[];
 }
@@ -50,7 +52,8 @@ export async function deploy(context: Context, deployment: Deployment): Promise<
   const topology = { ...deployment.topology, global: { ...global, ssh_type } };
   const draft = { name, folder: context.clusters.folderOf(name), meta: { user: global.user, version, topology } };
   const installation = await prepareInstallation(context, draft, instancesOf(topology), deployment);
-  await carryOutReversibly(context, { ...draft, meta: installation.meta }, planDeploy(installation, deployment.extraStages), {
+  const plan = [...(deployment.firstStages ?? []), ...planDeploy(installation, deployment.extraStages)];
+  await carryOutReversibly(context, { ...draft, meta: installation.meta }, plan, {
     account,
     success: `Deployed cluster \`${name}\` successfully; start it with \`tiup ${context.kind} start ${name}\``,
   });

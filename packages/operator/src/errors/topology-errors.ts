@@ -51,4 +51,34 @@ export const topologyErrors = {
     message: (folder: string) => `the certificate authority in ${folder} cannot be used`,
     workaround: "Restore ca.crt and its RSA key ca.pem from a backup.",
   }),
+  ansible: define({
+    ...operator,
+    code: 80108,
+    message: (place: string, problem: string) => `cannot import from DM-Ansible: ${place}: ${problem}`,
+    workaround: "Check --dir and --inventory, and that the inventory describes the cluster as it is deployed.",
+  }),
+  editor: define({
+    ...operator,
+    code: 80109,
+    message: (editor: string, status: string) => `the editor \`${editor}\` failed with ${status}; nothing was changed`,
+    workaround: "Set EDITOR to an installed editor, or use --topology-file.",
+  }),
+  backup: define({
+    ...operator,
+    code: 80110,
+    message: (file: string, problem: string) => `cannot restore from ${file}: ${problem}`,
+    workaround: "Use a file that `meta backup` wrote for this kind of cluster.",
+  }),
+  nameTaken: define({
+    ...operator,
+    code: 80111,
+    message: (name: string, folder: string) => `the name ${name} is taken: ${folder} exists`,
+    workaround: "Choose another name.",
+  }),
+  severalPds: define({
+    ...operator,
+    code: 80112,
+    message: (count: string) => `TLS can be switched only with one placement driver, and the cluster has ${count}`,
+    workaround: "Scale in to one placement driver, switch TLS, then scale out again.",
+  }),
 } as const;

@@ -5,7 +5,7 @@ import type { Instance } from "../topology/types.ts";
 import { flags, generatedNotice, type Launch, listenAddress, type Scene, textOf } from "./scene.ts";
 
 const silentRouting = { route: { receiver: "blackhole", group_by: ["env", "alertname", "instance"] }, receivers: [{ name: "blackhole" }] };
-const probes = { modules: { tcp_connect: { prober: "tcp" }, http_2xx: { prober: "http" }, icmp: { prober: "icmp" } } };
+const probes = formatYaml({ modules: { tcp_connect: { prober: "tcp" }, http_2xx: { prober: "http" }, icmp: { prober: "icmp" } } });
 
 export function launchAlertmanager(scene: Scene, instance: Instance): Launch {
   const gossipAddress = ({ host, spec }: Instance) => addressOf(host, spec.cluster_port as number);
@@ -29,6 +29,6 @@ export function launchNodeExporter(scene: Scene, instance: Instance): Launch {
 export function launchBlackboxExporter(scene: Scene, instance: Instance): Launch {
   return {
     args: flags({ "web.listen-address": listenAddress(scene, instance), "config.file": "conf/blackbox.yml" }),
-    files: { "conf/blackbox.yml": generatedNotice + formatYaml(probes) },
+    files: { "conf/blackbox.yml": generatedNotice + probes },
   };
 }

@@ -14,9 +14,12 @@ export interface Violation {
   readonly message: string;
 }
 
-/** `destroy` and `clean` delete what is in an instance's directories. */
-const systemDirectory =
-  /^\/(bin|boot|dev|etc|home|lib|lib64|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr(\/(bin|lib|local))?|var(\/(lib|log|tmp))?)?$/;
+/** No instance may own one of these, because `destroy` and `clean` delete what is in its directories. */
+export function isSystemDirectory(path: string): boolean {
+  return /^\/(|bin|boot|dev|etc|home|lib|lib64|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr(\/(bin|lib|local))?|var(\/(lib|log|tmp))?)$/.test(
+    path,
+  );
+}
 
 const locationLabels = "replication.location-labels";
 const dependencies: Partial<Record<Role, "pd" | "prometheus">> = { tikv: "pd", tidb: "pd", grafana: "prometheus" };
@@ -71,7 +74,7 @@ function* claimViolations(topology: Topology): Iterable<Violation> {
     for (const [index, claim] of claims.entries()) {
       const { instance, key, value } = claim;
       const other = claims.find((earlier, at) => at < index && (excludes(earlier, claim) || excludes(claim, earlier)));
-      if (value === homeOf(topology.global.user) || systemDirectory.test(String(value)))
+      if (value === homeOf(topology.global.user) || isSystemDirectory(String(value)))
         yield { instance, key, message: `${value} holds other files, and destroy would delete them; use a directory below it` };
       else if (other !== undefined) yield { instance, key, message: `${value} conflicts with ${describeClaim(other)}` };
     }
