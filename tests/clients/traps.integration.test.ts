@@ -392,7 +392,7 @@ describe("requests", () => {
       expect([lock.errors, lock.min_commit_ts > later]).toEqual([[], true]);
       await toStore.request(kv.KvCommit, { context, keys: [key], start_version: second, commit_version: lock.min_commit_ts });
     }
-    // A limit that has passed: the store does not choose, and the client goes on with two phases.
+    // A limit that has passed: the store does not choose, and the client falls back to two phases.
     const start = await timestamp();
     await toStore.request(kv.KvGet, { context, key: bytes("t15-late"), version: await timestamp() });
     const late = await toStore.request(kv.KvPrewrite, {

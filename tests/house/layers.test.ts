@@ -6,11 +6,11 @@ import { layers } from "./layers.ts";
 import { violations } from "./rules.ts";
 import { codeOnly, importsOf } from "./source-text.ts";
 
-test("the code keeps the rules of the house", () => {
+test("the code follows the house rules", () => {
   expect(violations(readSources(/^(packages|tests|bench)\/.*\.ts$/))).toEqual([]);
 });
 
-test("package.json and tsconfig.json of every package say what the table says", () => {
+test("every package.json and tsconfig.json matches the layer table", () => {
   const wrong: string[] = [];
   for (const name of readdirSync(join(root, "packages"))) {
     const folder = join(root, "packages", name);
@@ -55,7 +55,7 @@ describe("the rules bite", () => {
     expect(violations(new Map([waiting, [path, text]])).join("\n")).toContain(message);
   });
 
-  test("and let pass what is allowed", () => {
+  test("and accept what is allowed", () => {
     const allowed: readonly [string, string][] = [
       ["packages/migration/src/x.ts", 'import { a } from "@skein/mysql";\nimport type { Socket } from "node:net";'],
       ["packages/mysql/src/x.test.ts", 'import { a } from "@skein/sim";\nimport { b } from "@skein/servers";\nDate.now();'],

@@ -162,7 +162,7 @@ export async function nemesis(
           const key = splits.shift();
           if (key === undefined) break;
           done.push(`split at ${key}`);
-          // it may be harmed itself, and goes on beside what comes next
+          // it may be hit by a fault itself, and overlaps with the next step
           await Promise.race([client.split([Buffer.from(key)]).catch(() => {}), lasts()]);
           break;
         }

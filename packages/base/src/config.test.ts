@@ -28,7 +28,7 @@ describe("checkShape", () => {
     expect(checkShape(schema, { name: "t" }, "f")).toEqual({ name: "t", threads: 4, purge: { interval: 3600 }, instances: [] });
   });
 
-  test("names the key path and the value, one problem a path", () => {
+  test("names the key path and the value, with one problem per path", () => {
     expect(problemsOf(() => checkShape(schema, { threads: "many", purge: { x: 1 }, instances: [{ "source-id": 5 }] }, "t.yaml"))).toEqual([
       'type threads: "many" is not a whole number',
       'type instances[0].source-id: 5 is a number; write "5"',
@@ -47,7 +47,7 @@ describe("parseYaml", () => {
   test.each(["[", "{a: ", "- ", "? "])("a file of nothing but %j is refused before it is parsed", (part) => {
     expect(() => parseYaml(part.repeat(1_000_000), "deep.yaml")).toThrow("deep.yaml: more than 500 levels of nesting");
   });
-  test("a bomb of aliases is refused", () => {
+  test("an alias bomb is rejected", () => {
     const levels = ["a: &a [x,x,x,x,x,x,x,x,x,x]"];
     for (const [from, to] of ["ab", "bc", "cd", "de", "ef", "fg"])
       levels.push(`${to}: &${to} [*${from},*${from},*${from},*${from},*${from},*${from},*${from},*${from}]`);
@@ -101,14 +101,14 @@ describe("the key decides the type", () => {
   test.each(["no", "Off", "FALSE", "false", "'off'"])("%s is false", (typed) =>
     expect(readYaml(keys, `flag: ${typed}`, "f").flag).toBe(false),
   );
-  test("words are taken in any case and by their other names", () => {
+  test("enumerated values accept any case and their aliases", () => {
     expect(["mode: FAST", "mode: Quick", "mode: ' fast '"].map((text) => readYaml(keys, text, "f").mode)).toEqual(["fast", "fast", "fast"]);
   });
   test("a key without a value is not set", () => {
     expect(readYaml(keys, "text:\ncount: ~\nlist: [{text: null}]", "f")).toEqual({ ...plain, list: [{}] });
     expect(readYaml(keys, "# nothing yet", "f")).toEqual(plain);
   });
-  test("nothing for a word, and 0 for some counts, leave the default; sizes have units", () => {
+  test("an empty value, or 0 for some counts, selects the default; sizes have units", () => {
     const schema = Type.Object({
       mode: words(["a", "b"], { default: "b" }),
       pool: countOrDefault(16),
@@ -117,12 +117,12 @@ describe("the key decides the type", () => {
     expect(readYaml(schema, "mode: ''\npool: 0\nbytes: 2kb", "f")).toEqual({ mode: "b", pool: 16, bytes: 2048 });
     expect(() => readYaml(schema, "pool: -1", "f")).toThrow("f:1: pool: -1 is below the minimum, 1");
   });
-  test("a number over what can be counted stands for no end", () => {
+  test("a number too large to count means unlimited", () => {
     expect(readToml(keys, "limit = 9223372036854775807", "f").limit).toBe(Number.MAX_SAFE_INTEGER);
   });
 });
 
-test("<< merges: what stands there wins, then the first that is merged", () => {
+test("<< merges: own keys win, then the first merged table", () => {
   const text = `
 free: [&a {text: a, count: 1}, &b {text: b, count: 2}]
 list:
@@ -134,7 +134,7 @@ list:
   expect(() => parseYaml("a: &a {b: *a}", "f.yaml")).toThrow("f.yaml:1: ");
 });
 
-describe("a problem names file, line, key, value, and what would be right", () => {
+describe("a problem names the file, line, key, value and correction", () => {
   const told = (run: () => unknown) => {
     try {
       run();

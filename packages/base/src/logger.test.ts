@@ -23,7 +23,7 @@ describe("logger", () => {
     ]);
   });
 
-  test("prints one JSON object a line, bigints as text", () => {
+  test("prints one JSON object per line, with bigints as strings", () => {
     const { log, out } = lines("json");
     log.warn("x", { rows: 5, gtid: 2n ** 64n });
     expect(JSON.parse(out[0] as string)).toMatchObject({ level: "warn", message: "x", rows: 5, gtid: "18446744073709551616" });

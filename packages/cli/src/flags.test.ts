@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { numberFlag } from "./flags.ts";
 
-test("a number is whole unless fractions are taken, and within its bounds", () => {
+test("a number must be in range, and whole unless fractions are allowed", () => {
   const bounds = { byDefault: 1, min: 0.01, max: 100 };
   expect(numberFlag("scale", "0.05", { ...bounds, takesFractions: true })).toBe(0.05);
   expect(numberFlag("runs", undefined, bounds)).toBe(1);

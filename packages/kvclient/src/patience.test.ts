@@ -5,7 +5,7 @@ import { Patience } from "./patience.ts";
 
 const signal = new AbortController().signal;
 
-test("waits grow, each kind by itself, until the budget is spent", async () => {
+test("each kind of backoff grows independently until the budget is spent", async () => {
   const simulation = new Simulation({ seed: 1 });
   const waits: number[] = [];
   const world = simulation.world("client");
@@ -28,7 +28,7 @@ test("waits grow, each kind by itself, until the budget is spent", async () => {
   expect(Math.max(...waits)).toBeLessThanOrEqual(2000);
 });
 
-test("what is tried again at once waits now and then", async () => {
+test("immediate retries back off occasionally", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("client");
   const work = async () => {

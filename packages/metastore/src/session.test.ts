@@ -8,7 +8,7 @@ const world = nodeWorld();
 /** Its pauses take no time. */
 const hasty = { ...world, clock: { ...world.clock, sleep: async () => {} } };
 
-test("a session closes while the store owes an answer to a keep-alive", async () => {
+test("a session closes while a keep-alive is pending", async () => {
   const asked = Promise.withResolvers<void>();
   const store = silentStore({
     grantLease: async (ttlSeconds) => ({ id: 1n, ttlSeconds }),

@@ -53,7 +53,7 @@ describe.each(families)("%s", (_name, start, version) => {
     expect(await server.sql("SELECT SQL_BUFFER_RESULT COUNT(*) n FROM mysql.user WHERE user = 'root' GROUP BY user")).toHaveLength(1);
   });
 
-  test("a start that is not wanted any more ends", async () => {
+  test("a start can be cancelled", async () => {
     const stop = new AbortController();
     const started = start({ signal: stop.signal });
     stop.abort(new Error("no more"));
@@ -66,7 +66,7 @@ describe.each(families)("%s", (_name, start, version) => {
   });
 });
 
-test("the folder of a process that is killed goes with it", async () => {
+test("a killed process's folder is removed", async () => {
   const program = `
     const { nodeWorld } = await import(${JSON.stringify(import.meta.resolve("@skein/base"))});
     const { makePrivateFolder } = await import(${JSON.stringify(import.meta.resolve("./index.ts"))});
@@ -80,7 +80,7 @@ test("the folder of a process that is killed goes with it", async () => {
   expect(await world.disk.stat(path)).toBeNull();
 });
 
-test("folders that are left of a process are removed by the next one, those of the living stay", async () => {
+test("the next process removes the folders of dead processes, but not of live ones", async () => {
   const child = world.processes.spawn("sleep", ["100"]);
   const name = (pid: number) => join(tmpdir(), `skein-test-${pid}-0123456789ab`);
   await world.disk.makeFolder(name(child.pid));

@@ -33,7 +33,7 @@ export const storeErrors = {
     (path: string) => `the data folder ${path} is in use by another process`,
     "Give each store a data folder of its own, or stop the other process.",
   ),
-  /** Of another program, or of upstream TiKV: opening it would damage it. */
+  /** The folder belongs to another program or to upstream TiKV; opening it would damage it. */
   foreignDataDir: server(
     72303,
     (path: string, found: string) => `the folder ${path} does not belong to this store: it holds ${found}`,

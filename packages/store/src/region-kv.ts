@@ -1,6 +1,6 @@
 /**
- * What the region peers give to everything above them: linearizable snapshots of a region, and writes that went through its log.
- * `raftstore` implements it over Raft; an implementation over one engine without Raft serves the tests of what stands above.
+ * The interface between region peers and the layers above: linearizable snapshots, and writes through the region's log. `raftstore`
+ * implements it with Raft; tests of the upper layers use a single-engine implementation.
  */
 import type { EngineReader, Family } from "./engine/engine.ts";
 
@@ -11,11 +11,11 @@ export interface RegionContext {
   readonly version: number;
   /** 0 when the client named none. */
   readonly peerId: number;
-  /** Of the named peer; 0 when none was named. Another store answers `storeNotMatch`. */
+  /** The requested peer's store, or 0 if none was named. Any other store returns `storeNotMatch`. */
   readonly storeId: number;
   /** Reads from a replica that does not lead. */
   readonly replicaRead: boolean;
-  /** Of a transactional read from a replica: the leader learns of it before it says up to where the replica must be. */
+  /** The timestamp of a transactional replica read, which the leader sees before it returns the read index. */
   readonly readTs?: bigint;
   /** What the request is counted as in the region's load; requests that write, and the store's own, are not counted as reads. */
   readonly reads?: "get" | "scan";
@@ -42,7 +42,7 @@ export interface RegionDescription {
 /** Boundaries are encoded keys in transactional regions (the store encodes user keys before it asks), plain ones in raw regions. */
 export interface RegionSnapshot extends Disposable {
   readonly region: RegionDescription;
-  /** Of the leader when the snapshot was taken: a write that was decided on it is refused in any other term. */
+  /** The leader's term when the snapshot was taken. A write based on it is rejected in any other term. */
   readonly term: number;
   readonly reader: EngineReader;
 }
@@ -61,14 +61,13 @@ export interface RegionKv {
    */
   snapshot(context: RegionContext): Promise<RegionSnapshot>;
   /**
-   * Resolves when the writes are committed and applied. Rejects with a `RegionError`: `staleCommand` when `term` is over,
-   * `epochNotMatch`, `notLeader`, …; those mean that nothing was or will be written, but `undetermined`, which says that it is
-   * not known (the leader stepped down with the entry on its way).
+   * Resolves when the writes are committed and applied. Rejects with a `RegionError`: `staleCommand` if `term` is over, `epochNotMatch`,
+   * `notLeader`, … All mean that nothing was or will be written, except `undetermined` (the leader stepped down with the entry in flight).
    */
   write(context: RegionContext, term: number, writes: readonly RegionWrite[]): Promise<void>;
   /**
-   * Before versions up to `safePoint` are removed from a region: whoever will serve what is left of it learns of it first, now or after
-   * a restart (`onSafePoint`). Rejects with a `RegionError`.
+   * Call before removing versions up to `safePoint`. Any replica that serves the remaining data learns the safe point first, even after a
+   * restart (`onSafePoint`). Rejects with a `RegionError`.
    */
   noteSafePoint(context: RegionContext, safePoint: bigint): Promise<void>;
   /** Reads below it may miss something on this store from now on. It only grows; called at once for what is known already. */

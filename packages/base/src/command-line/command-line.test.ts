@@ -29,7 +29,7 @@ const root: CommandShape = {
 };
 
 describe("a command line", () => {
-  test("flags stand anywhere; persistent ones hold below; values and fallbacks are read alike", () => {
+  test("flags may appear anywhere, persistent ones are inherited, and defaults apply", () => {
     const { path, args, flags } = parseLine(root, ["-a", "fly", "f", "-ga,b", "--geese", "c", "south", "--loud", "--", "-x"]);
     expect(path.map(({ usage }) => usage)).toEqual(["flock", "fly <to>"]);
     expect(args).toEqual(["south", "-x"]);
@@ -48,7 +48,7 @@ describe("a command line", () => {
     expect(() => parseLine(root, argv)).toThrow(expect.objectContaining({ name: "CommandLineError", message: text }));
   });
 
-  test("help shows what is meant to be seen", () => {
+  test("help lists only visible commands and flags", () => {
     expect(helpText(parseLine(root, ["fly"]).path)).toBe(`fly there
 
 Usage:
@@ -78,7 +78,7 @@ test("words are split as a shell splits them", () => {
   expect(splitWords("a 'b")).toBeNull();
 });
 
-test("flags of programs in every form, up to the first word that is none", () => {
+test("program flags are parsed in every form, up to the first positional argument", () => {
   const flags = [
     { name: "addr", kind: "text", help: "" },
     { name: "on", kind: "boolean", help: "" },

@@ -32,7 +32,7 @@ describe("ByteReader and ByteWriter", () => {
     expect(new ByteReader(new Uint8Array([0xff, 0xff, 0xff, 0xff, 0xff, 0xff])).u48()).toBe(2 ** 48 - 1);
   });
 
-  test("a short input says what was promised and what is left", () => {
+  test("a truncated input reports the expected and remaining length", () => {
     const reader = new ByteReader(new Uint8Array([1, 2]));
     expect(() => reader.u32()).toThrow(ShortInputError);
     expect(() => reader.bytes(-1)).toThrow(ShortInputError);
@@ -57,7 +57,7 @@ describe("ByteReader and ByteWriter", () => {
 test.each([
   ["bytes", new Uint8Array([1, 2, 3, 4])],
   ["a Buffer", Buffer.from([1, 2, 3, 4])],
-])("a copy of %s is the caller's own", (_what, input) => {
+])("a copy of %s is independent of its source", (_what, input) => {
   const [whole, part, end] = [copyBytes(input), copyBytes(input, 1, 3), copyBytes(input, -1)];
   input.fill(9);
   expect([whole, part, end]).toEqual([new Uint8Array([1, 2, 3, 4]), new Uint8Array([2, 3]), new Uint8Array([4])]);

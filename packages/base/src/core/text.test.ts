@@ -52,7 +52,7 @@ test.each([
   ["UTF-32", Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), "t.yaml:1: the file is in UTF-32; save the file as UTF-8"],
 ])("%s is refused with its place", (_what, content, message) => expect(refusal(content)).toBe(message));
 
-test("certificates may have comments in any bytes, and a mark; the binary form is refused with the way out", () => {
+test("certificates may have a byte-order mark and arbitrary comments; DER is rejected with a remedy", () => {
   const block = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
   expect(decodePem(bytes(`Subject: caf\u00e9\n${block}`, "latin1"), "ca.pem")).toContain(block);
   expect(decodePem(bytes(`\uFEFF${block}`, "utf16le"), "ca.pem")).toBe(block);

@@ -30,7 +30,7 @@ describe("a real disk", () => {
     expect((await world.disk.list(folder)).filter((name) => name.endsWith(".tmp"))).toEqual([]);
   });
 
-  test("makes folders with those above them, private ones, and says it where none can be made", async () => {
+  test("creates private folders with their parents, and reports failure", async () => {
     const path = join(folder, "above", "below");
     await Promise.all([world.disk.makeFolder(path), world.disk.makeFolder(path)]);
     await world.disk.makeFolder(path);
@@ -47,7 +47,7 @@ describe("a real disk", () => {
 });
 
 describe("a log file", () => {
-  test("grows line by line in folders that it makes, and is put aside when it is full", async () => {
+  test("creates its folder, appends lines, and rotates when full", async () => {
     const path = join(folder, "logs", "deep", "x.log");
     const log = logFile(path, { bytesMax: 8 });
     for (const line of ["one\n", "two\n", "three\n"]) log.write(line);
@@ -57,13 +57,13 @@ describe("a log file", () => {
     expect(texts.map((text) => Buffer.from(text).toString("utf8"))).toEqual(["one\ntwo\n", "three\n"]);
   });
 
-  test("on a full disk loses lines, and nothing else", () => {
+  test("only drops lines when the disk is full", () => {
     const log = logFile("/dev/full");
     log.write("one\n");
     log.write("two\n");
   });
 
-  test("cannot be where no folder can be made", () => {
+  test("fails if its folder cannot be created", () => {
     expect(() => logFile("/proc/no-such-folder/below/x.log")).toThrow("ENOENT");
   });
 });
@@ -83,7 +83,7 @@ describe("a real network", () => {
 });
 
 describe("real processes", () => {
-  test("give code and output, and take input", async () => {
+  test("return their exit code and output, and accept input", async () => {
     expect(await world.processes.run("sh", ["-c", "cat; echo err >&2; exit 3"], { input: "in" })).toEqual({
       code: 3,
       signal: null,

@@ -22,7 +22,7 @@ function terminal(size: { columns: number; rows: number }) {
   return { io, written };
 }
 
-test("a view is never taller than the terminal: what has scrolled off could not be drawn over", () => {
+test("a view is never taller than the terminal, since scrolled lines cannot be redrawn", () => {
   const { io, written } = terminal({ columns: 80, rows: 4 });
   const screen = createScreen(io);
   screen.draw(["a", "b", "c", "d", "e"]);
@@ -30,7 +30,7 @@ test("a view is never taller than the terminal: what has scrolled off could not 
   expect(written).toEqual(["a\nb\n… 3 more lines in a taller terminal\n", goUp(3), "a\nb\nc\n"]);
 });
 
-test("a terminal that was made narrower has broken the lines anew: all of their parts are taken away", () => {
+test("lines that wrapped when the terminal was narrowed are fully erased", () => {
   const size = { columns: 10, rows: 10 };
   const { io, written } = terminal(size);
   const screen = createScreen(io);

@@ -9,7 +9,7 @@ import { askControl, readControl, serveControl } from "./control.ts";
 
 const world = nodeWorld();
 
-test("only who knows the token is heard; garbage, long lines and silence hold up nobody", async () => {
+test("commands need the token; garbage, long lines and idle connections block no one", async () => {
   const name = `control-test-${process.pid}`;
   const asked: (readonly string[])[] = [];
   await using _control = await serveControl(world, name, async (words) => {
@@ -46,7 +46,7 @@ test("only who knows the token is heard; garbage, long lines and silence hold up
   expect(asked).toEqual([["status"]]);
 });
 
-test("a playground that was killed leaves a file: it does not run, also when its number is another process's by now", async () => {
+test("a killed playground's file is ignored, even if its pid has been reused", async () => {
   const name = `control-test-left-${process.pid}`;
   const path = join(checkoutFolder, ".cache", "playground", `${name}.json`);
   try {

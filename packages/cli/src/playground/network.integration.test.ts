@@ -45,7 +45,7 @@ const devices = async (of: World) =>
     .map(([, name]) => name ?? "")
     .filter((name) => name.startsWith(`sk${process.pid.toString(36)}`));
 
-test("hosts reach each other, lose who is cut off, get him back, and leave nothing", async () => {
+test("hosts connect, are partitioned, reconnect, and leave nothing behind", async () => {
   const why = await whyNoNamespaces(world);
   if (why !== null) throw serverErrors.programMissing([`what network namespaces take (${why})`]);
   {
@@ -75,7 +75,7 @@ test("hosts reach each other, lose who is cut off, get him back, and leave nothi
   expect(await devices(world)).toEqual([]);
 });
 
-test("what is lost one way arrives the other way, until all is healed", async () => {
+test("one-way packet loss spares the other direction, and can be healed", async () => {
   const why = await whyNoNamespaces(world);
   if (why !== null) throw serverErrors.programMissing([`what network namespaces take (${why})`]);
   await using network = await createNetwork(world, "namespaces");
@@ -115,7 +115,7 @@ test("what is lost one way arrives the other way, until all is healed", async ()
   for (const each of ears) each.kill("SIGKILL");
 });
 
-test("on the loopback nobody can be cut off, and it says why", async () => {
+test("partitioning on loopback fails with an explanation", async () => {
   await using network = await createNetwork(world, "loopback");
   const { address, hasOwnPorts } = await network.addHost("one");
   expect({ address, hasOwnPorts }).toEqual({ address: "127.0.0.1", hasOwnPorts: false });

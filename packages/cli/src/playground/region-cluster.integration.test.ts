@@ -4,7 +4,7 @@ import { nodeWorld } from "@skein/base";
 import { expect, test } from "vitest";
 import { httpCall } from "./region-cluster.ts";
 
-test("whoever waits for an answer can give up at once", async () => {
+test("a pending HTTP call can be cancelled immediately", async () => {
   const gaveUp = new AbortController();
   const silent = createServer((socket) => {
     socket.on("error", () => {});

@@ -4,7 +4,7 @@ import { type BufferedWrite, MemoryBuffer } from "./memory-buffer.ts";
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const texts = (writes: readonly { readonly key: Uint8Array }[]) => writes.map(({ key }) => Buffer.from(key).toString());
 
-test("the last word on a key counts, and its size alone", () => {
+test("the last write to a key wins, and only its size counts", () => {
   const buffer = new MemoryBuffer();
   buffer.put(bytes("a"), bytes("12345"), false);
   buffer.put(bytes("a"), bytes("1"), false);
@@ -20,7 +20,7 @@ test("an insert stays one when it is put again", () => {
   expect(buffer.get(bytes("a"))?.isInsert).toBe(true);
 });
 
-test("an insert meets what the transaction did before it, and the store only when it is the first word", () => {
+test("an insert is checked against earlier writes, and against the store only if it is the first", () => {
   const told = (...steps: readonly (readonly [string | null, boolean])[]) => {
     const buffer = new MemoryBuffer();
     for (const [value, isInsert] of steps) buffer.put(bytes("a"), value === null ? null : bytes(value), isInsert);
@@ -46,7 +46,7 @@ test("ranges are in the order of bytes", () => {
   expect(texts(buffer.range(bytes("b"), bytes(""), true))).toEqual(["c", "b"]);
 });
 
-test("what a limit refuses changes nothing", () => {
+test("a write rejected by a limit changes nothing", () => {
   const buffer = new MemoryBuffer({ keysMax: 1, bytesMax: 10, entryBytesMax: 8 });
   expect(buffer.put(bytes("a"), bytes("12345678"), false)).toEqual({ what: "an entry in bytes", size: 9, sizeMax: 8 });
   expect(buffer.put(bytes("a"), bytes("123"), false)).toBeNull();

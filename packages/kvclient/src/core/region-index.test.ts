@@ -16,7 +16,7 @@ const region = (id: number, start: string, end: string, version = 1, confVer = 1
   ],
 });
 
-test("regions are found by the keys they hold, and by what is right behind them", () => {
+test("regions are found by a key in them or by their end key", () => {
   const index = new RegionIndex();
   index.put(region(1, "", "g"), 2);
   index.put(region(2, "m", ""), 9);
@@ -31,8 +31,8 @@ test("regions are found by the keys they hold, and by what is right behind them"
   expect(index.findBefore(bytes(""))?.id).toBe(2);
 });
 
-describe("a newer word on a range", () => {
-  test("takes the place of all that it overlaps", () => {
+describe("an update to a range", () => {
+  test("replaces every region that it overlaps", () => {
     const index = new RegionIndex();
     const old = index.put(region(1, "", ""), 1);
     index.put(region(1, "", "m", 2), 1);
@@ -43,14 +43,14 @@ describe("a newer word on a range", () => {
     expect(index.size).toBe(1);
   });
 
-  test("of an older epoch is not taken", () => {
+  test("is ignored if its epoch is older", () => {
     const index = new RegionIndex();
     index.put(region(1, "", "m", 2), 1);
     expect(index.put(region(1, "", "", 1), 1)).toMatchObject({ version: 2, isValid: true });
     expect(index.find(bytes("z"))).toBeNull();
   });
 
-  test("is gone when it was found wrong", () => {
+  test("is removed when invalidated", () => {
     const index = new RegionIndex();
     const put = index.put(region(1, "a", "m"), 1);
     index.remove(put);

@@ -96,7 +96,7 @@ describe("over many regions", () => {
     await stirring;
   });
 
-  test("a store that is gone is asked no more", async () => {
+  test("a store that is gone is no longer contacted", async () => {
     await using it = await startTestCluster(world);
     const raw = it.client.raw();
     await raw.put(bytes("a"), bytes("1"));
@@ -140,7 +140,7 @@ test("column families are key spaces of their own", async () => {
   expect(texts(await other.scan({ ...all, limit: 10 }))).toEqual(["a=2"]);
 });
 
-test("a key may have an end", async () => {
+test("a key can expire", async () => {
   await using it = await startTestCluster(world, { enableTtl: true });
   const raw = it.client.raw();
   await raw.put(bytes("a"), bytes("1"), 100);
@@ -150,7 +150,7 @@ test("a key may have an end", async () => {
   expect(await raw.ttl(bytes("c"))).toBeNull();
 });
 
-test("what a store refuses has a code", async () => {
+test("a store's rejection is a coded error", async () => {
   await using it = await startTestCluster(world);
   await expect(it.client.raw().put(bytes("a"), bytes("1"), 100)).rejects.toMatchObject({ code: kvErrors.refused.code });
   const impatient = it.client.raw({ patienceMs: 300 });

@@ -74,7 +74,7 @@ test.each(seeds({ fixed: 30, fresh: 10 }))("no read is older than what was ackno
   expect(await run(seed)).toEqual([]);
 });
 
-test("of a key that comes twice in a batch the last value counts, however many requests it takes", async () => {
+test("the last value of a duplicate key wins, even if the batch spans several requests", async () => {
   const simulation = new Simulation({ seed: 1 });
   const { clock } = simulation.world("network");
   using cluster = createSimulatedCluster(simulation, { pause: () => clock.sleep(simulation.random.float() * 10) });

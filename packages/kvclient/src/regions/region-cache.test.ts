@@ -39,7 +39,7 @@ function start(regions: RegionInfo[], between: () => RegionInfo | null) {
   return { simulation, cache, at, before };
 }
 
-test("of a key that the placement driver knows no region of, the next region is not the answer", async () => {
+test("a key without a known region does not resolve to the next region", async () => {
   const regions = [region(1, "", "c", 2), region(2, "m", "", 2)];
   const { simulation, at, before } = start(regions, () => null);
   expect(await simulation.complete(at("a"))).toBe("1@2");
@@ -52,7 +52,7 @@ test("of a key that the placement driver knows no region of, the next region is 
   expect(await simulation.complete(waiting)).toBe("3@2");
 });
 
-test("the region that last held the key will do, unless it is known what became of it", async () => {
+test("the region that last held the key is used unless it is known to have changed", async () => {
   const right = region(2, "m", "", 2);
   const { simulation, at } = start([right], () => region(1, "", "", 1));
   expect(await simulation.complete(at("d"))).toBe("1@1");

@@ -85,7 +85,7 @@ test("a stream that breaks rejects what waits; the next request opens another", 
   expect(connection.isHealthy).toBe(true);
 });
 
-test("a request that is not answered is given up when its time is over", async () => {
+test("an unanswered request times out", async () => {
   const { connection } = await start(() => {});
   await expect(get(connection, "a", 50)).rejects.toMatchObject({ status: "deadline_exceeded" });
   expect(connection.load).toBe(0);

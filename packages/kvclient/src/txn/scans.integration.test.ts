@@ -28,7 +28,7 @@ const names = [
   "i",
 ];
 
-describe("scans are those of the model", () => {
+describe("scans match the model", () => {
   test.each(seeds({ fixed: 4, fresh: 2 }))("seed %i", async (seed) => {
     const random = new Simulation({ seed }).random.fork("scans");
     await using it = await startTestCluster(world);

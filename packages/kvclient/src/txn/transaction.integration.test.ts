@@ -31,7 +31,7 @@ const ways: readonly (readonly [string, TransactionOptions])[] = [
 ];
 
 describe.each(ways)("commit %s", (_name, options) => {
-  test("what was written is read after the commit, and at no time before", async () => {
+  test("writes are visible after the commit, and never before", async () => {
     await using it = await startTestCluster(world);
     await it.split(["k00002", "k00004"]);
     const before = await it.client.timestamp();
@@ -71,7 +71,7 @@ describe.each(ways)("commit %s", (_name, options) => {
     expect(text(await (await it.client.snapshot()).get(key(1)))).toBe("old");
   });
 
-  test("money stays the same in sum, whoever looks", async () => {
+  test("every reader sees the same total balance", async () => {
     await using it = await startTestCluster(world);
     const accounts = 20;
     const keys = Array.from({ length: accounts }, (_, at) => key(at));
@@ -128,7 +128,7 @@ describe.each(ways)("commit %s", (_name, options) => {
   });
 });
 
-test("of two that write one key the second to commit loses, and repeats", async () => {
+test("in a write conflict, the second to commit loses and retries", async () => {
   await using it = await startTestCluster(world);
   const [a, b] = [await it.client.begin(), await it.client.begin()];
   a.put(key(1), bytes("a"));
@@ -209,7 +209,7 @@ test("limits of a transaction", async () => {
 describe("pessimistic locks", () => {
   const locks = { isPessimistic: true };
 
-  test("who waits reads the newest value when the lock is free", async () => {
+  test("a waiter reads the newest value once it gets the lock", async () => {
     await using it = await startTestCluster(world);
     await it.client.transact(async (transaction) => transaction.put(key(1), bytes("0")));
     const add = () =>
@@ -221,7 +221,7 @@ describe("pessimistic locks", () => {
     expect(text(await (await it.client.snapshot()).get(key(1)))).toBe("20");
   });
 
-  test("a wait has an end", async () => {
+  test("a lock wait times out", async () => {
     await using it = await startTestCluster(world);
     const [a, b] = [await it.client.begin(locks), await it.client.begin(locks)];
     await a.lock([key(1)]);
@@ -284,7 +284,7 @@ describe("pessimistic locks", () => {
     await Promise.all([a.rollback(), b.rollback()]);
   });
 
-  test("a long transaction says that it lives, and learns when it was ended", async () => {
+  test("a long transaction sends heartbeats, and notices when it was rolled back", async () => {
     await using it = await startTestCluster(world);
     // Its heartbeats come a hundred times as often.
     const clock = { ...world.clock, timer: (ms: number, run: () => void) => world.clock.timer(ms / 100, run) };
@@ -325,7 +325,7 @@ describe("pessimistic locks", () => {
   });
 });
 
-describe("a client that went away", () => {
+describe("a client that died", () => {
   /** The locks left by a client that died during its commit; the first key is the primary. */
   async function leave(it: TestCluster, keys: readonly Uint8Array[], request: Input<kvrpcpb.PrewriteRequest>): Promise<bigint> {
     const startTs = await it.client.timestamp();
@@ -369,7 +369,7 @@ describe("a client that went away", () => {
   }
   const old = [0, 1, 2, 3].map((at) => `k0000${at}=old`);
 
-  test("before its commit: its locks are rolled back when their time is over", async () => {
+  test("before its commit: its locks are rolled back when they expire", async () => {
     await using it = await start();
     await leave(it, [key(1), key(3)], {});
     expect(await list(await it.client.snapshot(), all)).toEqual(old);
@@ -404,7 +404,7 @@ describe("a client that went away", () => {
     expect(late.errors).toHaveLength(1);
   });
 
-  test("before its primary was written: whoever meets the others waits for their time, then they are gone", async () => {
+  test("before its primary was written: its other locks block until they expire, then are removed", async () => {
     await using it = await start();
     await leave(it, [key(3)], { primary_lock: key(1) });
     expect(await list(await it.client.snapshot(), all)).toEqual(old);
@@ -419,7 +419,7 @@ describe("a client that went away", () => {
   });
 });
 
-test("garbage: old locks are settled, and what was before the safe point is not read", async () => {
+test("garbage collection resolves old locks, and reads before the safe point fail", async () => {
   await using it = await startTestCluster(world);
   await it.client.transact(async (transaction) => transaction.put(key(1), bytes("1")));
   const before = await it.client.timestamp();
@@ -435,7 +435,7 @@ test("garbage: old locks are settled, and what was before the safe point is not 
   expect(text(await (await it.client.snapshot()).get(key(1)))).toBe("2");
 });
 
-test("garbage: a transaction whose pessimistic lock was settled cannot lock again, and write what it made of an old value", async () => {
+test("a transaction whose pessimistic lock was garbage collected cannot relock and write a stale result", async () => {
   await using it = await startTestCluster(world);
   await it.client.transact(async (transaction) => transaction.put(key(1), bytes("1")));
   const context = it.regions.contextFor(encodeKey(key(1)));

@@ -42,7 +42,7 @@ function script(it: TestCluster, method: Method, steps: readonly Step[], isMeant
 const read = async (it: TestCluster, key: string, at?: bigint) => text(await (await it.client.snapshot(at)).get(bytes(key)));
 
 describe("a commit whose answer is lost", () => {
-  test("is asked for again, and is the same commit", async () => {
+  test("is retried as the same commit", async () => {
     await using it = await startTestCluster(world);
     for (const [name, options, method] of [
       ["a", twoPhases, "commit"],
@@ -58,7 +58,7 @@ describe("a commit whose answer is lost", () => {
     }
   });
 
-  test("of one phase whose region was split meanwhile reports the time at which it took place", async () => {
+  test("reports its real timestamp if it was one-phase and its region has split since", async () => {
     await using it = await startTestCluster(world);
     let isSplit = false;
     for (const { transactions } of it.stores) {
@@ -102,7 +102,7 @@ describe("a commit whose answer is lost", () => {
     }
   });
 
-  test("a store that failed before it did anything is no unknown result", async () => {
+  test("a store that fails before doing anything does not make the result undetermined", async () => {
     await using it = await startTestCluster(world);
     script(it, "prewrite", ["fails"]);
     const transaction = await it.client.begin();
@@ -130,8 +130,8 @@ test.each([{}, twoPhases, { onePhase: false }])("what was inserted and deleted a
   await expect(again.commit()).rejects.toMatchObject(code(kvErrors.alreadyExists));
 });
 
-describe("a transaction that lives long", () => {
-  test("keeps saying so after a heartbeat that failed", async () => {
+describe("a long-running transaction", () => {
+  test("keeps sending heartbeats after one fails", async () => {
     await using it = await startTestCluster(world);
     const clock = { ...world.clock, timer: (ms: number, run: () => void) => world.clock.timer(ms / 100, run) };
     await using hasty = createKvClient({ ...world, clock }, { endpoints: it.pd.endpoints });
@@ -143,7 +143,7 @@ describe("a transaction that lives long", () => {
     expect(await transaction.commit()).not.toBeNull();
   });
 
-  test("says so for as long as it may live, and not for ever", async () => {
+  test("stops sending heartbeats at its maximum lifetime", async () => {
     await using it = await startTestCluster(world);
     const clock = { ...world.clock, timer: (ms: number, run: () => void) => world.clock.timer(ms / 100, run) };
     await using hasty = createKvClient({ ...world, clock }, { endpoints: it.pd.endpoints });
@@ -159,7 +159,7 @@ describe("a transaction that lives long", () => {
     await expect(transaction.commit()).rejects.toMatchObject(code(kvErrors.transactionLost));
   });
 
-  test("locks that are asked for at the same time have one primary, and it is there first", async () => {
+  test("concurrent lock requests share one primary, which is locked first", async () => {
     await using it = await startTestCluster(world);
     await it.split(["m"]);
     const seen: string[] = [];
@@ -183,7 +183,7 @@ describe("a transaction that lives long", () => {
 });
 
 describe("a client that is closed", () => {
-  test("answers nothing more, and opens no connection again", async () => {
+  test("rejects further calls and does not reconnect", async () => {
     await using it = await startTestCluster(world);
     await it.client.transact(async (transaction) => transaction.put(bytes("a"), bytes("1")));
     const client = it.newClient();
@@ -201,7 +201,7 @@ describe("a client that is closed", () => {
     expect(await read(it, "a")).toBe("1");
   });
 
-  test("while calls are under way ends them: a commit that may have been done is unknown, a read is over", async () => {
+  test("cancels calls in flight: a commit becomes undetermined, and a read fails", async () => {
     await using it = await startTestCluster(world);
     const client = it.newClient();
     const snapshot = await client.snapshot();
@@ -232,7 +232,7 @@ describe("a caller that gives up", () => {
     return holder;
   };
 
-  test("of a wait for a lock: it ends at once, and holds nothing", async () => {
+  test("during a lock wait returns at once and holds no lock", async () => {
     await using it = await startTestCluster(world);
     const holder = await holding(it);
     const giving = new AbortController();
@@ -259,7 +259,7 @@ describe("a caller that gives up", () => {
     await other.rollback();
   });
 
-  test("of a commit: before the point of no return it is rolled back, behind it the result is unknown", async () => {
+  test("during a commit gets a rollback before the commit point, and an undetermined result after it", async () => {
     await using it = await startTestCluster(world);
     for (const [method, error] of [
       ["prewrite", "no more"],
@@ -297,7 +297,7 @@ describe("a caller that gives up", () => {
     }
   });
 
-  test("of a read that a lock holds up", async () => {
+  test("during a read blocked by a lock", async () => {
     await using it = await startTestCluster(world);
     const giving = new AbortController();
     const writer = await it.client.begin({ ...twoPhases });

@@ -8,7 +8,7 @@ import { openEmbeddedMetastore } from "./embedded-metastore.ts";
 
 const world = nodeWorld({ log: silentLogger });
 
-test("a process that is killed with -9 leaves all that it acknowledged, in whole transactions", async () => {
+test("kill -9 preserves every acknowledged transaction in full", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-metastore-"));
   const path = join(folder, "m.sqlite");
   const script = `

@@ -43,7 +43,7 @@ describe("the embedded metastore", () => {
     await store.put("/still", "works");
   });
 
-  test("a file that is no store is a coded error, and stays as it is", async () => {
+  test("an invalid file gives a coded error and is left unchanged", async () => {
     const path = join(folder, "m.sqlite");
     await world.disk.writeFileAtomic(path, "this is a text and no database at all".repeat(100));
     await expect(openEmbeddedMetastore(world, { path })).rejects.toSatisfy(metastoreErrors.storageFailed.is);

@@ -47,7 +47,7 @@ describeMetastoreContract("embedded and served over etcd's protocol", async () =
 });
 
 describe("etcd's services", () => {
-  test("deliver to two watches of one stream all that they watch, however much it is", async () => {
+  test("deliver every event to two watches on one stream, at any volume", async () => {
     const server = await serve();
     using client = createRpcClient(world, `127.0.0.1:${server.port}`);
     try {

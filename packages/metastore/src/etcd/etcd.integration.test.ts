@@ -133,7 +133,7 @@ test("a member joins, the cluster keeps working when one of three is killed, and
   }
 });
 
-test("an etcd that cannot run says why after the time given", async () => {
+test("an etcd that cannot start reports why after the timeout", async () => {
   await using member = await startEtcdMember(world, { ...(await memberOptions("bad")), binary: "/nonexistent/etcd" });
   await expect(member.waitHealthy({ timeoutMs: 300 })).rejects.toSatisfy(metastoreErrors.memberFailed.is);
 });

@@ -98,7 +98,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await expect(at(fourth + 10)).rejects.toSatisfy(metastoreErrors.futureRevision.is);
       });
 
-      test("a delete reports how many keys it took; one that takes none makes no revision", async () => {
+      test("a delete reports its key count, and creates no revision if that is zero", async () => {
         for (const key of ["/d/1", "/d/2", "/e"]) await store.put(key, "x");
         const before = (await store.status()).revision;
         expect(await store.delete({ prefix: "/d/" })).toEqual({ deleted: 2, revision: before + 1 });
@@ -110,7 +110,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
     });
 
     describe("transactions", () => {
-      test("take one side or the other, in one revision", async () => {
+      test("run one branch or the other, in one revision", async () => {
         const revision = await store.put("/a", "1");
         const taken = await store.txn({
           compare: [
@@ -159,7 +159,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         expect(await holds({ key: "/x", target: "value", is: "!=", value: "a" })).toBe(true);
       });
 
-      test("of many that compare and set one key, each change is made by one", async () => {
+      test("concurrent compare-and-sets of one key have one winner per change", async () => {
         await store.put("/counter", "0");
         const increment = async (client: Metastore) => {
           for (;;) {
@@ -175,7 +175,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         expect(textOf((await store.get("/counter")) as KeyValue)).toBe("16");
       });
 
-      test("what a transaction may not hold fails it whole", async () => {
+      test("an invalid operation fails the whole transaction", async () => {
         const twice = store.txn({
           success: [
             { op: "put", key: "/a", value: "1" },
@@ -227,7 +227,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         ]);
       });
 
-      test("deliver what comes later, with what was there before when asked", async () => {
+      test("deliver later changes, with previous values on request", async () => {
         await store.put("/w", "old");
         const ready = Promise.withResolvers<number>();
         const events = take(store.watch({ key: "/w" }, { previous: true, signal: signal(), onReady: ready.resolve }), 2);
@@ -315,7 +315,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
     });
 
     describe("leases", () => {
-      test("a lease that is not kept ends, and its keys with it, in one revision", async () => {
+      test("an unrenewed lease expires with its keys, in one revision", async () => {
         const lease = await store.grantLease(1);
         await store.put("/l/a", "1", { lease: lease.id });
         const last = await store.put("/l/b", "2", { lease: lease.id });
@@ -329,7 +329,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         expect(await store.leases()).not.toContain(lease.id);
       });
 
-      test("a kept lease stays; a revoked one goes at once", async () => {
+      test("a renewed lease survives, and a revoked one ends at once", async () => {
         await using session = await openSession(contract.world, store, { ttlSeconds: 2 });
         await store.put("/s", "1", { lease: session.lease });
         for (let i = 0; i < 3; i++) {
@@ -343,14 +343,14 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await expect(store.revokeLease(session.lease)).rejects.toSatisfy(metastoreErrors.leaseNotFound.is);
       });
 
-      test("a session notices that its lease was taken", async () => {
+      test("a session notices that its lease was revoked", async () => {
         await using session = await openSession(contract.world, store, { ttlSeconds: 1 });
         await store.revokeLease(session.lease);
         await aborted(session.lost);
         expect(metastoreErrors.leaseNotFound.is(session.lost.reason)).toBe(true);
       });
 
-      test("a key leaves its lease with a write that has none, and moves with one that has another", async () => {
+      test("a write detaches a key from its lease, or moves it to another", async () => {
         const [one, two] = [await store.grantLease(60), await store.grantLease(60)];
         await store.put("/m", "1", { lease: one.id });
         await store.put("/m", "2", { lease: two.id });
@@ -362,7 +362,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await expect(store.put("/m", "4", { lease: one.id })).rejects.toSatisfy(metastoreErrors.leaseNotFound.is);
       });
 
-      test("an id of one's own is taken once", async () => {
+      test("an explicit id can be granted only once", async () => {
         const id = 0x7fff_ffff_0000_0123n;
         expect((await store.grantLease(30, id)).id).toBe(id);
         await expect(store.grantLease(30, id)).rejects.toSatisfy(metastoreErrors.leaseExists.is);
@@ -409,7 +409,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await first.close();
       });
 
-      test("who gives up, or closes its session, leaves no key", async () => {
+      test("a candidate that gives up or closes its session leaves no key", async () => {
         await using session = await openSession(contract.world, store, { ttlSeconds: 60 });
         await using waiting = await openSession(contract.world, store, { ttlSeconds: 60 });
         const leader = await campaign(store, session, { prefix, value: "m1", signal: signal() });
@@ -426,7 +426,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
       });
     });
 
-    test("a closed store says so", async () => {
+    test("a closed store rejects calls", async () => {
       const ready = Promise.withResolvers<number>();
       const watch = take(store.watch({ prefix: "/" }, { signal: signal(), onReady: ready.resolve }), 1);
       await ready.promise;

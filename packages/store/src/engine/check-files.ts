@@ -1,7 +1,4 @@
-/**
- * The engine's files against their checksums: all that a damaged disk may have changed while nobody looked. LevelDB would hand out, and
- * compact, what a damaged table says.
- */
+/** Verifies the engine's files against their checksums. LevelDB itself would serve and compact data from a damaged table. */
 import type { Disk, World } from "@skein/base";
 import { checkTable, type KeySpan, readLog, type TableFacts, tablesOf } from "./core/level-files.ts";
 
@@ -17,10 +14,10 @@ export interface FileDamage {
 export interface CheckOptions {
   /** Called before each table, with its size. */
   readonly pause?: (bytes: number) => Promise<void>;
-  /** Of tables, the newest first; the others are not looked at. */
+  /** Limits the check to the newest tables. */
   readonly bytesMax?: number;
   readonly signal?: AbortSignal;
-  /** Also what only a store that does not run can look at: files of writes ahead. */
+  /** Also checks the write-ahead logs, which is possible only while the store is stopped. */
   readonly isAtRest: boolean;
 }
 

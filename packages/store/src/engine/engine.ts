@@ -39,7 +39,7 @@ export interface ReadTally {
   keys: number;
 }
 
-/** A key of a family, and what stands under it. */
+/** A key in a column family, and its value. */
 export interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -50,7 +50,7 @@ export interface EngineReader {
   get(family: Family, key: Uint8Array): Uint8Array | null;
   /** Blocks of pairs in key order; ending early releases the iterator. */
   scan(family: Family, range: KeyRange, options?: ScanOptions): AsyncIterable<readonly Pair[]>;
-  /** Of each range the first pairs, `limit` at most. Ranges with ends, in order and apart: all of them are one walk. */
+  /** Up to `limit` pairs from each range, in a single pass. The ranges must be bounded, sorted and disjoint. */
   heads(family: Family, ranges: readonly KeyRange[], limit: number): Promise<(readonly Pair[])[]>;
 }
 

@@ -19,7 +19,7 @@ const pointerBytes = 8;
 /** In memory beside key and value: sequence number and lengths; and the place in the list, of which the height is drawn. */
 const headBytes = 8;
 const nodeBytes = 24;
-/** What is drawn evens out over a buffer; this is left to what does not, and to blocks that are filled in another way. */
+/** Random sizes average out over a buffer; this margin covers the remainder, and blocks that are filled differently. */
 const margin = 0.015;
 const marginBlocks = 3;
 
@@ -117,7 +117,7 @@ export class WriteAheadFiles {
   }
 }
 
-/** Of a length, 7 bits a byte. */
+/** The size of a length encoded as a varint. */
 function lengthBytes(length: number): number {
   return length < 0x80 ? 1 : length < 0x4000 ? 2 : length < 0x20_0000 ? 3 : length < 0x1000_0000 ? 4 : 5;
 }

@@ -20,7 +20,7 @@ export type FrameRead =
   | { readonly kind: "damagedRecords"; readonly regions: readonly number[]; readonly end: number }
   | { readonly kind: "noFrame" };
 
-/** Puts a frame's head into `out`, where `frameHeadBytes` zeros and then the regions and records stand already. */
+/** Writes a frame's header into `out`, which already holds `frameHeadBytes` zeros followed by the regions and records. */
 export function sealFrame(out: Encoder, segment: number, regionsBytes: number): void {
   const recordsFrom = frameHeadBytes + regionsBytes;
   out.setU32(0, magic);

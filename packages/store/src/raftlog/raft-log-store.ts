@@ -82,7 +82,7 @@ export class RegionLog {
   term(index: number): number | undefined {
     return index === this.base.index ? this.base.term : this.slots[index - this.base.index - 1]?.term;
   }
-  /** Whether a change of members is behind `index`. */
+  /** Whether there is a membership change after `index`. */
   hasChangeAfter(index: number): boolean {
     for (let at = Math.max(0, index - this.base.index); at < this.slots.length; at++) if (this.slots[at]?.kind === "change") return true;
     return false;
@@ -222,7 +222,7 @@ export class RaftLogStore implements AsyncDisposable {
     return log;
   }
 
-  /** A log that begins anew in memory: what is on its way to the disk for the one before changes nothing in it. Nothing is written. */
+  /** Resets a log in memory only. Writes still in flight for the previous log do not affect it. */
   renew(regionId: number, base: LogPosition): RegionLog {
     const before = this.#logs.get(regionId);
     if (before !== undefined) this.#uncache(before);
@@ -344,7 +344,7 @@ export class RaftLogStore implements AsyncDisposable {
     log.base = { index, term };
   }
 
-  /** Where a log begins, as the engine says; what is before is dropped from memory. Used when a store starts. */
+  /** At startup, sets the log's start from the engine's state and drops earlier entries from memory. */
   begin(log: RegionLog, base: LogPosition): boolean {
     if (log.term(base.index) === base.term) {
       this.compact(log.regionId, base.index);

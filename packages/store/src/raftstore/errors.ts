@@ -69,7 +69,7 @@ export const raftstoreErrors = {
   ),
 };
 
-/** Why a store cannot continue. What the engine's library says of a full disk has no code of ours. */
+/** Why a store cannot continue. The engine's own disk-full error has no Skein code. */
 export function failureOf(cause: unknown): Error {
   if (!(cause instanceof Error)) return new Error(String(cause));
   if (isCodedError(cause)) return cause;

@@ -60,7 +60,7 @@ import { Turn } from "./turn/turn.ts";
 
 export interface RaftStoreConfig {
   readonly engine: Engine;
-  /** Folder of the Raft log and of snapshots on their way; of this store alone. */
+  /** This store's folder for the Raft log and snapshots in transit. */
   readonly folder: string;
   readonly pd: PdLink;
   readonly transport: StoreTransport;
@@ -70,7 +70,7 @@ export interface RaftStoreConfig {
   readonly cacheBytes?: number;
   /** Start from a log that is damaged in the middle, without the replicas that it may have touched. */
   readonly repairDamagedLog?: boolean;
-  /** Keys of the engine that damage took: replicas of regions with any of them are given up. */
+  /** Engine keys lost to damage. Replicas that contain any of them are discarded. */
   readonly damagedSpans?: readonly KeySpan[];
   /** Called once when the store cannot continue (its log or engine failed): the process must end. */
   readonly onFatal?: (error: Error) => void;

@@ -11,7 +11,7 @@ export interface RaftStoreOptions {
   readonly uncommittedBytesMax: number;
   /** `raft-entry-max-size`. */
   readonly entryBytesMax: number;
-  /** Writes of one turn share an entry up to so many bytes. */
+  /** The writes of one turn share a log entry, up to this size. */
   readonly entryShareBytes: number;
   /** Bytes of writes that wait in one region before more are refused as busy. */
   readonly queuedBytesMax: number;
@@ -23,14 +23,14 @@ export interface RaftStoreOptions {
   /** `raft-log-gc-threshold`: entries. */
   readonly logGcThreshold: number;
   readonly logGcCountMax: number;
-  /** `raft-log-gc-size-limit`: of one region's entries; a log over it is cut although a peer is behind. */
+  /** `raft-log-gc-size-limit`, per region: a larger log is truncated even if a peer is lagging. */
   readonly logGcBytesMax: number;
   /** `raft-log-reserve-max-ticks`: log GC rounds after which a log that is short of the threshold is compacted, too. */
   readonly logReserveRounds: number;
   /** `leader-transfer-max-log-lag`. */
   readonly transferLagMax: number;
   readonly hibernate: boolean;
-  /** A leader with nothing to do goes to sleep after so many ticks. */
+  /** An idle leader goes to sleep after this many ticks. */
   readonly hibernateTicks: number;
   readonly regionHeartbeatTicks: number;
   readonly storeHeartbeatTicks: number;
@@ -47,7 +47,7 @@ export interface RaftStoreOptions {
   /** That are sent at once (`concurrent-send-snap-limit`); and that are received (`concurrent-recv-snap-limit`). */
   readonly snapshotsMax: number;
   readonly snapshotsReceivedMax: number;
-  /** Of all that are sent and received together (`snap-io-max-bytes-per-sec`). */
+  /** Shared by all snapshots being sent or received (`snap-io-max-bytes-per-sec`). */
   readonly snapshotBytesPerSecond: number;
   readonly snapshotChunkBytes: number;
   /** `max-peer-down-duration`, in ticks. */

@@ -45,12 +45,12 @@ export interface StoreReport {
   readonly startTimeS: number;
   readonly bytesWritten: number;
   readonly keysWritten: number;
-  /** Of all regions here since the last report, whether led here or not; and of those with the most. */
+  /** Totals since the last report for all regions here, led or not, and figures for the busiest ones. */
   readonly reads: Readonly<ReadLoad>;
   readonly peerReads: readonly PeerReads[];
   readonly intervalStartS: number;
   readonly intervalEndS: number;
-  /** Regions whose replica here was given up because the disk had damaged it. */
+  /** Regions whose local replica was discarded because of disk damage. */
   readonly damagedRegionIds: readonly number[];
 }
 
@@ -64,9 +64,9 @@ export interface PdLink {
   isBootstrapped(): Promise<boolean>;
   /** False when the cluster was bootstrapped by another store already. */
   bootstrap(storeId: number, region: Region): Promise<boolean>;
-  /** The region as the placement driver last heard of it. */
+  /** The region as last reported to the placement driver. */
   regionById(regionId: number): Promise<Region | null>;
-  /** The region that holds a key, as it last heard of it. */
+  /** The region that holds a key, as last reported. */
   regionByKey(key: Uint8Array): Promise<Region | null>;
   /** Where a store takes messages of other stores; null when it is not known, or gone. */
   storeAddress(storeId: number): Promise<string | null>;
@@ -77,7 +77,7 @@ export interface PdLink {
   /** Returns the next plan of an unsafe recovery, or null when none runs. An empty report only asks for it. */
   recoveryReport(storeId: number, report: Input<pdpb.StoreReport>): Promise<pdpb.RecoveryPlan | null>;
   exchangeReplication(report: dr.Report): Promise<dr.Order>;
-  /** What is said in answer reaches `onRegionAction`. False: it was not taken, because nobody listens or too much is on its way. */
+  /** Responses go to `onRegionAction`. Returns false if the stream is down or has too much in flight. */
   regionHeartbeat(report: RegionReport): boolean;
   onRegionAction(listener: (action: RegionAction) => void): void;
   /** The placement driver may have lost earlier reports. */
@@ -87,9 +87,9 @@ export interface PdLink {
 }
 
 export interface PdLinkOptions {
-  /** What the store says of itself. */
+  /** The store's description of itself. */
   readonly store: (storeId: number) => StoreMeta;
-  /** Of the disk that the data is on. Bytes. */
+  /** Space on the data disk, in bytes. */
   readonly space: () => Promise<{ readonly capacity: number; readonly available: number; readonly usedSize: number }>;
 }
 

@@ -25,7 +25,7 @@ export async function createRaftStore(world: World, config: RaftStoreConfig): Pr
 }
 
 export class RaftStore implements RegionKv, AsyncDisposable {
-  /** For simulations, which look at single parts and disturb them. */
+  /** For simulations, which inspect individual parts and inject faults into them. */
   readonly layers: Layers;
   readonly #config: RaftStoreConfig;
   readonly #leadListeners: ((region: RegionDescription, term: number) => void)[] = [];

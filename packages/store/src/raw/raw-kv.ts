@@ -85,7 +85,7 @@ export class RawKv {
     checkInRegion(request.key, snapshot.region);
     const found = this.#read(snapshot.reader, family, request.key);
     if (found === null) return { not_found: true };
-    // The second that has begun counts, so that 0 only says "for ever".
+    // Rounded up, so that 0 only ever means "never expires".
     return { ttl: found.endsAt === 0 ? 0 : Math.max(1, found.endsAt - Math.floor(this.#clock.nowMs() / 1000)) };
   }
 
@@ -198,7 +198,7 @@ export class RawKv {
     if (limit === 0 || (end.length > 0 && compareBytes(start, end) >= 0)) return kvs;
     const keysOnly = request.key_only && !this.#enableTtl;
     let bytes = 0;
-    // What has expired does not count: without TTL the limit is the engine's.
+    // Expired keys do not count towards the limit, so the engine can apply it only without TTL.
     for await (const block of reader.scan(family, { start, end }, { reverse, keysOnly, ...(this.#enableTtl ? {} : { limit }) })) {
       request.context.signal?.throwIfAborted();
       for (const pair of block) {
@@ -268,8 +268,8 @@ export class RawKv {
   }
 
   /**
-   * Deletes what has expired, of one region; answers how many keys. Values of transactions that stand in the same family are
-   * known by their records and are left alone.
+   * Deletes a region's expired keys and returns their count. Transactional values in the same family are recognised by their records and
+   * kept.
    */
   async clean(context: RegionContext): Promise<number> {
     if (!this.#enableTtl) return 0;
@@ -372,7 +372,7 @@ export class RawKv {
         await this.#kv.write(context, term, writes);
         return {};
       } catch (error) {
-        // Whether it is written again is the client's to say: it may have given up, and written something newer since.
+        // Only the client may retry: it may have given up and written something newer.
         if (error instanceof RegionError && error.reason.kind === "staleCommand") this.#leads.ended(context.regionId, term);
         throw error;
       }

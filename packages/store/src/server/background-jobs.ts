@@ -38,7 +38,7 @@ export function startBackgroundJobs(world: World, parts: StoreParts, background:
     background.spawn((signal) => cleanExpired(world, store, raw, config.integer("storage.ttl-check-poll-interval"), signal));
 }
 
-/** Looks at all of the engine's files again and again, at a pace that costs a few percent of a core; damage ends the store. */
+/** Periodically verifies all engine files, using a few percent of a core. Damage stops the store. */
 async function checkData(
   world: World,
   folder: string,

@@ -1,4 +1,4 @@
-/** The file of a store's configuration, read by the table of keys: each value as its key wants it, and where it stands. */
+/** Reads a store's configuration file against the key table, recording each value and its position. */
 import {
   ConfigError,
   type Given,
@@ -89,7 +89,7 @@ function isSection(key: string): boolean {
   return Object.keys(keys).some((each) => each.startsWith(`${key}.`));
 }
 
-/** What was most likely meant: a name of the same section, or one that stands in another. */
+/** The most likely intended key: a similar name in this section, or one from another section. */
 function hint(key: string): string {
   const name = (path: string) => path.slice(path.lastIndexOf(".") + 1);
   const sections = new Set([...idleSections, ...Object.keys(keys).map((each) => each.slice(0, Math.max(0, each.lastIndexOf("."))))]);

@@ -30,7 +30,7 @@ export interface ServerConfig {
   flag(key: string): boolean;
 }
 
-/** What a launcher should do: run, or print and leave. */
+/** What a launcher should do: run, or print and exit. */
 export type Launch =
   | { readonly kind: "run"; readonly config: ServerConfig }
   | { readonly kind: "print"; readonly text: string }
@@ -179,7 +179,7 @@ function finish(
     return value;
   };
   const addr = checked("server.addr", false, "");
-  // Port 0 is decided when the server listens, and what it is told to others then, too.
+  // With port 0, the actual and advertised ports are known only once the server is listening.
   const advertiseAddr = checked("server.advertise-addr", true, addr);
   const hasStatus = get("server.status-addr") !== "";
   const statusAddr = hasStatus ? checked("server.status-addr", false, "") : "";
@@ -244,7 +244,7 @@ function finish(
   };
 }
 
-/** As the file says it: for `/config`. Sizes and durations keep their units. */
+/** The settings in the file's format, for `/config`. Sizes and durations keep their units. */
 export function configDocument(config: ServerConfig, changed: Readonly<Record<string, Value>> = {}): Record<string, unknown> {
   const document: Record<string, unknown> = {};
   for (const [key, given] of config.values) {

@@ -30,9 +30,9 @@ export interface DataDir extends AsyncDisposable {
   readonly engineFolder: string;
   /** For `RaftStoreConfig.folder`. */
   readonly raftFolder: string;
-  /** Keys of the engine that were lost to damage: whose replicas they are must give them up, and say so then. */
+  /** Engine keys lost to damage. The caller must discard the affected replicas and then confirm it. */
   readonly damaged: readonly KeySpan[];
-  /** The replicas are given up. */
+  /** Confirms that the replicas were discarded. */
   damageIsDealtWith(): Promise<void>;
 }
 

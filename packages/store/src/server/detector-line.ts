@@ -12,7 +12,7 @@ export interface DetectorLineOptions {
   readonly tls?: TlsFiles;
 }
 
-/** Null when this store leads the first region, or nobody knows who does. */
+/** Null if this store leads the first region, or its leader is unknown. */
 export function connectDetector(world: World, { pd, storeId, tls }: DetectorLineOptions) {
   return async (found: (edge: WaitEdge, deadlock: Deadlock) => void, lost: () => void): Promise<DetectorLine | null> => {
     const region = await pd.getRegion(new Uint8Array(0));

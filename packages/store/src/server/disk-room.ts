@@ -17,7 +17,7 @@ const lookMs = 1_000;
 /** More than was reserved, so that it does not come and go. */
 const againFactor = 1.2;
 
-/** Looks until the signal aborts. */
+/** Polls until the signal aborts. */
 export async function watchRoom({ clock, disk, log }: Pick<World, "clock" | "disk" | "log">, options: RoomOptions, signal: AbortSignal) {
   const { path, reserveBytes, owedBytes, onChange } = options;
   if (reserveBytes === 0) return;

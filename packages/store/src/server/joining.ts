@@ -22,14 +22,14 @@ import { raftstoreErrors } from "../raftstore/errors.ts";
 import type { PdLink } from "../raftstore/pd-link.ts";
 
 export interface Patience {
-  /** Until it gives up; infinite: never. */
+  /** The limit after which it gives up; may be infinite. */
   readonly ms: number;
-  /** Between attempts, each of which waits by itself. */
+  /** The pause between attempts, each of which has its own timeout. */
   readonly pauseMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Until it is said that the store waits: an attempt gives up long after it. */
+/** When to log that the store is waiting, which is long before an attempt times out. */
 const noticeMs = 2_000;
 
 export type Patient = <T>(ask: () => Promise<T>) => Promise<T>;
@@ -73,7 +73,7 @@ export interface Claim {
   readonly address: string;
   /** Between the reports of a store. */
   readonly heartbeatMs: number;
-  /** As the folder says it (`folder-age.ts`). */
+  /** The age recorded in the folder (`folder-age.ts`). */
   readonly folderAge: number;
   /** It is known that the folder is an older one. */
   readonly mayBeOlder?: boolean;
@@ -82,7 +82,7 @@ export interface Claim {
 }
 
 const lookMs = 1_000;
-/** Between two answers; after a longer gap a report may have found no placement driver, too, and what is heard counts from then on. */
+/** The longest gap between two responses. During a longer one, heartbeats may have been lost too, so observation restarts. */
 const gapMsMax = 2 * lookMs;
 const silentIntervals = 1.5;
 
@@ -95,12 +95,12 @@ const look = async (pd: Pick<PdClient, "getStore">, storeId: number): Promise<St
   }
 };
 
-/** What is to be checked again just before the store is registered: opening it may have taken long. Gives the folder's age that was reported last. */
+/** Repeats the checks just before registration, since opening the store may be slow. Returns the last reported folder age. */
 export type Claimed = () => Promise<number>;
 
 /**
- * Resolves when nobody else is the store. Rejects with `storeTombstone`, `foreignStore` or `olderFolder`, as does what it resolves to. A folder that was
- * copied would else make two processes vote, and answer, as one: what the cluster acknowledged could be lost.
+ * Resolves once no other process has this store's identity. It and the returned check reject with `storeTombstone`, `foreignStore` or
+ * `olderFolder`. Otherwise a copied folder would let two processes vote as one store, which could lose acknowledged writes.
  */
 export async function claimStore(
   { clock, log }: Pick<World, "clock" | "log">,
@@ -141,7 +141,7 @@ export async function claimStore(
       log.info("checking whether the store is still running at its previous address", { address: there.address, waitMs: silenceMs });
       sinceMs = nowMs;
     } else if (isAnother(there, before) || there.lastHeartbeatMs > before.lastHeartbeatMs) throw foreign(there.address);
-    // Another placement driver leads, or it was started anew, when it knows of less than was known.
+    // If it knows less than before, the placement driver has restarted or its leader has changed.
     else if (nowMs - answeredAtMs > gapMsMax || there.lastHeartbeatMs < before.lastHeartbeatMs) sinceMs = nowMs;
     before = there;
     answeredAtMs = nowMs;
@@ -165,7 +165,7 @@ export interface Registered {
   readonly address: string;
   readonly startTimestampS: number;
   readonly heartbeatMs: number;
-  /** As the folder says it: not less than what was reported last. */
+  /** The age recorded in the folder, which is at least the last reported one. */
   readonly folderAge: () => number;
   /** Raises the age and reports it. */
   readonly growOlder: () => Promise<void>;

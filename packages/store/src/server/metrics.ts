@@ -22,7 +22,7 @@ export interface MetricSources {
 }
 
 export interface StoreMetrics {
-  /** Of one command by its unary name. */
+  /** The metrics of one command, by its unary name. */
   observe(command: string, seconds: number, isFailed: boolean): void;
   text(): Promise<{ readonly type: string; readonly body: string }>;
 }
@@ -82,7 +82,7 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
   });
   const failures = new Counter({ name: "tikv_grpc_msg_fail_total", help: "requests that failed", labelNames: ["type"], registers });
 
-  // Counting with labels looks them up each time; requests are too many for that.
+  // Looking up labels for every request would be too slow.
   const counted = new Map<string, ReturnType<typeof labelled>>();
   const labelled = (command: string) => ({ seconds: durations.labels(command), fails: failures.labels(command) });
   return {

@@ -25,9 +25,9 @@ export interface Key {
   readonly words?: Words;
   /** A duration that may be a number alone: of milliseconds. */
   readonly isBareMs?: boolean;
-  /** 0 is no value, but leaves the choice to the store. */
+  /** 0 lets the store choose. */
   readonly isZeroDefault?: boolean;
-  /** What stands in the file is accepted, and changes nothing here. */
+  /** Accepted in the file, but has no effect. */
   readonly isIdle?: boolean;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Room that a store holds in its folder for the day on which something else fills the disk to the last byte: the file `SPARE`, of
- * zeros. It is given up when a store starts on a full disk, or runs on one, which then has enough to open its files, to elect
- * leaders, to read and to delete. It is made again when there is room.
+ * Reserves disk space in the zero-filled file `SPARE`. If the disk fills up completely, the store deletes it, which leaves enough to open
+ * its files, elect leaders, read and delete. The file is recreated once there is space.
  */
 import type { Disk, World } from "@skein/base";
 

@@ -60,7 +60,7 @@ export async function startTikvServer(
   const startTimeS = Math.floor(world.clock.nowMs() / 1000);
   const listen = splitAddress(config.addr) as { host: string; port: number };
   const { promise: ended, reject: end } = Promise.withResolvers<void>();
-  ended.catch(() => {}); // whoever waits for it gets the error
+  ended.catch(() => {}); // callers that await it get the error
   await using stack = new AsyncDisposableStack();
 
   const folder = stack.use(

@@ -1,4 +1,4 @@
-/** What a store says that it is. */
+/** The version that a store reports. */
 
 import { builtFrom } from "@skein/base";
 

@@ -1,11 +1,10 @@
 /**
- * Many commands on one stream: each is answered when it is done, and what is done in one turn goes out in one message.
+ * Multiplexes commands on one stream. Each is answered when it completes, and the responses of one turn share a message.
  *
- * Bounds: while much is under way, or the other side does not read its answers, no more requests are taken from the stream.
- * Commands whose answers may be large stand in a line of their own: a few run at once, and none while finished answers pile up. Large
- * answers that are not read take room that all streams and unary calls of the process share: without room the answer is that the server is
- * busy, and who has held room for long without reading is cut off. Requests count until they are answered, with all else that the process
- * has received and not dealt with: commands that wait for latches or for a leader would hold theirs without end.
+ * The stream pauses while too much is in flight or the client is not reading. Commands with potentially large responses have their own
+ * queue: a few run at once, and none while responses pile up. Unread large responses count against a process-wide budget. When it is
+ * exhausted, commands get "server is busy", and clients that have long held a share without reading are disconnected. Requests count
+ * against the process's receive budget until they are answered, which bounds the memory of commands waiting for latches or a leader.
  */
 import type { World } from "@skein/base";
 import {
@@ -26,7 +25,7 @@ export interface BatchLimits {
   readonly largeMax: number;
   /** Answers in one message. */
   readonly answersMax: number;
-  /** Of one message, roughly; and of finished answers, until those with large ones wait. */
+  /** The approximate size limit of one message, and the backlog at which commands with large responses wait. */
   readonly answerBytesMax: number;
 }
 export const defaultBatchLimits: BatchLimits = {
@@ -66,7 +65,7 @@ export function serveBatchCommands(
   let isPaused = false;
   let isEnding = false;
   let isGone = false;
-  /** Of answers that were sent and are not read. */
+  /** Accounts for responses that were sent but not yet read. */
   let sent: (() => void)[] = [];
   const release = () => {
     for (const free of sent.splice(0)) free();
@@ -135,7 +134,7 @@ export function serveBatchCommands(
     message: ({ requests, request_ids: requestIds }) => {
       for (let index = 0; index < requests.length; index++) {
         const id = requestIds[index];
-        if (id === undefined) break; // without an id nobody could tell whose the answer is
+        if (id === undefined) break; // without an id, the response could not be matched to its request
         const request = requests[index] as { readonly kind: string; readonly value: object } | null;
         const command = request === null ? undefined : commands.get(request.kind);
         if (request !== null && command !== undefined) {

@@ -25,10 +25,10 @@ export interface CommandServices {
   readonly split: (regionId: number, keys: readonly Uint8Array[], context: RegionContext) => Promise<readonly RegionDescription[]>;
 }
 
-/** Where the answer of a command says what went wrong, besides its region error. */
+/** The response field that carries errors other than region errors. */
 type FailureShape = "error" | "errors" | "text" | "pairs" | "kvs" | "other" | "none";
 
-/** Of a command that failed for a reason that is not the region's. */
+/** The response to a command that failed with something other than a region error. */
 function failure(shape: FailureShape, text: string): object {
   switch (shape) {
     case "error":
@@ -59,7 +59,7 @@ interface Row {
   readonly unary: keyof (typeof tikvpb.tikv)["methods"];
   readonly batch: keyof tikvpb.BatchRequests | null;
   readonly failure: FailureShape;
-  /** A peer that does not lead may answer, when the request says so. */
+  /** A follower may respond if the request allows it. */
   readonly byReplica: boolean;
   /** Worth stopping when the caller gives up. */
   readonly isLong: boolean;
@@ -136,7 +136,7 @@ const rows: readonly Row[] = [
   })),
   row("SplitRegion", null, "errors", splitRegion, long),
   row("MvccGetByKey", null, "text", (s, q: kvrpcpb.MvccGetByKeyRequest, c) => s.transactions.mvccByKey(q, c)),
-  // Replicas are not read at old timestamps here, so none is said to be safe.
+  // Stale reads are not supported, so no timestamp is reported as safe.
   row("GetStoreSafeTS", null, "none", () => ({ safe_ts: 0n })),
   row("GetLockWaitInfo", null, "text", (s) => ({
     entries: s.transactions.waits.edges().map(({ txn, waitFor, key, keyHash, waitedMs }) => ({
@@ -156,7 +156,7 @@ const rows: readonly Row[] = [
 ];
 
 const splitKeysMax = 10_000;
-/** A border of a region is in all that is said about the region, by everyone: heartbeats, answers, refusals. */
+/** A region's boundaries are repeated in every heartbeat, response and error about it. */
 const splitKeyBytesMax = 16 * 1024;
 
 async function splitRegion(services: CommandServices, request: kvrpcpb.SplitRegionRequest, context: RegionContext): Promise<object> {

@@ -22,7 +22,7 @@ export function serveHealth(services: readonly string[], isServing: () => boolea
       if (!known.has(name)) throw new RpcError("not_found", `unknown service ${name}`);
       return { status: status() };
     },
-    // Says how it is and stays open: a server that ends breaks the connection.
+    // Sends the status and stays open; a server that stops closes the connection.
     Watch: (call) => ({
       message: ({ service: name }) => void call.send({ status: known.has(name) ? status() : "SERVICE_UNKNOWN" }),
       end: () => {},

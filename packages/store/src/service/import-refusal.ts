@@ -1,6 +1,6 @@
 /**
- * `import_sstpb.ImportSST`, refused in words. A SQL layer that adds an index writes files by it unless it is told not to; it repeats
- * what is refused for minutes and shows the last text to its user, who has to learn from it what to switch off.
+ * Rejects `import_sstpb.ImportSST` with an explanation. By default, a SQL layer uses it to add indexes. It retries for minutes and then
+ * shows the last error, so that message must say which setting to turn off.
  */
 import { clientStream, type Implementation, implement, message, RpcError, service, unary } from "@skein/rpc";
 

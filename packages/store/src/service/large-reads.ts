@@ -10,7 +10,7 @@ export interface LargeReadLimits {
 
 export const defaultLargeReadLimits: LargeReadLimits = { runningMax: 16, waitingMax: 4096 };
 
-/** `kv`, with turns for the snapshots of large reads. The turn comes when the snapshot is there: who waits for a leader holds nobody up. */
+/** Wraps `kv` to limit concurrent large reads. A read queues only once it has its snapshot, so waiting for a leader blocks no others. */
 export function limitLargeReads(kv: RegionKv, limits: LargeReadLimits = defaultLargeReadLimits): RegionKv {
   let running = 0;
   const waiting = new Set<() => void>();
@@ -38,7 +38,7 @@ export function limitLargeReads(kv: RegionKv, limits: LargeReadLimits = defaultL
       signal?.addEventListener("abort", giveUp, { once: true });
     });
   };
-  /** Whoever waits longest has the turn now. */
+  /** The slot passes to the oldest waiter. */
   const leave = () => {
     const [next] = waiting;
     if (next === undefined) running--;

@@ -75,7 +75,7 @@ export class ConcurrencyManager {
     return held !== undefined && lockForReader(held.lock, userKey, options) === "blocks" ? blockedBy(held.lock, userKey, options) : null;
   }
 
-  /** Until all locks that may be committed at or before `ts` are let go; null: there are none. */
+  /** Resolves when all locks that may commit at or before `ts` are released; null if there are none. */
   whenReleased(range: KeyRange, ts: bigint): Promise<void> | null {
     const commands = new Set<(() => void)[]>();
     for (const { key, lock, waiters } of this.#locks.values()) if (lock.minCommitTs <= ts && inRange(key, range)) commands.add(waiters);
@@ -113,7 +113,7 @@ function inRange(key: Uint8Array, { start, end }: KeyRange): boolean {
 }
 
 export interface LeadsOptions {
-  /** A new timestamp of the placement driver; repeats by itself until it has one, or the signal aborts. */
+  /** Gets a new timestamp from the placement driver, retrying until it succeeds or the signal aborts. */
   readonly timestamp: (signal: AbortSignal) => Promise<bigint>;
   readonly signal: AbortSignal;
 }

@@ -1,7 +1,6 @@
 /**
- * Looks for deadlocks across stores: the store that leads the region of the smallest key keeps the graph of all who wait, the
- * others report to it. When the leader moves the graph begins anew, and those who still wait are reported again; a deadlock that is missed
- * meanwhile ends with the time of its locks.
+ * Detects deadlocks across stores. The leader of the first region keeps the wait-for graph, and the other stores report to it. After a
+ * leader change, current waiters are reported again; a deadlock missed in between ends when its locks time out.
  */
 import type { Clock } from "@skein/base";
 import type { RegionDescription } from "../region-kv.ts";
@@ -69,7 +68,7 @@ export class LeaderDetector implements DeadlockDetector {
     }
     if (this.#line !== null) this.#line.detect(edge);
     else {
-      // Until somebody says otherwise, what waits here is at least compared with what waits here.
+      // Until a detector is set, at least local deadlocks are found.
       this.#detectHere(waiting);
       void this.#connect();
     }
@@ -114,7 +113,7 @@ export class LeaderDetector implements DeadlockDetector {
       this.#lineSinceMs = clock.monotonicMs();
       for (const { edge } of this.#waiting.values()) line.detect(edge);
     } catch {
-      // The leader cannot be reached: the next one who waits tries again.
+      // The leader is unreachable; the next waiter retries.
     } finally {
       this.#isConnecting = false;
     }

@@ -1,4 +1,4 @@
-/** Commands that touch the same keys go one after the other. A command stands in all its lines at once, so that none waits in a circle. */
+/** Serialises commands that touch the same keys. A command joins all its queues at once, which rules out deadlock. */
 
 interface Waiter {
   /** Lines in which it is not the first. */
@@ -16,7 +16,7 @@ export class Latches {
     return this.#waiting;
   }
 
-  /** Null when the keys are free: they are the caller's, who must `release`. Names may repeat. */
+  /** Null if the keys were free; the caller now holds them and must `release`. Duplicates are allowed. */
   acquire(names: readonly string[]): { readonly ready: Promise<void> | null; readonly release: () => void } {
     const unique = names.length === 1 ? names : [...new Set(names)];
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -1,4 +1,4 @@
-/** Pessimistic locks that wait for others to be let go: until then, for a limited time, or until waiting would be a deadlock. */
+/** Pessimistic lock requests wait here until the lock is released, they time out, or a deadlock is detected. */
 import { type Clock, keyText, type Timer } from "@skein/base";
 import type { Deadlock, WaitEdge } from "./core/wait-graph.ts";
 
@@ -17,7 +17,7 @@ interface Waiter {
   readonly edge: WaitEdge;
   readonly sinceMs: number;
   readonly end: (how: WaitEnd) => void;
-  /** Set when the lock was let go and somebody older went first. */
+  /** Set if the lock was released and an older transaction went first. */
   later: Timer | null;
 }
 
@@ -45,7 +45,7 @@ export class LockWaits {
     return this.#count;
   }
 
-  /** Waits until the key's lock was let go. With too many in line it ends at once, as after a timeout. */
+  /** Waits for the key's lock to be released. If the queue is full, times out immediately. */
   async wait(key: Uint8Array, edge: WaitEdge, waitMs: number, signal?: AbortSignal): Promise<WaitEnd> {
     if (this.#count >= this.#waitersMax || waitMs <= 0 || signal?.aborted === true) return { kind: "timeout" };
     const { promise, resolve } = Promise.withResolvers<WaitEnd>();
@@ -74,8 +74,7 @@ export class LockWaits {
   }
 
   /**
-   * Locks on these keys are gone. The oldest transaction proceeds at once, the others a little later: by then it has the lock, and
-   * they stand behind it, or it has given up.
+   * Wakes the waiters on these keys. The oldest transaction goes first; the others follow shortly, when it has taken the lock or given up.
    */
   released(keys: readonly Uint8Array[]): void {
     if (this.#count === 0) return;

@@ -43,7 +43,7 @@ export class Present {
       const present = await timestamp(AbortSignal.any([signal, patience.signal]));
       this.#concurrency.setLimit(present + (BigInt(presentMs) << 18n));
     } catch {
-      // Without an answer what is known stands.
+      // Without a response, keep the last known value.
     } finally {
       timer.cancel();
     }

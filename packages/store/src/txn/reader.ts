@@ -1,6 +1,6 @@
 /**
- * Reads of keys in a snapshot: their states for actions, and values as they were at a timestamp. A point read is one synchronous look at
- * `lock` and one step into `write`.
+ * Reads key states for actions, and values as of a timestamp, from a snapshot. A point read is one synchronous lookup in `lock` and one
+ * seek in `write`.
  */
 import { compareBytes } from "@skein/base";
 import type { Input } from "@skein/rpc";
@@ -13,7 +13,7 @@ import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 
 export type KvPair = Input<kvrpcpb.KvPair>;
 
-/** Versions that a look into one key takes in its first step. */
+/** How many versions of a key the first fetch reads. */
 const firstLook = 1;
 /** And into each of many. */
 const headVersions = 2;
@@ -108,7 +108,7 @@ export interface Read {
 
 export type ReadResult = Read | { readonly error: KeyError };
 
-/** The newest put or delete at a timestamp, of keys of which it is known without a look into the engine. */
+/** The newest put or delete at a timestamp, if it is known without reading the engine. */
 export type KnownVersions = (key: Uint8Array) => Version | null;
 
 /** The value at a timestamp, or the lock that is in the way. */
@@ -140,7 +140,7 @@ function readOfVersion(
   return { value: valueOf(reader, key, write), commitTs };
 }
 
-/** What the key's lock says to a reader; null: the versions say it. */
+/** The result that the key's lock dictates; null if the versions decide. */
 function byLock(reader: EngineReader, userKey: Uint8Array, key: Uint8Array, options: ReadOptions): ReadResult | null {
   const lock = lockOf(reader, key);
   if (lock === null) return null;
@@ -149,7 +149,7 @@ function byLock(reader: EngineReader, userKey: Uint8Array, key: Uint8Array, opti
   return verdict === "reads" ? { value: lock.kind === "put" ? valueOf(reader, key, lock) : null, commitTs: 0n } : null;
 }
 
-/** What `get` says of each of many keys, in their order, in one walk over all of them. Null: more than `bytesMax`. */
+/** Like `get` for many keys, in order and in a single pass. Null if the result exceeds `bytesMax`. */
 export async function getMany(
   reader: EngineReader,
   userKeys: readonly Uint8Array[],
@@ -198,7 +198,7 @@ export async function getMany(
 
 const nothingRead: Read = { value: null, commitTs: 0n };
 
-/** What a version says; null: the one before it does. */
+/** The result that a version dictates; null if the previous version decides. */
 function readOf(
   reader: EngineReader,
   userKey: Uint8Array,
@@ -231,7 +231,7 @@ async function versionAt(reader: EngineReader, userKey: Uint8Array, key: Uint8Ar
   }
 }
 
-/** The smallest key behind `key`. */
+/** The smallest key after `key`. */
 export function after(key: Uint8Array): Uint8Array {
   const out = new Uint8Array(key.length + 1);
   out.set(key);

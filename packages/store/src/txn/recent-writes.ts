@@ -23,20 +23,20 @@ export interface LedTerm {
 }
 
 interface Recent {
-  /** No record of the key that was written since the floor is behind it. */
+  /** No record written for the key since the floor is newer than this. */
   maxTs: bigint;
   /** The newest put or delete, under `led`; null: not known. */
   newest: Version | null;
   /** Under `led`; null: none. */
   lock: Lock | null;
-  /** Null: what became of the last write is not known, or not yet. */
+  /** Null if the outcome of the last write is unknown. */
   led: LedTerm | null;
 }
 
-/** Of the keys that a command changes, what it says of them. */
+/** What a command reports about the keys that it changes. */
 export type RecentChanges = Pick<Changes, "states" | "noted">;
 
-/** Of each of two generations. With a short value each takes half a kilobyte. */
+/** Per generation, of which there are two. An entry with a short value takes half a kilobyte. */
 const keysMax = 16_384;
 
 export class RecentWrites {
@@ -93,11 +93,11 @@ export class RecentWrites {
         this.#youngTs = later(this.#youngTs, recent.maxTs);
       }
       if (recent.led !== led) recent.newest = null;
-      // Until it is known that they are there.
+      // Until the writes are confirmed.
       recent.led = null;
     }
     for (const { state, commitTs } of noted) {
-      // Of a command with very many keys the first may have been forgotten for the last.
+      // In a very large command, the last keys may have evicted the first.
       const young = this.#young.get(state.name);
       const recent = young ?? this.#old.get(state.name);
       if (recent !== undefined && commitTs > recent.maxTs) recent.maxTs = commitTs;
@@ -113,7 +113,7 @@ export class RecentWrites {
     for (const { state, commitTs, write, isAgain } of noted) {
       const recent = this.#at(state.name);
       const isChange = write.kind === "put" || write.kind === "delete";
-      // A commit is behind all that were there when its lock was taken. What is only written again need not be the newest.
+      // A commit is newer than every version that existed when its lock was taken. A record that is merely rewritten need not be.
       if (recent !== undefined && isChange && (recent.newest === null ? !isAgain : recent.newest.commitTs <= commitTs))
         recent.newest = { commitTs, write: { ...write, shortValue: copyOf(write.shortValue) } };
     }

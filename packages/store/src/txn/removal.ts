@@ -1,4 +1,4 @@
-/** What is taken away without a transaction: ranges of keys, and versions that nobody can read any more. */
+/** Non-transactional deletes: key ranges and obsolete versions. */
 import { compareBytes, copyBytes } from "@skein/base";
 import { type RegionContext, RegionError, type RegionKv } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
@@ -14,7 +14,7 @@ import type { RecentWrites } from "./recent-writes.ts";
 import { checkInRegion } from "./scheduler.ts";
 
 const gcBatch = 128;
-/** Of the writes of one step of a collection. */
+/** Limits the writes of one garbage collection step. */
 const gcPieceBytes = 512 * 1024;
 
 /** Reads below it could miss what was collected. It only grows. */
@@ -73,9 +73,9 @@ export class Removal {
   }
 
   /**
-   * Of the regions that this store leads, what is in the range: called at every store, all of it. Regions that move meanwhile
-   * are the next call's. No region's epoch vouches for the request, and one that is garbage or empty would ask for everything:
-   * in upstream TiKV a range without an end has nothing in it; here the caller gets an error.
+   * Deletes the range from the regions that this store leads; clients call every store. Regions that move meanwhile are left for the next
+   * call. No epoch validates the request, and an empty or garbled one would cover everything, so a range without an end is an error.
+   * (Upstream TiKV treats it as empty.)
    */
   async unsafeDestroyRange(request: kvrpcpb.UnsafeDestroyRangeRequest): Promise<{ error?: string }> {
     if (request.end_key.length === 0) return { error: "cannot destroy a range without an end" };
@@ -94,7 +94,7 @@ export class Removal {
     return {};
   }
 
-  /** For a client. How far garbage goes is the placement driver's to say: a client alone would end the reads of all others. */
+  /** A client's request. The placement driver limits the safe point, or one client could invalidate everyone else's reads. */
   async gcOf({ safe_point: safePoint }: kvrpcpb.GCRequest, context: RegionContext): Promise<Answer<kvrpcpb.GCResponse>> {
     if (safePoint > this.#options.safePoint.now)
       return {
@@ -163,7 +163,7 @@ export class Removal {
         }
         seen++;
         if (isNoted) {
-          // Of one key with very many versions the rest is seen when they are collected.
+          // For a key with very many versions, the rest are found during collection.
           if (seen >= 64 * deleteBatch) return { keys, next: behind(key) };
           continue;
         }

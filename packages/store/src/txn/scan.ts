@@ -69,7 +69,7 @@ export async function scan(
 /** What a pair of no length takes while it waits to be sent. */
 const pairBytes = 64;
 
-/** What a lock takes in an answer, roughly. */
+/** The approximate size of a lock in a response. */
 export function bytesOfLock(lock: LockInfo | null): number {
   if (lock === null) return 0;
   let bytes = pairBytes + (lock.key?.length ?? 0) + (lock.primary_lock?.length ?? 0);
@@ -143,7 +143,7 @@ class LockCursor {
   }
 }
 
-/** Of a key with more versions than this behind the one that is read, the rest is jumped over. */
+/** If a key has more older versions than this, the scan seeks past them. */
 const versionsMax = 64;
 
 /** For each key the put or delete that is visible. */
@@ -151,7 +151,7 @@ class WriteCursor {
   readonly #reader: EngineReader;
   readonly #request: ScanRequest;
   #pairs: PairCursor;
-  /** Of the next key, taken when the one before ended. */
+  /** Belongs to the next key; read while finishing the previous one. */
   #ahead: Pair | null = null;
 
   constructor(reader: EngineReader, request: ScanRequest) {
@@ -247,7 +247,7 @@ export async function scanLocks(
   range: KeyRange,
   options: {
     readonly limit: number;
-    /** Stops once what was found has so many. */
+    /** Stops once the results reach this size. */
     readonly bytesMax: number;
     readonly matches: (lock: Lock) => boolean;
     readonly signal?: AbortSignal;
@@ -259,7 +259,7 @@ export async function scanLocks(
     options.signal?.throwIfAborted();
     for (const pair of block) {
       const userKey = decodeKey(pair.key);
-      if (userKey === null) continue; // raw: it is no lock
+      if (userKey === null) continue; // a raw value, not a lock
       const lock = decodeLock(pair.value);
       if (!options.matches(lock)) continue;
       found.push({ key: copyBytes(pair.key), userKey, lock });

@@ -30,9 +30,9 @@ export interface TransactionsOptions {
   readonly timestamp: (signal: AbortSignal) => Promise<bigint>;
   /** Ends what runs in the background. */
   readonly signal: AbortSignal;
-  /** Of a lock that is waited for, at most. Default 1 s. */
+  /** The longest wait for a lock. Default 1 s. */
   readonly waitForLockMsMax?: number;
-  /** Between the first and the others of those who waited for a lock that was let go. Default 20. */
+  /** The delay between waking the first waiter for a released lock and waking the rest. Default 20. */
   readonly wakeDelayMs?: number;
   /** How long a request waits for a new leader's first timestamp. Default 2 s. */
   readonly syncWaitMs?: number;
@@ -40,7 +40,7 @@ export interface TransactionsOptions {
   readonly recent?: RecentWrites;
 }
 
-/** Of the answer to one request. */
+/** The size limit of one response. */
 export const answerBytesMax = 48 * 1024 * 1024;
 
 export class Transactions {
@@ -169,7 +169,7 @@ export class Transactions {
     });
   }
 
-  /** To be asked again when the snapshot is there: what is missing from it may have been collected while the read waited. */
+  /** Check again after taking the snapshot: versions may have been collected while the read was waiting. */
   #isCollected({ ts }: ReadOptions): KeyError | null {
     return ts < this.#safePoint.now
       ? abort(`GC life time is shorter than transaction duration, transaction starts at ${ts}, GC safe point is ${this.#safePoint.now}`)
@@ -185,8 +185,8 @@ export class Transactions {
   }
 
   /**
-   * For readers that found no lock in the way. What is known is in their snapshot: had it come behind it, they had met the lock, or
-   * it was committed after their timestamp. Who does not look at locks must ask the engine.
+   * Only for readers that checked locks and found none. A cached write is then in their snapshot: had it come later, they would have met
+   * its lock, or it committed after their timestamp. Readers that skip locks must use the engine.
    */
   #known({ region, term }: RegionSnapshot, { ts, ignoreLocks }: ReadOptions): KnownVersions {
     const led = ignoreLocks ? null : this.leads.led(region.id, term);
@@ -247,7 +247,7 @@ export class Transactions {
     return this.#commands.run(context, keysOf(request.keys), async (acting, states) => {
       const unlocked = states.filter(({ lock }) => lock?.startTs !== startTs);
       if (unlocked.length > 0) await loadVersionsOf(acting.reader, unlocked, startTs);
-      // A key that is said twice is committed once.
+      // A duplicate key is committed once.
       let committedTs = commitTs;
       for (const state of states.length === 1 ? states : new Set(states)) {
         // It may have been committed before, at a time that the store chose.
@@ -347,7 +347,7 @@ export class Transactions {
     const settle = (keys: readonly Uint8Array[], wanted: ReadonlyMap<string, bigint>) =>
       this.#commands.run(context, keysOf(keys), async (acting, states): Promise<Answer<kvrpcpb.ResolveLockResponse>> => {
         const settled = new Set(
-          // Found by a scan, and gone since: whoever took it away has settled it.
+          // The lock has been resolved since the scan found it.
           request.keys.length > 0 ? states : states.filter((state) => state.lock?.startTs === wanted.get(keyText(state.key))),
         );
         const unsure = [...settled].filter((state) => {
@@ -399,7 +399,7 @@ export class Transactions {
       matches: (lock) => lock.startTs <= maxVersion,
       ...(context.signal === undefined ? {} : { signal: context.signal }),
     });
-    // Cut short it would look like all that there are.
+    // A truncated list would look complete.
     if (locks.bytes >= answerBytesMax) return { error: tooMuch().error };
     return { locks: locks.found.map(({ userKey, lock }) => lockInfoOf(userKey, lock)) };
   }

@@ -16,7 +16,7 @@ const view: DemoView = {
   lagMs: 12_345,
 };
 
-test("the view fits the terminal and shows no more than all", () => {
+test("the view fits the terminal and never exceeds 100 %", () => {
   const lines = renderView(view, 60);
   expect(lines[0]).toBe("copying · 1:03 · worker worker-2");
   expect(lines[1]).toMatch(/^ {2}shop\.ord {4}█+░+ {3}500 000 of 1 000 000$/);
@@ -27,7 +27,7 @@ test("the view fits the terminal and shows no more than all", () => {
   expect(renderLine(view)).toBe("copying: 50 %, 123 457 rows/s, 1 234 transactions written meanwhile, lag 12.3 s, worker worker-2");
 });
 
-test("the tables' shares make the whole", () => {
+test("the tables' row counts add up to the total", () => {
   const rows = demoTables(3_000_000).reduce((sum, table) => sum + table.rows, 0);
   expect(rows).toBe(3_000_000);
 });

@@ -6,7 +6,7 @@ import { labelText, locationLabels, planTopology, TopologyError } from "./topolo
 import { type PlaygroundView, renderTable } from "./view.ts";
 
 describe("what a playground consists of", () => {
-  test("zones in turn, and labels of single stores", () => {
+  test("zones are assigned in order, and labels per store", () => {
     const { pds, stores } = planTopology({
       pds: 3,
       stores: 4,
@@ -27,7 +27,7 @@ describe("what a playground consists of", () => {
     expect(planTopology({ pds: 1, labels: [] }).stores).toHaveLength(3);
   });
 
-  test("labels that tell a place are the location labels, the widest first", () => {
+  test("labels that describe a location become location labels, widest first", () => {
     const labels = ["store-1=host=h1,rack=r1,disk=ssd"];
     expect(locationLabels(planTopology({ pds: 1, zones: "east:2,west:1", labels }))).toEqual(["zone", "rack", "host"]);
     expect(locationLabels(planTopology({ pds: 1, labels: ["store-1=disk=ssd"] }))).toEqual([]);
@@ -48,7 +48,7 @@ describe("what a playground consists of", () => {
   });
 });
 
-test("the table tells what is dead, cut off and not known", () => {
+test("the table shows dead, partitioned and unknown stores", () => {
   const view: PlaygroundView = {
     pds: [{ name: "pd-1", process: "runs", isCutOff: false, isLeader: true, url: "http://127.0.0.1:2379" }],
     stores: [
@@ -89,7 +89,7 @@ test("the table tells what is dead, cut off and not known", () => {
   ]);
 });
 
-test("in a narrow terminal the address gives way, then what is used, then the end of the labels; placement drivers take a line each", () => {
+test("a narrow terminal drops the address, then the usage, then truncates labels; each placement driver gets a line", () => {
   const store = (number: number, labels: string): PlaygroundView["stores"][number] => ({
     name: `store-${number}`,
     id: number,
@@ -138,27 +138,27 @@ describe("a data folder that is used again", () => {
   const again = (flags: Parameters<typeof planAgain>[1]) =>
     planAgain(saved.topology, flags).stores.map(({ name, labels }) => `${name} ${labelText(labels)}`);
 
-  test("is read as it was written, and nothing else is taken for one", () => {
+  test("round-trips its state, and rejects anything else", () => {
     expect(parseSaved(savedText(saved))).toEqual(saved);
     const text = savedText(saved);
     for (const bad of ["", "null", "{}", text.slice(0, -3), text.replace('"pds": 3', '"pds": 2'), text.replace("40001", "70000")])
       expect(parseSaved(bad)).toBeNull();
   });
 
-  test("has what it had; more stores may come, labels be changed", () => {
+  test("keeps its topology, but allows more stores and new labels", () => {
     expect(planAgain(saved.topology, { labels: [] }).pds).toHaveLength(3);
     expect(again({ labels: [] })).toEqual(["store-1 ", "store-2 zone=west"]);
     expect(again({ stores: 3, labels: ["store-1=zone=east"] })).toEqual(["store-1 zone=east", "store-2 zone=west", "store-3 "]);
     expect(again({ zones: "north:2", labels: [] })).toEqual(["store-1 zone=north", "store-2 zone=north"]);
   });
 
-  test("is not used by fewer stores, or another number of placement drivers", () => {
+  test("rejects fewer stores or a different number of placement drivers", () => {
     expect(() => again({ stores: 1, labels: [] })).toThrow("has 2 stores");
     expect(() => again({ pds: 1, labels: [] })).toThrow("for 3 pd-servers, but --pd is 1");
   });
 });
 
-test("a process ended by what was fatal, not by what it said afterwards", () => {
+test("the exit reason is the fatal error, not later log lines", () => {
   expect(whyEnded("[INFO] a\n[FATAL] the disk is full\n[INFO] has stopped\n")).toBe("[FATAL] the disk is full");
   expect(whyEnded("[INFO] a\n[INFO] b\n")).toBe("[INFO] b");
   expect(whyEnded("x".repeat(400))).toHaveLength(300);

@@ -28,7 +28,7 @@ export interface KeySpan {
 export interface TableDamage {
   readonly offset: number;
   readonly span: KeySpan;
-  /** What takes the damaged block's place in the file: a whole one without its keys. Null when the table is unusable without it. */
+  /** A valid replacement for the damaged block, without its keys. Null if the table is unusable without the block. */
   readonly patch: Uint8Array | null;
 }
 
@@ -132,7 +132,7 @@ function entriesOf(contents: Uint8Array): { readonly key: Uint8Array; readonly v
 
 const userKey = (key: Uint8Array) => key.subarray(0, key.length - markBytes);
 
-/** Looks at every checksum of a table. */
+/** Verifies every checksum of a table. */
 export function checkTable(file: Uint8Array, facts: TableFacts): TableDamage[] {
   const whole: KeySpan = { first: facts.firstKey, last: facts.lastKey };
   const lost = (offset: number): TableDamage[] => [{ offset, span: whole, patch: null }];
@@ -161,10 +161,7 @@ export function checkTable(file: Uint8Array, facts: TableFacts): TableDamage[] {
   });
 }
 
-/**
- * A block of just so many bytes without a value: one deletion of the last key that the block may have held. Null when even that does
- * not fit.
- */
+/** A block of exactly this size that holds only a deletion of the last key it may have contained. Null if that does not fit. */
 function emptyBlock(size: number, last: Uint8Array): Uint8Array | null {
   const block = new Uint8Array(size + trailerBytes);
   const view = viewOf(block);

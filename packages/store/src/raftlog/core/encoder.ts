@@ -41,7 +41,7 @@ export class Encoder {
     this.setU32(this.#reserve(4), value);
     return this;
   }
-  /** Writes over what is there already. */
+  /** Overwrites existing bytes. */
   setU32(at: number, value: number): void {
     const buffer = this.#buffer;
     buffer[at] = value & 0xff;

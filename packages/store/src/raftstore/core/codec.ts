@@ -121,7 +121,7 @@ export type AdminCommand =
       readonly entries: readonly Entry[];
     }
   | { readonly kind: "rollbackMerge"; readonly epoch: Epoch; readonly commit: number }
-  /** Behind it versions up to here are removed. */
+  /** Once this is applied, versions up to the safe point may be removed. */
   | { readonly kind: "safePoint"; readonly safePoint: bigint };
 
 /** The first byte of an entry's data. */
@@ -139,7 +139,7 @@ const command = {
 } as const;
 const changeKinds: readonly PeerChange["kind"][] = ["addVoter", "addLearner", "remove"];
 
-/** Writes of one epoch version; more are put behind with `encodeWrites`. */
+/** Writes for one epoch version; `encodeWrites` appends more. */
 export function beginWrites(out: Encoder, version: number): void {
   out.clear();
   out.u8(command.writes).varint(version);
@@ -299,10 +299,10 @@ export interface PeerAddress {
   readonly storeId: number;
 }
 
-/** What a message says besides Raft's own. */
+/** Message payloads other than Raft's. */
 export type EnvelopeBody =
   | { readonly kind: "raft"; readonly term: number; readonly body: MessageBody; readonly sleep: boolean }
-  /** The addressee is no member (any more): it destroys itself if its epoch is older. */
+  /** The recipient is not a member; it destroys itself if its epoch is older. */
   | { readonly kind: "removed" }
   /** The sender's peer was destroyed, and must be replaced by one with another id. */
   | { readonly kind: "gone" }
@@ -310,11 +310,11 @@ export type EnvelopeBody =
   | { readonly kind: "alive"; readonly leaseMs: number }
   /** Wakes a sleeping leader. */
   | { readonly kind: "wake" }
-  /** The addressee's region was taken in by another one, for good: its group is no more. `epoch` is the one at which it was. */
+  /** The recipient's region was merged into another at `epoch`, and its Raft group no longer exists. */
   | { readonly kind: "merged"; readonly targetId: number }
   /**
-   * Between members after a restart. `life` not 0: the sender began it, with its Raft in `term`, and asks whether the addressee leads.
-   * `answers` not 0: the sender does not, and says so to whoever asked with that life.
+   * Exchanged after a restart. A non-zero `life` identifies the sender's new process, which started in `term`, and asks whether the
+   * recipient is the leader. A non-zero `answers` tells the process with that life that the sender is not.
    */
   | { readonly kind: "began"; readonly life: number; readonly answers: number; readonly term: number };
 
@@ -466,7 +466,7 @@ function decodeBody(input: Decoder, kind: number): MessageBody {
   }
 }
 
-/** Of transactions' timestamps: 64 bits. */
+/** Transaction timestamps need all 64 bits. */
 export function encodeSafePoint(safePoint: bigint): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, safePoint);

@@ -36,7 +36,7 @@ export function mayFollow(from: Phase, to: Phase): boolean {
   return successors[from.kind].includes(to.kind);
 }
 
-/** Of a replica that is loaded from disk. An interrupted installation starts over from here. */
+/** The phase of a replica loaded from disk. An interrupted installation starts over from here. */
 export function phaseAtStart({ kind, merge }: RegionState): Phase {
   return kind === "merging" && merge !== null ? { kind, merge, ticks: 0 } : { kind: "normal" };
 }

@@ -39,7 +39,7 @@ export class Reads {
     const peer = replicas.find(context);
     const { isLeader } = peer;
     if (!isLeader && !context.replicaRead) throw peer.notLeader();
-    // Who knows more than this peer has applied waits for it: an epoch that is older than the client's is an error to some clients.
+    // If the client's epoch is ahead of this peer, wait to catch up: some clients treat an older epoch as an error.
     const isBehind = context.version > peer.region.version;
     if (!isBehind) replicas.checkVersion(peer, context.version);
     if (peer.phase.kind === "merging") throw peer.merging();

@@ -1,7 +1,6 @@
 /**
- * Reads of transactions at replicas. The leader must learn a read's timestamp before it says up to which index the replica has to be:
- * no commit may then choose a time at or before it, and those that chose one are in the log. The timestamp comes in the name of the
- * question, behind an `@`.
+ * Transactional reads from followers. The leader must see the read's timestamp before it returns a read index, so that no later commit
+ * picks a timestamp at or below it and earlier ones are already in the log. The timestamp follows an `@` in the request's name.
  */
 import type { Message } from "@skein/raft";
 import type { RegionDescription } from "../../region-kv.ts";
@@ -47,7 +46,7 @@ export class ReplicaReads {
     try {
       await Promise.all(waits);
     } catch {
-      return; // not answered: the replica says so
+      return; // left unanswered; the replica reports the failure
     }
     if (peer.isDestroyed || runtime.isClosed) return;
     peer.raft.step(message);

@@ -3,7 +3,7 @@ import { compareBytes } from "@skein/base";
 import { type RegionDescription, RegionError, type RegionWrite } from "../../region-kv.ts";
 import { containsKey } from "../core/region.ts";
 
-/** Bytes that it takes in an entry of the log. */
+/** Its size in a log entry, in bytes. */
 export function bytesOf(writes: readonly RegionWrite[]): number {
   let bytes = 16;
   for (const write of writes)
@@ -17,9 +17,8 @@ export function bytesOf(writes: readonly RegionWrite[]): number {
 }
 
 /**
- * Throws `keyNotInRegion`. The store's engine would take a key of anywhere, and acknowledge it; but its own region would never see
- * the write. With the region's version, which is checked again when it is applied, its range stays the same until then. The
- * timestamp behind a transaction's key keeps it between the same boundaries.
+ * Throws `keyNotInRegion`. The engine would accept any key, but the region that owns it would never see the write. The range cannot change
+ * before the write is applied, because the version is checked again then. A timestamp suffix never moves a key across a boundary.
  */
 export function checkKeys(writes: readonly RegionWrite[], region: RegionDescription): void {
   for (const write of writes) {

@@ -18,7 +18,7 @@ export interface StoreIdent {
   readonly storeId: number;
 }
 
-/** Whose data an engine holds; null: nobody's yet. */
+/** The store that owns the engine's data; null for a new engine. */
 export function identIn(engine: EngineReader): StoreIdent | null {
   const ident = engine.get("local", identKey);
   if (ident === null) return null;
@@ -46,7 +46,7 @@ export async function identify({ engine, pd }: Founder): Promise<StoreIdent> {
   return { clusterId, storeId };
 }
 
-/** The first store makes the first region. A record says that it began to: whether it did is asked after a crash. */
+/** The first store creates the first region. It records the attempt first, so that it can look up the outcome after a crash. */
 export async function bootstrap({ engine, pd, world }: Founder, storeId: number): Promise<void> {
   const prepared = engine.get("local", bootstrapKey);
   let region = prepared === null ? null : decodeRegionState(prepared).region;

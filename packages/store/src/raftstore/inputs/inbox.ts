@@ -121,7 +121,7 @@ export class Inbox {
     turn.markDirty(peer);
   }
 
-  /** Creates the empty replica that the sender counts on, or replies with what became of the last one. */
+  /** Creates the empty replica that the sender expects, or replies with what happened to the previous one. */
   #create(envelope: Envelope): Peer | undefined {
     const { runtime, replicas, outbox } = this.#uses;
     const { content, regionId, to } = envelope;

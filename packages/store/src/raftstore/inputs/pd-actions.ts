@@ -42,7 +42,7 @@ export class PdActions {
     };
     runtime.background(
       work().catch((error: unknown) => {
-        // The placement driver sees that nothing changed, and decides anew.
+        // The placement driver will see that nothing changed, and decide again.
         runtime.world.log.info("a region action was not carried out", {
           regionId: action.regionId,
           action: action.kind,

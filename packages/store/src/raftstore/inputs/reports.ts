@@ -14,7 +14,7 @@ import type { Runtime } from "../state/runtime.ts";
 
 /** Of reports that fail one after the other. */
 const saidEvery = 6;
-/** Regions whose reads a store names; the driver looks at far fewer. */
+/** How many regions a store reports reads for; the placement driver uses far fewer. */
 const peerReadsMax = 1000;
 
 interface Uses {
@@ -83,7 +83,7 @@ export class Reports {
     }
   }
 
-  /** A report that is not taken is sent as soon as there is room: until then nobody would find a region that is new. */
+  /** Resend a rejected report as soon as possible: until it arrives, clients cannot find a new region. */
   region(peer: Peer): void {
     this.#waiting.add(peer);
     this.sendWaiting();

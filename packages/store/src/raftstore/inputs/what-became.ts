@@ -1,4 +1,4 @@
-/** Asks the placement driver what became of the region of a replica that has no leader. */
+/** Looks up the region of a leaderless replica in the placement driver. */
 import { compareBytes } from "@skein/base";
 import { peerById, type Region, sameEpoch } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
@@ -36,8 +36,8 @@ export async function askWhatBecame({ runtime, pd, lifecycle }: Uses, peer: Peer
 }
 
 /**
- * Of the first key; null while any key has none. Such a part may be the region's yet: a region that was split is not known between the
- * first report of its other half and its own, and a majority may need this replica.
+ * The region of the first key; null while any key is uncovered. The gap may still be this region's: after a split it is unknown between its
+ * sibling's first report and its own, and a majority may need this replica.
  */
 async function newerOwner(pd: PdLink, { id, startKey, endKey, version }: Region): Promise<Region | null> {
   let first: Region | null = null;

@@ -12,7 +12,7 @@ interface Uses {
 
 export class LogGc {
   readonly #segmentsMax: number;
-  /** Up to where logs may be given up, once the engine is durable. */
+  /** How far logs may be truncated once the engine is durable. */
   readonly #compactions = new Map<Peer, number>();
   #isUnderWay = false;
   readonly #uses: Uses;
@@ -29,7 +29,7 @@ export class LogGc {
     this.#compactions.delete(peer);
   }
 
-  /** The position before the entries that are given up: what everyone has, or, when the log is long, what is applied here. */
+  /** The truncation point: what every peer has or, if the log is long, what is applied here. */
   propose(peer: Peer): void {
     const { runtime, orders } = this.#uses;
     const { options } = runtime;

@@ -48,7 +48,7 @@ export class Merging {
     this.#uses.orders.attempt(target, { kind: "commitMerge", epoch: epochOf(target.region), source: source.region, commit, entries });
   }
 
-  /** A store without the target cannot see what became of it, so another one has to lead and decide. */
+  /** A store without a peer of the target cannot see its state, so another store must lead and decide. */
   #handOver(source: Peer, ticks: number): void {
     const { runtime, orders } = this.#uses;
     const others = membershipOf(source.region).voters.filter((id) => id !== source.id);

@@ -98,7 +98,7 @@ export class Orders {
     const next = changePeers(region, changes, peer.id);
     if ("refused" in next) throw new RegionError({ kind: "staleCommand" }, next.refused);
     if (peer.phase.kind === "merging") throw peer.merging();
-    sleep.wake(peer); // while it slept it heard of nobody
+    sleep.wake(peer); // it had no contact with its peers while asleep
     const refusal = this.#uses.centres.whyRefused(region, next.region) ?? this.#wouldStarve(peer, next.region);
     if (refusal !== null) throw new RegionError({ kind: "staleCommand" }, refusal);
     const epoch = epochOf(region);
@@ -118,7 +118,7 @@ export class Orders {
       if (!before.has(id) && progress.match < peer.truncated.index) return true;
       return runtime.tick - (peer.heardAt?.get(id) ?? 0) > runtime.options.heartbeatTicks * 2 + 1;
     });
-    // Alone, a voter has to begin with somebody that it never heard of.
+    // A lone voter has to start by adding a peer that it has never heard from.
     if (before.size > 1 && voters.length > 1 && silent.length * 2 >= voters.length)
       return "too many voters of the new configuration do not answer";
     return null;

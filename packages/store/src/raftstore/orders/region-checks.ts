@@ -1,4 +1,4 @@
-/** Looks at whole regions: how large they are and where to split them, and whether replicas are equal. */
+/** Whole-region scans: size, split points and replica consistency. */
 import { sameEpoch } from "../core/region.ts";
 import { raftstoreErrors } from "../errors.ts";
 import type { Peer } from "../state/peer.ts";
@@ -56,7 +56,7 @@ export class RegionChecks {
       peer.keysSinceCheck = 0;
       peer.isMeasured = true;
       const { maxBytes, maxKeys, splitBytes, splitKeys, batchSplitMax } = runtime.options;
-      // What was written over is in the estimates, too: only when they say that the region is large, all of it is read.
+      // Estimates include overwritten data, so the region is scanned in full only if they show it to be large.
       if (peer.approximateBytes < maxBytes && peer.approximateKeys < maxKeys) return;
       using snapshot = runtime.engine.snapshot();
       const measured = await measureRegion(snapshot, region, { bytes: splitBytes, keys: splitKeys });

@@ -66,7 +66,7 @@ export function boundaryOf(family: Family, key: Uint8Array): Uint8Array {
   return length > 0 && isMemcomparable(key, length) ? key.subarray(0, length) : key;
 }
 
-/** Groups of eight bytes with a marker behind each: 255 while there are more, 247 … 254 for the last, whose padding is zeros. */
+/** Groups of eight bytes, each followed by a marker: 255 if more follow, 247 … 254 for the last, which is zero-padded. */
 function isMemcomparable(key: Uint8Array, length: number): boolean {
   if (length % 9 !== 0) return false;
   for (let at = 8; at < length; at += 9) {

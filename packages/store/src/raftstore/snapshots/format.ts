@@ -88,7 +88,7 @@ function isIntact(chunk: Uint8Array): boolean {
   return crc32(chunk.subarray(4)) === new DataView(chunk.buffer, chunk.byteOffset).getUint32(0, true);
 }
 
-/** Checks the chunks on their way into a file, and syncs it. */
+/** Verifies chunks as they are written to a file, then syncs it. */
 export async function writeChunks(file: DiskFile, regionId: number, chunks: AsyncIterable<Uint8Array>, pace: Pace): Promise<void> {
   let at = 0;
   let pairs = 0;

@@ -87,7 +87,7 @@ export class Installer {
     if (!peer.isDestroyed) this.#resume(peer, base, ready, phase.deferred);
   }
 
-  /** What the replica and those in its way held outside of the new range stays reserved: its next owner may be on its way. */
+  /** Ranges that this replica and overlapping ones held outside the new range stay reserved, since their next owner may be arriving. */
   #takeRange(peer: Peer, region: Region) {
     const { replicas } = this.#uses;
     const swallowed = replicas.ranges.overlapping(region).filter((other) => other !== peer);

@@ -1,4 +1,4 @@
-/** No more than so many bytes a second, over some time. */
+/** Limits the average number of bytes per second. */
 import type { Clock } from "@skein/base";
 
 /** What may go at once after a pause. */
@@ -15,7 +15,7 @@ export class Pace {
     this.#bytesPerMs = bytesPerSecond / 1000;
   }
 
-  /** Resolves when it is their turn; whoever asks first goes first. */
+  /** Resolves when these bytes may be transferred. First come, first served. */
   async take(bytes: number): Promise<void> {
     const nowMs = this.#clock.monotonicMs();
     const fromMs = Math.max(this.#busyUntilMs, nowMs - burstMs);

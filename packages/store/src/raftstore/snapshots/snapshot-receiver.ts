@@ -80,7 +80,7 @@ export class SnapshotReceiver {
     else throw new Error("too many incoming snapshots");
   }
 
-  /** Whoever waits longest has the place now. */
+  /** The slot passes to the oldest waiter. */
   #leave(): void {
     const next = this.#arriving.shift();
     if (next === undefined) this.receiving--;

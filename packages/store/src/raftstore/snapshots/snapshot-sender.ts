@@ -38,12 +38,12 @@ export class SnapshotSender {
     this.#uses = uses;
   }
 
-  /** What it holds is newer than what was asked for, or as new. The peer's Raft learns how it ended. */
+  /** The snapshot is at least as new as requested. The outcome is reported to the peer's Raft. */
   send(peer: Peer, to: number): void {
     const storeId = peer.storeOf.get(to);
     if (storeId === undefined) return this.#endLater(peer, to);
     this.#waiting.add({ peer, to, storeId, term: peer.raft.term });
-    // The core waits for word of it: not before it is done with this turn.
+    // The core expects a report, but not before it has finished this turn.
     this.#uses.runtime.world.clock.afterTurn(() => this.#sendWaiting());
   }
 
@@ -75,7 +75,7 @@ export class SnapshotSender {
       if (runtime.isClosed || this.sending >= runtime.options.snapshotsMax) return;
       this.#waiting.delete(wanted);
       const { peer, to } = wanted;
-      // Somebody else leads by now, or the log was enough after all.
+      // Leadership has moved, or the log was sufficient after all.
       const isWanted = peer.isLeader && peer.raft.term === wanted.term && peer.raft.progress.get(to)?.state.kind === "snapshot";
       if (peer.isDestroyed || !isWanted) continue;
       if (peer.phase.kind === "normal") this.#sendNow(wanted);

@@ -25,7 +25,7 @@ export interface PendingWrite {
 
 export interface PendingRead {
   readonly version: number;
-  /** Of a transaction that reads a replica; 0: of none. */
+  /** The timestamp of a transactional replica read; 0 otherwise. */
   readonly readTs: bigint;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
@@ -58,7 +58,7 @@ interface PeerInit extends PeerOrigin {
   readonly commitGroups: (peer: Peer) => CommitGroups | null;
 }
 
-/** For the next leader to be heard of, once it was voted for. */
+/** How long to wait for the next leader's first message after voting for it. */
 const heldTicks = 2;
 
 export class Peer {
@@ -81,7 +81,7 @@ export class Peer {
   /** Batches of the log that carry something of this peer and are not durable. */
   writesPending = 0;
   saidHardState: HardState;
-  /** Something durable says that this replica is here: after a crash it is known that it may have promised something. */
+  /** The replica's existence is durable, so after a crash the store knows that it may have made promises. */
   isRecorded: boolean;
   applyQueue: Entry[] = [];
   /** The head of `applyQueue` is in the batch that is being applied. */
@@ -99,13 +99,13 @@ export class Peer {
   leaseBlockedTo = 0;
   /** Peers that wait for a snapshot, as last reported. */
   pendingReported: readonly number[] = [];
-  /** Peers → the tick at which they were last heard of. */
+  /** The tick of the last message from each peer. */
   heardAt: Map<number, number> | null = null;
 
   // ── clients ──
   queued: PendingWrite[] = [];
   queuedBytes = 0;
-  /** Until this tick writes wait for word of whom the lead was handed to. */
+  /** Until this tick, writes wait to learn the new leader after a transfer. */
   #heldToTick = 0;
   readonly proposals = new Map<number, Proposal[]>();
   readsNew: PendingRead[] = [];
@@ -120,7 +120,7 @@ export class Peer {
   sleepers: Set<number> | null = null;
   leaderlessTicks = 0;
 
-  /** Since a restart: members that said that they do not lead. Null: this peer asks nobody (any more). */
+  /** Members that have confirmed since a restart that they are not the leader. Null if this peer is not asking. */
   notLeading: Set<number> | null = null;
   /** Another member has restarted, too. */
   othersBegan = false;
@@ -138,7 +138,7 @@ export class Peer {
   keysWritten = 0;
   /** Since this store started. */
   readonly reads: ReadLoad = { bytes: 0, keys: 0, gets: 0, scans: 0 };
-  /** Of them, what the region's heartbeats have reported; and the store's. */
+  /** How much of this has been reported in region heartbeats and in store heartbeats. */
   readsReported: ReadLoad = noReads;
   readsReportedByStore: ReadLoad = noReads;
   reportedAtS = 0;
@@ -169,7 +169,7 @@ export class Peer {
       entries: (from, to, bytesMax) => log.entries(from, to, bytesMax),
       snapshot: () => ({ index: this.applied, term: this.appliedTerm, membership: membershipOf(this.region) }),
     };
-    // The commit index is written along with other things only, so it may be behind what is applied; and never behind the log's begin.
+    // The commit index is only persisted along with other state, so it may trail the applied index. It never precedes the log's start.
     const commit = Math.min(log.lastIndex, Math.max(log.hardState.commit, applyState.applied));
     this.saidHardState = { ...log.hardState, commit };
     this.bornTerm = log.hardState.term;
@@ -308,8 +308,8 @@ export class Peer {
   }
 
   /**
-   * The lead is being handed over, which takes milliseconds, and ends with an election timeout at the latest: writes wait for it, to be
-   * taken if it fails, else to be told who leads. Some clients give up when they are told that the store is busy.
+   * A leader transfer takes milliseconds, and at most an election timeout. Writes wait for it, and are then accepted or redirected, because
+   * some clients give up when told that the store is busy.
    */
   holdsWrites(tick: number): boolean {
     if (!this.isLeader) return this.raft.leader === 0 && tick < this.#heldToTick;
@@ -326,9 +326,8 @@ export class Peer {
   }
 
   /**
-   * An entry is applied: proposals at its index were either this entry, or lost to another leader's. `refusal`: it was applied without
-   * effect. Lost ones are not repeated here: whoever asked for one may have given it up long ago and gone to that other leader, and what
-   * was written there since must not be written over.
+   * Settles the proposals at an applied index: each was either this entry or lost to another leader's. `refusal` means that it had no
+   * effect. Lost proposals are not retried, since the caller may have written newer data through the other leader.
    */
   settle(entry: Entry, refusal: RegionError | null): void {
     const there = this.proposals.get(entry.index);

@@ -40,7 +40,7 @@ export class RegionIndex<T extends { readonly region: Region }> {
     return out;
   }
 
-  /** The item itself, then those right before it and right behind it, nearest first; where a range is of no item, they end. */
+  /** The item, then its neighbours on both sides, nearest first, up to the first gap. */
   around(item: T, beforeMax: number, behindMax: number): T[] {
     const out = [item];
     const at = this.#after(item.region.startKey) - 1;

@@ -24,7 +24,7 @@ export class Replicas {
   /** Those whose clocks run. */
   readonly awake = new Set<Peer>();
   readonly coming = new ComingSplits();
-  /** Regions whose replica here was given up. */
+  /** Regions whose local replica was discarded. */
   readonly damaged = new Set<number>();
   /** Regions whose last replica is still on the disk: a successor would find its log, and lose its own files. */
   readonly leaving = new Set<number>();

@@ -1,4 +1,4 @@
-/** What every layer stands on: the world, the disk, the store's identity, and the owner of its background work. */
+/** Shared by every layer: the world, the disk, the store's identity, and the owner of its background work. */
 
 import { assert, type World } from "@skein/base";
 import type { Engine } from "../../engine/engine.ts";

@@ -37,7 +37,7 @@ export class AddressBook implements Disposable {
     this.#options = options;
   }
 
-  /** Null when nobody knows it. Rejects when the placement driver does not answer, and never said it. */
+  /** Null for an unknown store. Rejects if the placement driver is unreachable and no address is cached. */
   async resolve(storeId: number): Promise<string | null> {
     const known = this.#known(storeId);
     if (known === null) return this.#learn(storeId, await this.#options.ask(storeId));

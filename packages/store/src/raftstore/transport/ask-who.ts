@@ -2,10 +2,10 @@
 import type { TlsFiles, World } from "@skein/base";
 import { connectionKinds, connectPeer } from "./tcp-transport.ts";
 
-/** More than a process that runs takes to answer; nobody is there, or cannot be reached from here, after it. */
+/** Longer than a running process needs to respond; after this, the address counts as unreachable. */
 const answerMsMax = 2_000;
 
-/** Null when no store answers. One that has not begun to serve does not, so that a store does not hear itself while it starts. */
+/** Null if no store responds. A store stays silent until it is serving, so it cannot detect itself during startup. */
 export async function askWho(
   world: World,
   { address, clusterId, tls }: { readonly address: string; readonly clusterId: bigint; readonly tls?: TlsFiles },
@@ -29,7 +29,7 @@ export async function askWho(
     const answer = Buffer.concat(parts);
     return answer.length === 8 ? Number(answer.readBigUInt64LE()) : null;
   } catch {
-    return null; // whatever is there, it is no store of this cluster
+    return null; // whatever is listening is not a store of this cluster
   } finally {
     timer.cancel();
   }

@@ -34,7 +34,7 @@ export interface TcpTransport extends StoreTransport {
   readonly port: number;
   /** Serves another store's connection, which begins with `peerPrefix`. Cut at once before the start: the other tries again. */
   accept(connection: Duplex): void;
-  /** Another store may be where this one was reached: the next message to it looks again. */
+  /** Another store may have taken over the address, so the next message resolves it again. */
   reconnect(storeId: number): void;
 }
 
@@ -45,7 +45,7 @@ const helloBytes = 22;
 export const connectionKinds = { messages: 1, snapshot: 2, who: 3 } as const;
 const kinds = connectionKinds;
 
-/** A connection to the store at `address` that has said hello. */
+/** Connects to the store at `address` and sends the hello. */
 export async function connectPeer(
   world: World,
   options: {
@@ -250,7 +250,7 @@ class Transport implements TcpTransport {
     this.#links.get(storeId)?.close();
   }
 
-  /** A store sends no signs of life any more. What is sent to it may look fine for long: the kernel takes it. */
+  /** A store has stopped sending keepalives. Sends to it may appear to succeed for a long time, since the kernel buffers them. */
   #silent(storeId: number): void {
     this.world.log.info("a store is silent", { storeId });
     this.reconnect(storeId);
@@ -334,12 +334,12 @@ class Link {
     }
   }
 
-  /** Signs of life, and a look at whether the other side takes anything. */
+  /** Sends keepalives, and checks that the other side is reading. */
   #keepAlive(stream: Duplex): void {
     const { world, silenceMs } = this.#transport;
     const beat = () => {
       if (this.#stream !== stream) return;
-      // What was written long ago is not sent yet: the other side does not read, or is not there.
+      // Old data is still unsent: the other side is gone or not reading.
       if (stream.writableLength > 0 && stream.writableLength === stuck) return void stream.destroy();
       stuck = stream.writableLength;
       stream.write(frameOf(new Uint8Array(0)));
@@ -425,7 +425,7 @@ class Frames {
   }
 }
 
-/** Chunks between a socket and whoever writes them to the disk; the socket waits when some are held. */
+/** Buffers chunks between a socket and the disk writer, pausing the socket when full. */
 class SnapshotIn {
   readonly #stream: Duplex;
   readonly #chunks: Buffer[] = [];
@@ -449,7 +449,7 @@ class SnapshotIn {
     this.#failure ??= { error };
     this.#wake?.();
   }
-  /** Whoever takes the chunks waits for the next one. */
+  /** The consumer is waiting for the next chunk. */
   get isHungry(): boolean {
     return this.#wake !== null && !this.#isEnded;
   }

@@ -62,7 +62,7 @@ export class LogWriter {
     else if (counts || messages.length > 0) this.#after.push({ peer, last: entries.at(-1) ?? null, messages, counts, whenDurable: null });
   }
 
-  /** A new log for the successor of an empty replica, with its term and vote, behind whatever of it is still on its way to the disk. */
+  /** A new log for an empty replica's successor, with its term and vote, ordered after any of its writes still in flight. */
   inherit(empty: Peer, base: LogPosition): void {
     const { log } = this.#uses.runtime;
     const renewed = log.renew(empty.regionId, base);

@@ -1,4 +1,4 @@
-/** Idle regions: their clocks stand, and nothing is sent, until somebody wants something of them. */
+/** Idle regions stop ticking and send nothing until they are needed. */
 import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
@@ -78,7 +78,7 @@ export class Sleep {
   #sleep(peer: Peer): void {
     peer.isAsleep = true;
     this.#uses.replicas.awake.delete(peer);
-    // Of many regions, what they hold only while they work counts. The next read begins with a round, as these are too old for a lease.
+    // Frees working state, which adds up over many regions. These rounds are too old for a lease, so the next read starts a new one.
     peer.rounds = [];
     peer.heardAt = null;
   }

@@ -20,7 +20,7 @@ for (let index = 0; index < 256; index++) {
   lows[index] = low;
 }
 
-/** Of the parts, one behind the other. */
+/** The checksum of the concatenated parts. */
 export function crc64(...parts: readonly Uint8Array[]): bigint {
   let high = 0xffff_ffff;
   let low = 0xffff_ffff;

@@ -1,6 +1,6 @@
 /**
- * Raw values with a time to live carry the second at which they end, behind them:  value ++ u64 seconds since 1970, big endian;
- * 0 lives for ever. Without TTL there is nothing behind a value.
+ * With TTL enabled, a raw value is followed by its expiry time: big-endian u64 Unix seconds, or 0 for never. Without TTL there is no
+ * suffix.
  */
 const expiryBytes = 8;
 

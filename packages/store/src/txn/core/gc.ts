@@ -1,11 +1,11 @@
 /** Which versions of a key nobody can read any more. */
 import { isFenced, type Version } from "./key-state.ts";
 
-/** Where the collection of one key stands; a value, so that it can be gone on with in another command. */
+/** The progress of collecting one key, as a value so that another command can resume it. */
 export interface GarbageWalk {
   /** The newest change at or before the safe point was met: everything older goes. */
   readonly isDecided: boolean;
-  /** What says that the key is absent: it hides what is older, and goes after all of that. */
+  /** The delete marker. It hides older versions, so it is removed after them. */
   readonly last: Version | null;
 }
 

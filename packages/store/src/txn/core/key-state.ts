@@ -1,6 +1,6 @@
 /**
- * What an action looks at and changes: one key's lock and versions. Whoever calls an action has loaded them; an action changes
- * the state in place and notes the writes, so that later actions of the same command see what earlier ones did.
+ * One key's lock and versions, loaded by the caller. An action updates them in place and records its writes, so that later actions of the
+ * same command see the changes.
  */
 import type { Input } from "@skein/rpc";
 import type { RegionWrite } from "../../region-kv.ts";
@@ -28,7 +28,7 @@ export interface KeyState {
    * delete. Null when they were not loaded; each action says when it needs them.
    */
   versions: Version[] | null;
-  /** Of the newest put, when it was asked for. */
+  /** The value of the newest put, if requested. */
   value?: Uint8Array | null;
   /** Whether changes were noted. */
   isChanged?: boolean;
@@ -139,7 +139,7 @@ export type Outcome =
   /** Neither: never prewritten here, or only locked pessimistically. */
   | { readonly kind: "none" };
 
-/** What became of a transaction on this key. Needs the versions. */
+/** A transaction's outcome on this key. Needs the versions. */
 export function outcomeOf(state: KeyState, startTs: bigint): Outcome {
   for (const { commitTs, write } of state.versions ?? []) {
     if (commitTs < startTs) break;

@@ -29,7 +29,7 @@ export function encodeKey(userKey: Uint8Array): Uint8Array {
   return out;
 }
 
-/** Null when it is not memcomparable, or something stands behind it. */
+/** Null if it is not memcomparable or has trailing bytes. */
 export function decodeKey(encoded: Uint8Array): Uint8Array | null {
   if (encoded.length === 0 || encoded.length % (groupBytes + 1) !== 0) return null;
   const groups = encoded.length / (groupBytes + 1);
@@ -66,7 +66,7 @@ export function timestampOf(key: Uint8Array): bigint {
   return maxTs - new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(key.length - timestampBytes);
 }
 
-/** The smallest key of the engine that is behind all versions of an encoded key. */
+/** The smallest engine key after all versions of an encoded key. */
 export function behind(encoded: Uint8Array): Uint8Array {
   // The last byte is 0xFF − padding with padding ≥ 1, so that it can always be raised.
   const out = copyBytes(encoded);

@@ -13,7 +13,7 @@ export interface PessimisticOptions {
   readonly lockOnlyIfExists: boolean;
   /** A version newer than `forUpdateTs` is reported instead of failing the request. */
   readonly isForced: boolean;
-  /** Locks although there is a newer version, and says which: for those who waited in line. */
+  /** Locks despite a newer version, and reports that version. Used for requests that waited in the queue. */
   readonly allowConflict: boolean;
 }
 

@@ -26,9 +26,9 @@ import type { Lock, LockKind } from "./records.ts";
 export interface PrewriteItem {
   readonly mutation: kvrpcpb.Mutation;
   readonly action: kvrpcpb.PrewriteRequestPessimisticAction;
-  /** Of the pessimistic lock that must be there; null: any. */
+  /** Must match the existing pessimistic lock; null accepts any. */
   readonly expectedForUpdateTs: bigint | null;
-  /** With the versions that `needsVersions` says. */
+  /** Needs the versions if `needsVersions` is true. */
   readonly state: KeyState;
 }
 
@@ -84,7 +84,7 @@ export function prewrite(options: PrewriteOptions, items: readonly PrewriteItem[
   let minCommitTs = options.minCommitTs > startTs ? options.minCommitTs : startTs + 1n;
   if (forUpdateTs >= minCommitTs) minCommitTs = forUpdateTs + 1n;
   if (options.maxTs >= minCommitTs) minCommitTs = options.maxTs + 1n;
-  /** Of locks that an earlier try of this request left: others may have read it there, so it stands. */
+  /** Taken from locks left by an earlier attempt of this request. Others may have read it, so it cannot change. */
   let promisedTs = 0n;
   let isNew = false;
   for (const { state, mutation } of items) {

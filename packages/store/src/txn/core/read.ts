@@ -8,20 +8,17 @@ export interface ReadOptions {
   /** Read committed: locks are looked past. */
   readonly ignoreLocks: boolean;
   /**
-   * Read committed at a timestamp that may be old: right as long as nothing newer is there. Whoever reads so asks for a new timestamp
-   * only when it is refused.
+   * Read committed with a possibly stale timestamp, which is correct if no newer version exists. The client fetches a new one only on
+   * rejection.
    */
   readonly mustBeNewest: boolean;
   /** Start timestamps of transactions that will be committed later than `ts`, or not at all. */
   readonly bypass: readonly bigint[];
-  /** Of transactions that are committed before `ts`, though their locks are still there. */
+  /** Transactions that committed before `ts` but whose locks remain. */
   readonly committed: readonly bigint[];
 }
 
-/**
- * `blocks`: the reader must find out what becomes of the transaction. `passes`: the version before is right. `reads`: the
- * lock's own value is right.
- */
+/** `blocks`: the reader must resolve the transaction. `passes`: read the previous version. `reads`: read the lock's own value. */
 export function lockForReader(lock: Lock, userKey: Uint8Array, options: ReadOptions): "blocks" | "passes" | "reads" {
   if (options.ignoreLocks || lock.kind === "lock" || lock.kind === "pessimistic") return "passes";
   if (options.mustBeNewest) {

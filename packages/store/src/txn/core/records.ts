@@ -24,7 +24,7 @@ export interface Lock {
   readonly primary: Uint8Array;
   readonly startTs: bigint;
   readonly ttlMs: number;
-  /** Of at most 255 bytes; longer ones are in `default`. */
+  /** At most 255 bytes; longer values are in `default`. */
   readonly shortValue: Uint8Array | null;
   /** Not 0 in pessimistic transactions. */
   readonly forUpdateTs: bigint;
@@ -289,7 +289,7 @@ export function decodeWrite(record: Uint8Array): Write {
       else if (tag === F) write.gcFence = reader.u64Be();
       else if (tag === l) write.lastChange = reader.lastChange();
       else if (tag === S) write.source = reader.uvarint();
-      else break; // parts of later versions stand behind those that are known
+      else break; // fields added by later versions follow the known ones
     }
     return write;
   });
@@ -315,7 +315,7 @@ export function rollbackRecord(startTs: bigint, isProtected: boolean): Write {
   };
 }
 
-/** A protected rollback is never taken away by later ones: the decision of the transaction's primary stands in it. */
+/** Later rollbacks never remove a protected one, because it records the decision on the transaction's primary. */
 export function isProtected(write: Write): boolean {
   return write.kind === "rollback" && write.shortValue?.length === 1 && write.shortValue[0] === protectedMark;
 }

@@ -1,4 +1,4 @@
-/** The second phase: commit, roll back, and what others do to find out, or to decide, what became of a transaction. */
+/** The second phase: commit, rollback, and how other transactions look up or force an outcome. */
 
 import { hexOfKey } from "@skein/base";
 import type { Input } from "@skein/rpc";
@@ -36,7 +36,7 @@ export function commitKey(state: KeyState, startTs: bigint, commitTs: bigint, ch
   return null;
 }
 
-/** Whether the decision of a rollback stands in the record of this key. */
+/** Whether this key's record holds the rollback decision. */
 function isDecidedHere(state: KeyState, lock: Lock): boolean {
   return lock.forUpdateTs !== 0n && sameBytes(lock.primary, state.userKey);
 }
@@ -60,7 +60,7 @@ export function rollBackKey(
   const outcome = outcomeOf(state, startTs);
   if (outcome.kind === "committed") return { committed: outcome.commitTs };
   if (outcome.kind === "rolledBack") return null;
-  // The prewrite may still be on its way: it must find that it is too late.
+  // The prewrite may still be in flight, and must fail when it arrives.
   changes.markRollbackOnLock(state, startTs);
   changes.putRollback(state, startTs, true);
   return null;
@@ -82,7 +82,7 @@ export interface StatusOptions {
 
 export type StatusAnswer = Pick<Input<kvrpcpb.CheckTxnStatusResponse>, "error" | "lock_ttl" | "commit_version" | "action" | "lock_info">;
 
-/** What became of a transaction, by its primary; one that has outlived its time is rolled back. Needs the versions. */
+/** Checks a transaction's status at its primary, and rolls it back if it has expired. Needs the versions. */
 export function checkStatus(state: KeyState, options: StatusOptions, changes: Changes): StatusAnswer {
   const lock = ownLock(state, options.lockTs);
   return lock === null ? statusWithoutLock(state, options, changes) : statusOfLock(state, lock, options, changes);
