@@ -45,12 +45,12 @@ test("the checksum is that of LevelDB's files", () => {
   expect(crc32c(Buffer.from("123456789")).toString(16)).toBe("e3069283");
 });
 
-test("files that nobody harmed are whole, at rest and in use; no folder is no damage", async () => {
+test("intact files pass, open or closed, and a missing folder is not damage", async () => {
   expect(await checkEngineFiles(world.disk, original, { isAtRest: true })).toEqual([]);
   expect(await checkEngineFiles(world.disk, join(folder, "none"), { isAtRest: true })).toEqual([]);
 });
 
-test("a changed byte anywhere is found; a table is mended so that it loses what it reports, and nothing else", async () => {
+test("any changed byte is detected, and a repaired table loses only the keys it reports", async () => {
   const seen = { mended: 0, hopeless: 0 };
   for (let n = 0; n < 80; n++) {
     const path = join(folder, "harmed");
@@ -117,7 +117,7 @@ describe("which regions a span touches", () => {
     expect(touches(given, range)).toBe(expected);
   });
 
-  test("what holds for the whole store is told apart", () => {
+  test("damage to store-wide state is distinguished", () => {
     const of = (first: string, last: string) => isOfStoreItself({ file: "", offset: 0, patch: null, span: span(first, last) });
     expect([of("da", "kz"), of("la", "lb"), of("kz", "la"), of("wa", "wz"), of("dz", "wa")]).toEqual([false, true, true, false, true]);
   });

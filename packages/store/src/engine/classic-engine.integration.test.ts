@@ -111,7 +111,7 @@ describe("after a power failure", () => {
     }
   });
 
-  test("of what nobody synced a beginning is there, whatever the system wrote back", async () => {
+  test("a prefix of the unsynced writes survives, whatever the kernel wrote back", async () => {
     const { disk: own, synced } = watched();
     const path = join(folder, "unsynced");
     await using engine = await openClassicEngine({ disk: own, path, writeBufferBytes: 64 * 1024 });

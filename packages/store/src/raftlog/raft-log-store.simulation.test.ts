@@ -153,7 +153,7 @@ describe("damage", () => {
   };
   const nextEntries = (store: RaftLogStore, regionId: number) => [entry((store.log(regionId)?.lastIndex ?? 0) + 1, 1)];
 
-  test("in the middle it is refused, with its place", async () => {
+  test("in the middle, it is rejected with its offset", async () => {
     const { sim, offsets } = await filled(1);
     const at = offsets[2] as number;
     sim.node("store").disk.corrupt("/raft/0000000001.rlog", at + 30);
@@ -178,7 +178,7 @@ describe("damage", () => {
     expect([...store.suspects].sort((a, b) => a - b)).toEqual([7, 8]);
   });
 
-  test("a failed sync ends the log's life", async () => {
+  test("a failed sync is fatal to the log", async () => {
     const sim = new Simulation({ seed: 4 });
     const store = await sim.complete(openRaftLog(sim.world("store"), options));
     const write = (index: number) => {

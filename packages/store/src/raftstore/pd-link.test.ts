@@ -40,7 +40,7 @@ test("an answer to a region's heartbeat has one order at most", () => {
   });
 });
 
-test("an order with a part that is not understood is no order: what is left of it would be another one", () => {
+test("an order with an unknown part is ignored entirely", () => {
   const known = { peer, change_type: "AddNode" } as const;
   for (const unknown of [{ peer, change_type: "unrecognized" } as const, { peer: null, change_type: "AddNode" } as const]) {
     expect(actionOf({ ...none, change_peer_v2: { changes: [known, unknown] } })).toBeNull();

@@ -115,7 +115,7 @@ describe("raw keys", () => {
   });
 });
 
-test("a write that was lost with its leader's term is the client's to repeat: the store does not put it over what came after it", async () => {
+test("the store never retries a write lost with its term, which could overwrite a later one", async () => {
   const lost = { ...seededRandom(1), below: () => 0, chance: () => false };
   let gate = Promise.withResolvers<void>();
   gate.resolve();
@@ -165,7 +165,7 @@ describe("a write that waited for another one of its key", () => {
     }
   });
 
-  test("is not written when its caller has gone meanwhile, or waits no more", async () => {
+  test("is dropped if its caller has gone or timed out", async () => {
     const caller = new AbortController();
     const gone = await waiting({}, { signal: caller.signal });
     caller.abort();
@@ -190,7 +190,7 @@ describe("compare and swap", () => {
     expect(await get("k")).toBe("2");
   });
 
-  test("of many at once each sees the one before; plain writes come between, never under", async () => {
+  test("concurrent swaps are serialised, with each other and with plain writes", async () => {
     const simulation = new Simulation({ seed: 7 });
     const { clock } = simulation.world("pauses");
     const random = simulation.random.fork("pauses");
@@ -219,7 +219,7 @@ describe("time to live", () => {
     expect((await put("k", "v", { ttl: 1 })).error).toBe("ttl is not enabled, but get put request with ttl");
   });
 
-  test("ends keys for reads, scans and swaps; what has none stays; the rest is cleaned away", async () => {
+  test("hides expired keys from reads, scans and swaps, then removes them; other keys stay", async () => {
     const { simulation, put, get, scan, swap, raw, at, regions } = start({ enableTtl: true });
     await put("a", "1", { ttl: 10 });
     await put("b", "2");

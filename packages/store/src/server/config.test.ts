@@ -20,7 +20,7 @@ const refusal = (file: string, argv: readonly string[] = []) => {
   return what.kind === "refuse" ? what.text : what.kind;
 };
 
-describe("what an operator's file says", () => {
+describe("the configuration file", () => {
   test("labels, addresses, sizes and durations are taken; flags win", () => {
     const it = config(
       ["--addr", "127.0.0.1:1", "--pd", "a:1,b:2", "--labels", "zone=west"],
@@ -83,7 +83,7 @@ wait-for-lock-timeout = "2s"
     ]);
   });
 
-  test("the sample names what has an effect, is taken as it is, and is what a start without a file does", () => {
+  test("the sample lists every effective option, is valid, and matches the defaults", () => {
     const sample = run(["--print-sample-config"]);
     if (sample.kind !== "print") throw new Error(sample.kind);
     const plain = run([]);
@@ -163,7 +163,7 @@ describe("values are taken as people write them, and as upstream TiKV's sample h
     expect([it.addr, it.pdEndpoints]).toEqual(["127.0.0.1:20160", ["pd1:2379", "127.0.0.1:2379"]]);
   });
 
-  test("old names stand for the new ones; both with different values are refused", () => {
+  test("old names are aliases of the new ones; conflicting values are rejected", () => {
     const it = config([], 'log-level = "error"\nlog-file = "t.log"\nlog-rotation-size = "100MB"\n[raftstore]\nregion-split-size = "96MB"');
     expect([it.log.level, it.log.file, it.log.bytesMax, it.integer("coprocessor.region-split-size")]).toEqual([
       "error",

@@ -26,7 +26,7 @@ const codeOf = async (work: Promise<AsyncDisposable>): Promise<number> => {
   }
 };
 
-test("an empty folder becomes a store's, and stays it", async () => {
+test("an empty folder is claimed by a store for good", async () => {
   const path = join(await folder(), "new");
   expect(await codeOf(open(path))).toBe(0);
   expect(await codeOf(open(path))).toBe(0);
@@ -39,7 +39,7 @@ test("two processes cannot use one folder", async () => {
   expect(await codeOf(open(path))).toBe(storeErrors.dataDirLocked.code);
 });
 
-test("a folder of something else is left as it is", async () => {
+test("another program's folder is left untouched", async () => {
   const path = await folder();
   await mkdir(join(path, "raft-engine"));
   await writeFile(join(path, "db.data"), "x");

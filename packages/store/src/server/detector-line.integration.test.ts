@@ -13,7 +13,7 @@ const world = nodeWorld();
 const { methods } = tikvpb.tikv;
 const bytes = (text: string) => Buffer.from(text);
 
-test("a circle over two stores is reported to the one who closes it", async () => {
+test("a cycle across two stores is reported to the transaction that closes it", async () => {
   const regions = createMemoryRegions({ storeIds: [1, 2] });
   await regions.split([encodeKey(bytes("m"))]);
   await regions.transferLeader(regions.regionOf(encodeKey(bytes("z"))).id, 2);

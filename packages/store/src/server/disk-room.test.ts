@@ -2,7 +2,7 @@ import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { watchRoom } from "./disk-room.ts";
 
-test("room is missing when less is free than was reserved, and is back with some more", async () => {
+test("the disk counts as full below the reserve, and recovers somewhat above it", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("store");
   const { disk } = simulation.node("store");

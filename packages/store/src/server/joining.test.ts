@@ -7,7 +7,7 @@ import { type Claim, claimStore, keepClaim, patiently } from "./joining.ts";
 const never = new AbortController().signal;
 const away = () => Promise.reject(pdClientErrors.unavailable(["a store", "p:1", 15_000]));
 
-test("a placement driver that comes late is waited for; patience has an end where it was given one", async () => {
+test("a store waits for a late placement driver, up to the configured limit", async () => {
   const simulation = new Simulation({ seed: 1 });
   const { clock, log } = simulation.world("store");
   const startMs = clock.monotonicMs();
@@ -70,7 +70,7 @@ async function claim(there: (ms: number) => Known | "none" | null, openMs = 0, o
 const reports = (ms: number, { fromMs = 0, before = 1_000 } = {}) =>
   ms < fromMs ? before : 1_000_000 + Math.floor((ms - fromMs) / heartbeatMs) * heartbeatMs;
 
-test("a store's data is taken for its own unless somebody else reports as that store", async () => {
+test("a store keeps its identity unless another process reports as that store", async () => {
   expect(await claim(() => "none")).toBe("ours after 0 s");
   expect(await claim((ms) => ({ address: "b:1", lastHeartbeatMs: reports(ms) }))).toBe("ours after 0 s");
   expect(await claim(() => ({ state: "tombstone" }))).toBe("72108");
@@ -79,7 +79,7 @@ test("a store's data is taken for its own unless somebody else reports as that s
   expect(await claim(() => ({}))).toBe("ours after 15 s");
 });
 
-test("a folder that is older than the store is refused, unless that is meant", async () => {
+test("an outdated folder is rejected unless explicitly accepted", async () => {
   const at = (address: string, folderAge: number) => () => ({ address, folderAge });
   expect(await claim(at("b:1", 6))).toBe("72110");
   expect(await claim(at("a:1", 6))).toBe("72110");
@@ -95,7 +95,7 @@ test("a copy that was given the address of its original ends while that one answ
   expect([await answers(4), await answers(null), await answers(9)]).toEqual(["72104", "ours after 0 s", "ours after 0 s"]);
 });
 
-test("a store that runs and has not reported yet, or not for long, is not taken for one that has moved", async () => {
+test("a running store with no recent heartbeat is not assumed to have moved", async () => {
   expect(await claim((ms) => ({ lastHeartbeatMs: reports(ms, { fromMs: 900, before: 0 }) }))).toBe("72104");
   expect(await claim((ms) => ({ lastHeartbeatMs: reports(ms, { fromMs: 9_900 }) }))).toBe("72104");
   // It starts at that moment.
@@ -111,7 +111,7 @@ test("a report that the placement driver missed is waited for again", async () =
   expect(await claim((ms) => ({ lastHeartbeatMs: ms < 8_000 ? 1_000 : ms < 17_000 ? 500 : 17_000 }))).toBe("72104");
 });
 
-test("who opened for long looks again before it registers", async () => {
+test("a store that was slow to open checks again before registering", async () => {
   expect(await claim((ms) => ({ address: ms < 20_000 ? "b:1" : "c:1" }), 60_000)).toBe("72104");
   expect(await claim((ms) => ({ startTimestampS: ms < 20_000 ? 7 : 8 }), 60_000)).toBe("72104");
   expect(await claim((ms) => (ms < 20_000 ? "none" : { address: "c:1" }), 60_000)).toBe("72104");
@@ -134,7 +134,7 @@ function running() {
   return { simulation, known, ends, kept, age: () => folderAge };
 }
 
-test("a store ends when another one is the store by now; not while its placement driver does not answer or know", async () => {
+test("a store exits if another has its identity, but not while the placement driver is down or does not know", async () => {
   const { simulation, known, ends, kept } = running();
   await simulation.pass(30_000);
   known.answer = away;
@@ -148,7 +148,7 @@ test("a store ends when another one is the store by now; not while its placement
   expect(ends).toMatchObject([{ code: 72104 }]);
 });
 
-test("a store ends when another one has registered at its address; not when the placement driver was taken back", async () => {
+test("a store exits if another has registered at its address, but not after the placement driver was restored", async () => {
   for (const [there, isEnd] of [
     [{ folderAge: 6, startTimestampS: 100 }, true],
     [{ folderAge: 5, startTimestampS: 101 }, true],

@@ -22,7 +22,7 @@ import { raftstoreErrors } from "../raftstore/errors.ts";
 import type { PdLink } from "../raftstore/pd-link.ts";
 
 export interface Patience {
-  /** The limit after which it gives up; may be infinite. */
+  /** How long to keep trying; may be infinite. */
   readonly ms: number;
   /** The pause between attempts, each of which has its own timeout. */
   readonly pauseMs: number;

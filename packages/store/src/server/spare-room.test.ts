@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { watchRoom } from "./disk-room.ts";
 import { giveUpSpareRoom, lookAfterSpareRoom, missingSpareRoom } from "./spare-room.ts";
 
-test("a store holds some room while there is enough, gives it up on a full disk, and takes it again", async () => {
+test("a store reserves space, releases it on a full disk, and reserves it again", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("store");
   const { disk } = simulation.node("store");
@@ -29,7 +29,7 @@ test("a store holds some room while there is enough, gives it up on a full disk,
   expect([await held(), (await disk.freeSpace()).availableBytes]).toEqual([0, 10_000]);
 });
 
-test("on a small disk the room that the store gave up is no room for writes", async () => {
+test("on a small disk, the released reserve is not available for writes", async () => {
   const simulation = new Simulation({ seed: 2 });
   const world = simulation.world("store");
   const { disk } = simulation.node("store");

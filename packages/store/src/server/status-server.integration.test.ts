@@ -26,7 +26,7 @@ const ask = async (method: string, path: string, body?: string): Promise<[number
   return [answer.status, await answer.text()];
 };
 
-test("pages say what there is, and why the store does not serve", async () => {
+test("pages show the store's state, and why it is not serving", async () => {
   expect(await ask("GET", "/status")).toEqual([200, ""]);
   expect(await ask("GET", "/ready")).toEqual([500, "not serving: it starts\n"]);
   expect(await ask("GET", "/metrics")).toEqual([200, "a 1\n"]);
@@ -37,7 +37,7 @@ test("pages say what there is, and why the store does not serve", async () => {
   expect(JSON.parse((await ask("GET", "/debug/state"))[1])).toEqual({ maxTs: String(2n ** 60n) });
 });
 
-test("the log level is changed by either path; nothing else is, and that is said", async () => {
+test("either path changes the log level, and other settings are rejected", async () => {
   expect(await ask("PUT", "/log-level", `{"log_level":"debug"}`)).toEqual([200, ""]);
   expect(level).toBe("debug");
   expect(await ask("POST", "/config", `{"log.level":"warning"}`)).toEqual([200, ""]);

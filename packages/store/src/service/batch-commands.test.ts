@@ -13,7 +13,7 @@ const commands = new Map([
   ["Get", get],
 ]);
 
-test("large answers that callers do not read share their room over all streams; who holds it for long is cut off", async () => {
+test("unread large responses share one budget across streams, and long holders are disconnected", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("store");
   const room = new AnswerRoom(3.5 * megabyte, 10_000);
@@ -64,7 +64,7 @@ test("large answers that callers do not read share their room over all streams; 
   expect(room.used).toBe(0);
 });
 
-test("what requests hold while they wait counts over all streams, with what else has come; without room the server is busy", async () => {
+test("waiting requests count against the shared receive budget; beyond it, the server is busy", async () => {
   const simulation = new Simulation({ seed: 2 });
   const world = simulation.world("store");
   const received = new ByteBudget(3 * megabyte);

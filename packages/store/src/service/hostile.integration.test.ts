@@ -72,7 +72,7 @@ async function withSession<T>(port: number, run: (session: ClientHttp2Session) =
   }
 }
 
-describe("bytes that are no requests", () => {
+describe("bytes that are not requests", () => {
   test("noise, with and without the preface, on many connections", async () => {
     await using it = await start();
     const random = seededRandom(5);
@@ -200,7 +200,7 @@ describe("requests that make no sense", () => {
     });
   });
 
-  test("keys to split at are not enormous, and not without number", async () => {
+  test("split keys are limited in size and number", async () => {
     await using it = await start();
     const client = createRpcClient(world, `127.0.0.1:${it.store.port}`);
     const split = async (keys: readonly Uint8Array[]) =>
@@ -227,7 +227,7 @@ describe("requests that make no sense", () => {
   });
 });
 
-test("one who sends and never reads is not served without end", async () => {
+test("a client that sends but never reads is throttled", async () => {
   await using it = await start();
   const client = createRpcClient(world, `127.0.0.1:${it.store.port}`);
   const value = Buffer.alloc(1024 * 1024, 1);

@@ -27,7 +27,7 @@ test("large reads take turns, in the order in which they came; others are not he
   for (const it of again) it[Symbol.dispose]();
 });
 
-test("who gives up leaves the line", async () => {
+test("a cancelled read leaves the queue", async () => {
   const kv = limitLargeReads(regions.store(1), { runningMax: 1, waitingMax: 1 });
   const held = await kv.snapshot(large);
   const caller = new AbortController();

@@ -95,7 +95,7 @@ describe("unary calls", () => {
     expect(wrong.region_error?.key_not_in_region?.region_id).toBe(old.region_id);
   });
 
-  test("health is said, the coprocessor and API V2 are refused in words", async () => {
+  test("health checks work; the coprocessor and API V2 are rejected with an explanation", async () => {
     await using it = await start();
     expect((await it.client.request(health.methods.Check, { service: "" })).status).toBe("SERVING");
     expect((await it.client.request(methods.Coprocessor, { context: it.context("a") })).other_error).toContain("coprocessor");
@@ -104,7 +104,7 @@ describe("unary calls", () => {
   });
 });
 
-test("files are refused with the words that say what to switch off, alone and in a stream", async () => {
+test("file imports, unary or streamed, are rejected with the setting to turn off", async () => {
   await using it = await start();
   const refusal = /Unimplemented desc = this store cannot ingest files: set global tidb_ddl_enable_fast_reorg = off/;
   await expect(it.client.request(importSst.methods.MultiIngest, {})).rejects.toThrow(refusal);

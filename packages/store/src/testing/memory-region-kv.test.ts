@@ -50,7 +50,7 @@ test("a leader that moved refuses with the new one, and writes decided in an old
   expect(await kindOf(regions.store(2).snapshot(context))).toBe("storeNotMatch");
 });
 
-test("who waits for a lost leader learns the truth, or that it is not known", async () => {
+test("a write pending on a lost leader gets its real outcome, or undetermined", async () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 40; seed++) {
     const regions = createMemoryRegions({ random: seededRandom(seed), pause: () => new Promise(() => {}) });

@@ -64,7 +64,7 @@ export function pdLinkContract(open: () => Promise<PdLinkBench>): void {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
-  test("a region is as its leader told last, and orders come to that leader", async () => {
+  test("a region reflects its leader's last report, and orders go to that leader", async () => {
     await using bench = await open();
     const { link, other } = bench;
     const id = await link.allocId();
@@ -84,7 +84,7 @@ export function pdLinkContract(open: () => Promise<PdLinkBench>): void {
     expect(orders).toEqual([{ kind: "transferLeader", regionId: id, epoch: { confVer: 1, version: 3 }, peerId: id + 2 }]);
   });
 
-  test("nobody knows the address of a store that was never there", async () => {
+  test("an unknown store has no address", async () => {
     await using bench = await open();
     await bench.link.bootstrap(1, regionOf(await bench.link.allocId()));
     expect(await bench.link.storeAddress(77)).toBeNull();

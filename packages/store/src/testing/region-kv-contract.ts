@@ -100,7 +100,7 @@ export function regionKvContract(open: () => Promise<RegionKvBench>): void {
     });
   });
 
-  test("after a split the old epoch is refused with the regions of now", async () => {
+  test("after a split, the old epoch is rejected with the current regions", async () => {
     const { bench, first, to, termOf, refusal } = await started();
     const old = to("c");
     const term = await termOf(first, old);
@@ -113,7 +113,7 @@ export function regionKvContract(open: () => Promise<RegionKvBench>): void {
     }
   });
 
-  test("who does not lead names who does; who is not meant says who it is", async () => {
+  test("a follower names the leader, and the wrong store identifies itself", async () => {
     const { bench, first, second, to, termOf, refusal } = await started();
     const [context, term] = [to("a"), await termOf(first, to("a"))];
     const [leaderId, regionId] = [context.peerId, context.regionId];

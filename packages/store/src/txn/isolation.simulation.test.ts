@@ -210,7 +210,7 @@ describe("transactions keep snapshot isolation", () => {
   });
 });
 
-describe("write skew is there as the isolation says", () => {
+describe("write skew occurs as the isolation level allows", () => {
   test.each(seeds({ fixed: 30, fresh: 8 }))("whoever locks what it reads has none, seed %i", async (seed) => {
     const { wrong, skews, outcomes } = await run({ seed, pairs: "under locks" });
     expect(wrong).toEqual([]);
@@ -218,7 +218,7 @@ describe("write skew is there as the isolation says", () => {
     expect(outcomes.committed).toBeGreaterThan(10);
   });
 
-  test("whoever reads a snapshot may have it, and nothing else is wrong", async () => {
+  test("it is the only anomaly that snapshot readers see", async () => {
     let seen = 0;
     for (let seed = 1; seed <= 30; seed++) {
       const { wrong, skews } = await run({ seed, pairs: "from a snapshot", isCalm: true });
@@ -238,7 +238,7 @@ async function isAnyWrong(optionsOf: (seed: number) => RunOptions): Promise<bool
   return false;
 }
 
-describe("what lets a store do without a look at the versions is needed", () => {
+describe("every rule that lets a store skip reading versions is necessary", () => {
   test("writes are noted before they are handed on", async () => {
     class Unaware extends RecentWrites {
       override begin(): void {}
@@ -264,7 +264,7 @@ describe("what lets a store do without a look at the versions is needed", () => 
     }
     expect(await isAnyWrong((seed) => ({ seed, recent: () => new Trusting() }))).toBe(true);
   });
-  test("of what is forgotten the newest timestamp is kept", async () => {
+  test("the newest timestamp of evicted entries is kept", async () => {
     class Forgetful extends RecentWrites {
       override versionsOf(name: string, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
         return super.versionsOf(name, { ...led, floorTs: 0n }, startTs, isPresent);
@@ -285,7 +285,7 @@ describe("each of the two rules that hold readers back from async commit and 1PC
     }
     expect(await isSeen(() => new Forgetful())).toBe(true);
   });
-  test("a commit that is on its way is met by who reads after its timestamp was chosen", async () => {
+  test("a commit in flight blocks readers that arrive after its timestamp was chosen", async () => {
     class Invisible extends ConcurrencyManager {
       override hold(): Disposable {
         return { [Symbol.dispose]: () => {} };

@@ -57,7 +57,7 @@ function start() {
 }
 
 describe("a pessimistic lock that meets another", () => {
-  test("gets it when it is let go, the oldest first", async () => {
+  test("gets it on release, oldest first", async () => {
     const { simulation, lock, unlock, transactions } = start();
     await lock("k", 1n);
     const order: string[] = [];
@@ -170,7 +170,7 @@ describe("a pessimistic lock that meets another", () => {
     expect((await simulation.complete(first)).errors ?? []).toEqual([]);
   });
 
-  test("too many that wait are answered at once", async () => {
+  test("excess waiters are answered immediately", async () => {
     const { simulation, lock, transactions } = start();
     await lock("k", 1n);
     const waiting = Array.from({ length: 20 }, (_, i) => lock("k", BigInt(i + 2), 30));
@@ -220,7 +220,7 @@ describe("deadlocks across stores", () => {
     expect(lines).toEqual(["detect 5→6", "detect 1→2", "leave 1→2", "detect 5→6", "detect 7→8"]);
   });
 
-  test("edges of those who never say that they left go with time", () => {
+  test("edges of waiters that never report leaving expire", () => {
     const graph = new WaitGraph();
     const edge = (txn: bigint, waitFor: bigint) => ({ txn, waitFor, keyHash: txn, key: bytes("k") });
     expect(graph.detect(edge(1n, 2n), 0)).toBeNull();
@@ -233,7 +233,7 @@ describe("deadlocks across stores", () => {
   });
 });
 
-test("latches: in the order of arrival, several keys at once, never in a circle", async () => {
+test("latches are granted in arrival order, for several keys at once, without deadlock", async () => {
   const latches = new Latches();
   const order: string[] = [];
   const first = latches.acquire(["a", "b", "a"]);
@@ -255,7 +255,7 @@ test("latches: in the order of arrival, several keys at once, never in a circle"
   expect(latches.waiting).toBe(0);
 });
 
-test("a command whose caller has stopped waiting while it stood in line is not begun", async () => {
+test("a command cancelled while queued never starts", async () => {
   const { simulation, clock, transactions, at } = start();
   const { promise, resolve } = Promise.withResolvers<void>();
   const key = new Uint8Array([1]);

@@ -21,7 +21,7 @@ function write(recent: RecentWrites, ...all: NotedWrite[]): void {
 }
 
 describe("versions that are known without the engine", () => {
-  test("of a key that nobody wrote since the floor there are no newer ones, and older ones are not known", () => {
+  test("a key not written since the floor has no newer versions, and its older ones are unknown", () => {
     const recent = new RecentWrites();
     expect(recent.versionsOf("a", led, 101n, false)).toEqual([]);
     expect(recent.versionsOf("a", led, 101n, true)).toBeNull();
@@ -29,7 +29,7 @@ describe("versions that are known without the engine", () => {
     expect(recent.versionsOf("a", ledOf(1, null), 101n, false)).toBeNull();
   });
 
-  test("of a key that was written, the newest change for who began later; who began before asks the engine", () => {
+  test("later transactions get a written key's newest change; earlier ones must read the engine", () => {
     const recent = new RecentWrites();
     write(recent, noted("a", 200n), noted("b", 200n, "delete"));
     write(recent, noted("a", 210n, "rollback"), noted("c", 210n, "lock"));
@@ -105,7 +105,7 @@ describe("versions that are known without the engine", () => {
     expect(recent.lockOf("a", led)).toBeNull();
   });
 
-  test("of a command with more keys than are kept, the times of all are", () => {
+  test("a command with more keys than fit still records the timestamps of all", () => {
     const recent = new RecentWrites({ keysMax: 10 });
     write(recent, ...Array.from({ length: 100 }, (_, i) => noted(`k${i}`, 200n)));
     for (let i = 0; i < 100; i++) expect(recent.versionsOf(`k${i}`, led, 150n, false)).toBeNull();

@@ -57,7 +57,7 @@ async function started(seed: number, hears = true) {
   return { cluster, leader: leader as RaftStore, first, second, third, onePhase, read };
 }
 
-test("what a replica was read at is older than a commit that chooses its time later", async () => {
+test("a commit that chooses its timestamp after a replica read is newer than the read", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const { cluster, second, third, onePhase, read } = await started(seed);
     const [one, other] = await cluster.sim.complete(Promise.all([read(second, 500n), read(third, present)]));

@@ -87,7 +87,7 @@ describe("long ranges", () => {
 });
 
 describe("requests of many keys", () => {
-  test("look at the versions of all of them in one walk", async () => {
+  test("read the versions of all keys in one pass", async () => {
     // Older transactions than the first timestamp of the term: what was written before is not known to the store.
     const { regions, first, prewrite, commit, at } = start({ timestamp: async () => 1000n });
     const keys = Array.from({ length: 500 }, (_, i) => `k${String((i * 7) % 500).padStart(4, "0")}`);
@@ -135,7 +135,7 @@ describe("requests of many keys", () => {
     expect((await prewrite(["k0001"], 30n)).errors?.[0]?.conflict?.reason).toBe("SelfRolledBack");
   });
 
-  test("of what was written just now, young transactions need no walk; a removal and a new leader are noticed", async () => {
+  test("recent transactions need no scan for recent writes; deletes and leader changes invalidate that", async () => {
     const { regions, first, stores, prewrite, commit, at } = start({ storeIds: [1, 2], timestamp: async () => 5n });
     let walks = 0;
     const snapshot = regions.engine.snapshot.bind(regions.engine);
@@ -194,7 +194,7 @@ describe("requests of many keys", () => {
 });
 
 describe("a range's removal", () => {
-  test("takes no range whose end was forgotten, nor one that is not the region's", async () => {
+  test("rejects a range without an end, or outside the region", async () => {
     const { regions, first, prewrite, commit, at, scan } = start();
     await prewrite(["a", "m"], 10n);
     await commit(["a", "m"], 10n, 11n);
@@ -215,7 +215,7 @@ describe("a range's removal", () => {
 });
 
 describe("answers that would be too large", () => {
-  test("are given up as soon as that is known, and not when all of it was read", async () => {
+  test("fail as soon as the limit is reached, without reading the rest", async () => {
     const { regions, first, prewrite, commit, at } = start();
     const keys = Array.from({ length: 30 }, (_, i) => `k${i}`);
     const value = new Uint8Array(4 * 1024 * 1024);
@@ -257,7 +257,7 @@ describe("answers that would be too large", () => {
   });
 });
 
-describe("one write takes so much and no more", () => {
+describe("the size of one write is limited", () => {
   const record = (kind: Write["kind"], startTs: bigint, shortValue: Uint8Array | null = null): Write => ({
     kind,
     startTs,
@@ -324,7 +324,7 @@ describe("regions", () => {
     expect(await first.scanLock(kvrpcpb.ScanLockRequest.complete({ max_version: 100n }), at())).toEqual({ locks: [] });
   });
 
-  test("garbage is collected in all that are led, raw keys beside are left alone", async () => {
+  test("garbage is collected in every led region, and raw keys are left alone", async () => {
     const { regions, first, prewrite, commit, scan } = start();
     for (const ts of [10n, 20n, 30n]) {
       await prewrite(["a", "m"], ts);
@@ -407,7 +407,7 @@ describe("a timestamp beyond the time that is known", () => {
 });
 
 describe("garbage that a client asks to collect", () => {
-  test("goes no further than the placement driver lets it: others still read there", async () => {
+  test("stops at the placement driver's safe point", async () => {
     const { first, prewrite, commit, at, scan } = start();
     for (const ts of [10n, 20n]) {
       await prewrite(["a"], ts);

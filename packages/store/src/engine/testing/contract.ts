@@ -22,7 +22,7 @@ export function engineContract(open: () => Promise<Engine>): void {
     return engine;
   };
 
-  test("what was put is got, what was deleted is not, and families are apart", async () => {
+  test("puts are readable, deletes are not, and families are separate", async () => {
     await using engine = await filled();
     expect(text(engine.get("default", bytes("b")))).toBe("B");
     expect(engine.get("write", bytes("b"))).toBeNull();
@@ -41,7 +41,7 @@ export function engineContract(open: () => Promise<Engine>): void {
     expect(await pairs(engine, "default", range("x", ""))).toEqual([]);
   });
 
-  test("of ranges in order the first pairs are given, near each other and far apart", async () => {
+  test("returns the first pairs of sorted ranges, whether close or far apart", async () => {
     await using engine = await open();
     const name = (i: number) => `k${String(i).padStart(5, "0")}`;
     // Key i has i % 7 pairs, now and then hundreds.
@@ -80,7 +80,7 @@ export function engineContract(open: () => Promise<Engine>): void {
     expect(await pairs(engine, "default", range("", ""))).toEqual([]);
   });
 
-  test("what is read is a Buffer of the reader's own: changed there, it is the same in the engine", async () => {
+  test("modifying a returned Buffer does not change the engine", async () => {
     await using engine = await filled();
     const within = range("b", "c");
     const read = async (reader: EngineReader): Promise<Uint8Array[]> => {

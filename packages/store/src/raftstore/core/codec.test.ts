@@ -70,7 +70,7 @@ describe("messages between stores", () => {
     return out.take();
   };
 
-  test("read back, many behind each other", () => {
+  test("round-trip when concatenated", () => {
     const messages: readonly Envelope[] = [
       envelope,
       { ...envelope, content: { kind: "merged", targetId: 9 } },
@@ -84,7 +84,7 @@ describe("messages between stores", () => {
     expect(input.left).toBe(0);
   });
 
-  test("cut short, or garbage, they are malformed and nothing else", () => {
+  test("are reported as malformed when truncated or garbled", () => {
     const whole = encoded({
       ...envelope,
       content: { kind: "raft", term: 6, sleep: false, body: { kind: "append", prevIndex: 1, prevTerm: 1, commit: 1, entries: [entry] } },

@@ -33,7 +33,7 @@ const put = (key: string, length = 100): RegionWrite => ({
   value: new Uint8Array(length),
 });
 
-test("a store without room takes no more puts and no snapshots; it reads, deletes and follows", async () => {
+test("a full store rejects puts and snapshots, but still reads, deletes and follows", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 3, options: { hibernate: false } });
   await cluster.start(2);
   expect(await write(cluster, put("a"))).toBe("written");
@@ -58,7 +58,7 @@ test("a store without room takes no more puts and no snapshots; it reads, delete
   await cluster.settle(0);
 });
 
-test("a disk that is full in the midst of a snapshot: it is refused, nothing of it stays, and it comes again", async () => {
+test("a snapshot that fills the disk is rejected, cleaned up and resent", async () => {
   const cluster = new StoreCluster({ seed: 2, stores: 3, options: { hibernate: false } });
   await cluster.start(2);
   for (let i = 0; i < 40; i++) expect(await write(cluster, put(`k${i}`, 200))).toBe("written");

@@ -24,7 +24,7 @@ async function started(seed: number) {
   return { cluster, store, peer, id, to, write };
 }
 
-test("they wait for the next leader, and are told of it", async () => {
+test("they wait for the next leader and are redirected to it", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { cluster, store, id, to, write } = await started(seed);
     // One that is on its way, behind which the other voter is.
@@ -38,7 +38,7 @@ test("they wait for the next leader, and are told of it", async () => {
   }
 });
 
-test("they are taken when it fails", async () => {
+test("they are accepted if it fails", async () => {
   const { cluster, store, peer, id, to, write } = await started(1);
   cluster.messages.cut(store.storeId, to.storeId);
   expect(store.transferLeader(id, to.id)).toBe(true);

@@ -30,7 +30,7 @@ describe.each(storms)("$name", ({ name: _name, ...config }) => {
   });
 });
 
-test("S8: a new leader reads by its lease only what it has applied, and that is not all before an entry of its own term is", async () => {
+test("S8: a new leader serves no lease reads until it has applied an entry of its own term", async () => {
   const gates: (Promise<void> | null)[] = [];
   let opened = 0;
   const engine = (plain: Engine): Engine => {

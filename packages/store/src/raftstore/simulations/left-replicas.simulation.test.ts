@@ -79,7 +79,7 @@ test.each([
   }
 });
 
-test("S10: a replica is not taken for a merged one's while a part of its keys is nobody's", async () => {
+test("S10: a replica is not assumed merged while some of its keys have no known region", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: false } });
     await cluster.start(3);

@@ -76,7 +76,7 @@ describe("idle regions", () => {
     await cluster.until("all sleep again", asleep);
   });
 
-  test("find a new leader when the store of theirs is gone", async () => {
+  test("elect a new leader when their leader's store is gone", async () => {
     const cluster = await started(5);
     await cluster.until("all sleep", () => cluster.peersOf(first(cluster)).every(({ isAsleep }) => isAsleep));
     const leader = cluster.leader(first(cluster));
@@ -118,7 +118,7 @@ describe("logs", () => {
 });
 
 describe("a damaged log", () => {
-  test("is refused; with leave to repair, its replicas are given up and their leaders make place for new ones", async () => {
+  test("is rejected; with repair enabled, its replicas are discarded and replaced", async () => {
     const cluster = await started(8, { store: { segmentBytes: 1 << 17 } });
     for (let i = 0; i < 4; i++) cluster.client(i, 10);
     await cluster.sim.pass(5_000);
@@ -253,10 +253,10 @@ async function redRuns(run: (seed: number) => Promise<unknown>, seedsMax: number
   return "";
 }
 
-describe("a rule that is taken out turns runs red", () => {
+describe("disabling a rule makes the simulation fail", () => {
   const bad = { loss: 0.03, duplication: 0.03, delayMsMax: 15 };
 
-  test("S1: the log is synced before anything is said", async () => {
+  test("S1: the log is synced before any message is sent", async () => {
     const world = (plain: World): World => {
       const open: World["disk"]["open"] = async (path, options) => withoutSync(await plain.disk.open(path, options));
       return { ...plain, disk: bound(plain.disk, { open }) };
@@ -265,7 +265,7 @@ describe("a rule that is taken out turns runs red", () => {
     expect(text).toMatch(/code=72101|ends before the last applied entry|not linearizable/);
   });
 
-  test("S2: the engine is synced before anything of the log is given up", async () => {
+  test("S2: the engine is synced before any of the log is discarded", async () => {
     const text = await redRuns(
       (seed) =>
         storm({

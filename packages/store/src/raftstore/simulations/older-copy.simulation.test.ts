@@ -6,7 +6,7 @@ import { type Machine, StoreCluster } from "../testing/cluster.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-test("P7: a replica that lacks what it had acknowledged is given up, and a new one comes in its place", async () => {
+test("P7: a replica that lacks entries it acknowledged is discarded and replaced", async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
     await cluster.start(3);
@@ -77,7 +77,7 @@ test("P7: a replica that came after the copy was made is replaced, too", async (
   }
 });
 
-test("a folder whose parts were copied at different moments is refused, in words", async () => {
+test("a folder whose parts were copied at different times is rejected with an explanation", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 1 });
   await cluster.start(1);
   const { id } = cluster.pd.firstRegion as Region;

@@ -8,7 +8,7 @@ import { rowOf, StoreCluster } from "../testing/cluster.ts";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const all = { start: new Uint8Array(0), end: new Uint8Array(0) };
 
-test("what clients read is told once to the placement driver, by the region's leader and by each store", async () => {
+test("reads are reported to the placement driver once, by the region's leader and by each store", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 3 });
   await cluster.start();
   const { id } = cluster.pd.firstRegion as Region;

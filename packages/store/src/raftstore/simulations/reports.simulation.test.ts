@@ -4,7 +4,7 @@ import { StoreCluster } from "../testing/cluster.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-test("regions that there was no room to tell of are told of as soon as there is, not with the next interval", async () => {
+test("reports held back by a full queue are sent as soon as it drains", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 3, options: { regionHeartbeatTicks: 1_000_000 } });
   await cluster.start();
   const { id } = cluster.pd.firstRegion as Region;
@@ -23,7 +23,7 @@ test("regions that there was no room to tell of are told of as soon as there is,
   await cluster.until("all are told of", () => versionsTold() === 10, 1_000);
 });
 
-test("a placement driver that was started again hears of stores and regions at once, not with the next interval", async () => {
+test("a restarted placement driver gets store and region reports immediately", async () => {
   const cluster = new StoreCluster({ seed: 2, stores: 3, options: { regionHeartbeatTicks: 1_000_000, storeHeartbeatTicks: 1_000_000 } });
   await cluster.start();
   await cluster.until("every store has told of itself", () => cluster.pd.stores.size === 3);

@@ -30,7 +30,7 @@ const msUntilLed = async (cluster: StoreCluster): Promise<number> => {
   return cluster.sim.clock.nowMs - from;
 };
 
-test("R9: after a restart of all stores regions have leaders long before the promises of their last lives are over", async () => {
+test("R9: after all stores restart, regions elect leaders long before their old promises expire", async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const cluster = await started(seed);
     // Some sleep by now.
@@ -65,7 +65,7 @@ test("S11: the regions of a store that comes back soon are led again long before
   }
 });
 
-test("S11: late word of an earlier life does not unseat whoever leads in a later one", async () => {
+test("S11: a delayed notice of an earlier restart does not depose a later leader", async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: false } });
     await cluster.start(3);
@@ -101,7 +101,7 @@ test("S11: late word of an earlier life does not unseat whoever leads in a later
   }
 });
 
-test("S11: whoever restarts beside a leader keeps its promise, whatever the others say", async () => {
+test("S11: a peer that restarts while a leader exists keeps its promise, whatever the others report", async () => {
   for (let seed = 1; seed <= 6; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: false } });
     await cluster.start(3);
@@ -125,7 +125,7 @@ test("S11: whoever restarts beside a leader keeps its promise, whatever the othe
   }
 });
 
-test.each([31, 32, 33, 34])("what is said late, about restarts and else, breaks nothing: seed %i", async (seed) => {
+test.each([31, 32, 33, 34])("delayed messages, including restart notices, break nothing: seed %i", async (seed) => {
   const cluster = new StoreCluster({ seed, stores: 3 });
   await cluster.start(3);
   cluster.messages.faults = { loss: 0.02, duplication: 0.2, delayMsMax: 1_500 };

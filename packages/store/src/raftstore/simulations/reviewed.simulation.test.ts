@@ -26,7 +26,7 @@ async function write(cluster: StoreCluster, value: string): Promise<void> {
   await cluster.sim.complete(leader.store.write(contextOf(leader.peer.region), term, put));
 }
 
-test("R6: an answer to an earlier life of a replica answers none of its reads", async () => {
+test("R6: a response sent before a replica restarted satisfies none of its reads", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 3, options: { hibernate: false } });
   await cluster.start(3);
   await write(cluster, "old");
@@ -173,7 +173,7 @@ test("S7: a write that was proposed behind a split has no effect: its key may be
   for (const up of cluster.up) expect(up.store.engine.get("default", bytes("k"))).toEqual(Buffer.from("old"));
 });
 
-test("M2: a source that waits to be taken in serves no reads and takes no writes, also by its newest epoch", async () => {
+test("M2: a source awaiting a merge serves no reads or writes, even at its newest epoch", async () => {
   const cluster = new StoreCluster({ seed: 5, stores: 3, options: { hibernate: false } });
   await cluster.start(3);
   await write(cluster, "old");

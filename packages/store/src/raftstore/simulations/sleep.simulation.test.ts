@@ -80,7 +80,7 @@ async function asleep(seed: number) {
   return { cluster, id, leader };
 }
 
-test("a write wakes its region also when the first word of it is lost", async () => {
+test("a write wakes its region even if the first message is lost", async () => {
   for (let seed = 1; seed <= 5; seed++) {
     const { cluster, leader } = await asleep(seed);
     const { id, confVer, version } = leader.peer.region;
@@ -97,7 +97,7 @@ test("a write wakes its region also when the first word of it is lost", async ()
   }
 });
 
-test("who sleeps notices that the leader's store is gone: another one leads after an election timeout", async () => {
+test("sleeping peers notice that the leader's store is gone, and elect another after an election timeout", async () => {
   for (let seed = 1; seed <= 5; seed++) {
     const { cluster, id, leader } = await asleep(seed);
     const machine = cluster.machines.find(({ store }) => store === leader.store) as (typeof cluster.machines)[number];

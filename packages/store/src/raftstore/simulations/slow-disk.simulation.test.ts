@@ -50,7 +50,7 @@ function cutOff(cluster: StoreCluster, storeId: number): void {
   for (const other of cluster.machines) if (other.storeId !== storeId) cluster.messages.cut(storeId, other.storeId);
 }
 
-test("a store that is behind makes the regions of splits itself: nobody sends it snapshots of them", async () => {
+test("a lagging store applies splits itself instead of receiving snapshots", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const slow = new Slowness();
     let stores = 0;
@@ -87,8 +87,8 @@ test("a store that is behind makes the regions of splits itself: nobody sends it
   }
 });
 
-describe("a replica that goes while its store is slow", () => {
-  test("makes place for its successor", async () => {
+describe("a replica removed while its store is slow", () => {
+  test("makes way for its successor", async () => {
     for (let seed = 1; seed <= 4; seed++) {
       const { cluster, slow, region, last } = await started(seed);
       cutOff(cluster, last.storeId);
@@ -102,7 +102,7 @@ describe("a replica that goes while its store is slow", () => {
     }
   });
 
-  test("S5: stays gone, although a snapshot is being put in its place", async () => {
+  test("S5: stays removed even if a snapshot is being installed", async () => {
     const { cluster, slow, region, last } = await started(5);
     cutOff(cluster, last.storeId);
     await change(cluster, region, last.storeId, false);
@@ -128,7 +128,7 @@ describe("a replica that goes while its store is slow", () => {
     await cluster.settle(10);
   });
 
-  test("S2: and dies before its log is gone: what is left of it is no successor's", async () => {
+  test("S2: leaves no log to its successor if the store dies midway", async () => {
     const { cluster, slow, region, last } = await started(6);
     cutOff(cluster, last.storeId);
     await change(cluster, region, last.storeId, false);
@@ -172,7 +172,7 @@ test("S10: what a replica gives up to a split while it is replaced is cleared be
   }
 });
 
-test("S10: what a removed replica had is cleared before a region that has taken its own in comes in its place", async () => {
+test("S10: a removed replica's data is cleared before the region that absorbed it is installed", async () => {
   const { cluster, slow, region, last } = await started(3);
   const key = new TextEncoder().encode("k005");
   const leads = (id: number) => cluster.leader(id)?.peer;

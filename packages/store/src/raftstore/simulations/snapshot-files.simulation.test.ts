@@ -32,7 +32,7 @@ function join({ cluster, region, last }: { readonly cluster: StoreCluster; reado
 
 const filesOf = (cluster: StoreCluster, machine: Machine) => cluster.sim.node(machine.name).disk.list("/data/snap");
 
-test("one that comes when another one has taken its place leaves no file behind", async () => {
+test("a superseded snapshot leaves no file behind", async () => {
   const all = await started(1);
   const { cluster, region, last } = all;
   const transport = cluster.leader(region)?.store.layers.transport as StoreTransport;
@@ -69,7 +69,7 @@ test("one that comes when another one has taken its place leaves no file behind"
   await cluster.settle(0);
 });
 
-test("S5: one that is damaged when a restart puts it in place: the store starts, and the replica is made anew", async () => {
+test("S5: if one is damaged when a restart installs it, the store starts and the replica is recreated", async () => {
   for (const how of ["damaged", "missing"] as const) {
     const all = await started(2);
     const { cluster, region, last } = all;

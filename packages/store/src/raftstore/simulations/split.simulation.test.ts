@@ -33,7 +33,7 @@ test("they have leaders within half of it, also when leadership moves while the 
   expect(moved).toBeGreaterThan(20);
 });
 
-test("S10: a border that is asked for between the versions of a key comes before them", async () => {
+test("S10: a split requested between versions of a key is moved before them", async () => {
   const cluster = new StoreCluster({ seed: 1, stores: 1 });
   await cluster.start(1);
   const { id } = cluster.pd.firstRegion as Region;

@@ -2,7 +2,7 @@ import { Simulation } from "@skein/sim";
 import { expect, test } from "vitest";
 import { Pace } from "./pace.ts";
 
-test("bytes go at their rate, whoever asks; a pause gives no more than a short burst", async () => {
+test("all callers share the rate, and a pause allows only a short burst", async () => {
   const simulation = new Simulation({ seed: 1 });
   const { clock } = simulation.world("store");
   const pace = new Pace(clock, 1_000_000);

@@ -10,7 +10,7 @@ const op = (kind: "write" | "read", value: string | null, invokedAt: number, ret
   returnedAt,
 });
 
-test("a history that has an order is accepted, one that has none is not", () => {
+test("only linearizable histories are accepted", () => {
   expect(checkRegister([op("read", null, 1, 2), op("write", "a", 3, 4), op("read", "a", 5, 6)])).toBeNull();
   expect(checkRegister([op("write", "a", 1, 2), op("read", null, 3, 4)])).toContain("no order");
   expect(checkRegister([op("write", "a", 1, 6), op("read", "a", 2, 3), op("read", null, 4, 5)])).toContain("no order");

@@ -38,7 +38,7 @@ test("the last known address of a store is used while no placement driver answer
   expect(moved).toEqual([]);
 });
 
-test("who was connected to where a store had been hears of it once the placement driver answers", async () => {
+test("a store's move is reported once the placement driver responds", async () => {
   const { simulation, addresses, driver, open, moved } = place();
   const book = open();
   await simulation.complete(book.resolve(2));

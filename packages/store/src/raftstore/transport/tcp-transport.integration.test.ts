@@ -76,7 +76,7 @@ describe("messages", () => {
     expect(box.got[7]).toEqual(message(7, new Uint8Array(5_000).fill(7)));
   });
 
-  test("to a store that is gone are dropped and told; they arrive again when it is back", async () => {
+  test("to a dead store are dropped and reported, and delivery resumes when it is back", async () => {
     const lost: number[] = [];
     let onLost = () => {};
     const one = await start(1, {
@@ -137,7 +137,7 @@ test("stores that lost their connection find each other again while no placement
   book[Symbol.dispose]();
 });
 
-test("who asks hears which store serves at an address; nothing where none does, or one of another cluster", async () => {
+test("a probe returns the store at an address, or nothing if no store of this cluster is there", async () => {
   const two = await start(2);
   const ask = (address: string, clusterId = 7n) => askWho(world, { address, clusterId });
   const quiet = createTcpTransport(world, { resolve: async () => null });
@@ -197,7 +197,7 @@ describe("on a port that serves others, too", () => {
   });
 });
 
-test("a store that vanished without a word is noticed by its silence", async () => {
+test("a store that vanishes without closing its connection is detected", async () => {
   let onLost = (_storeId: number) => {};
   const lost = new Promise<number>((done) => {
     onLost = done;
@@ -219,7 +219,7 @@ describe("snapshots", () => {
     for (let i = 0; i < count; i++) yield new Uint8Array(50_000).fill(i);
   };
 
-  test("go in chunks, and are done when they are taken", async () => {
+  test("are sent in chunks and complete once accepted", async () => {
     const sums: number[] = [];
     await start(2, {
       onSnapshot: async (header, parts) => {
@@ -232,7 +232,7 @@ describe("snapshots", () => {
     expect(sums).toEqual([10, ...Array.from({ length: 40 }, (_, i) => i * 50_000)]);
   });
 
-  test("may be taken late, and slowly: only a sender that brings nothing when it is waited for is given up", async () => {
+  test("may be consumed late and slowly; only a stalled sender times out", async () => {
     const got: number[] = [];
     let failure: unknown = null;
     let beforeMs = 0;
@@ -306,7 +306,7 @@ describe("whatever else connects", () => {
     return bytes;
   };
 
-  test("is cut off: garbage, another cluster, oversize, damaged and senseless frames; the others go on", async () => {
+  test("is disconnected for garbage, another cluster's id, or oversized, damaged or invalid frames; others are unaffected", async () => {
     const box = inbox();
     const two = await start(2, { onMessage: box.handler });
     await send(two.port, Buffer.from("GET / HTTP/1.1\r\nHost: example.com\r\n\r\n"));

@@ -28,7 +28,7 @@ export interface PrewriteItem {
   readonly action: kvrpcpb.PrewriteRequestPessimisticAction;
   /** Must match the existing pessimistic lock; null accepts any. */
   readonly expectedForUpdateTs: bigint | null;
-  /** Needs the versions if `needsVersions` is true. */
+  /** Includes the versions if `needsVersions` is true. */
   readonly state: KeyState;
 }
 
