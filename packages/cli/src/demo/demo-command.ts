@@ -383,7 +383,7 @@ async function followCopy(following: Following): Promise<TakeOver | null> {
     const nowMs = world.clock.monotonicMs();
     const part = partOf(view);
     if (part !== previous) changedMs = nowMs;
-    if (nowMs - changedMs > stallTimeoutMs) throw new Error(`no progress of the copy for ${stallTimeoutMs / 1000} s`);
+    if (nowMs - changedMs > stallTimeoutMs) throw new Error(`the copy has made no progress for ${stallTimeoutMs / 1000} s`);
     if (killed === null && part >= killAt && !isCopied) {
       const process = cluster.workers.find(({ name }) => name === worker);
       if (process !== undefined) {
@@ -449,7 +449,7 @@ function showVerdict(screen: Screen, results: readonly TableComparison[], figure
     const name = `${result.pair.source.schema}.${result.pair.source.name}`;
     screen.say(
       result.equal
-        ? `  ✓ ${name}: ${grouped(result.sourceRows)} rows, all equal`
+        ? `  ✓ ${name}: ${result.sourceRows === 1 ? "1 row," : `${grouped(result.sourceRows)} rows, all`} equal`
         : `  ✗ ${name}: ${result.problem ?? `${grouped(result.differenceCount)} rows differ (source ${grouped(result.sourceRows)}, target ${grouped(result.targetRows)})`}`,
     );
     for (const difference of result.differences.slice(0, 5)) {
