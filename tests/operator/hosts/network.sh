@@ -34,7 +34,7 @@ create() {
   echo "127.0.0.1 localhost host$1" >"/run/host$1/root/etc/hosts"
   ip netns add "host$1"
   ip link add "host$1" master switch up type veth peer name eth0 netns "host$1"
-  printf '%s\n' "address add 203.0.113.$1/24 dev eth0" 'link set eth0 up' | nsenter --net="/run/netns/host$1" ip -batch -
+  printf '%s\n' "address add 203.0.113.$1/24 dev eth0" 'link set eth0 up' 'link set lo up' | nsenter --net="/run/netns/host$1" ip -batch -
 }
 
 join_group() {
