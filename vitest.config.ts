@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { isLong } from "./packages/sim/src/seeds.ts";
 
 /** One project per kind of test; the file name says which: `x.test.ts`, `x.simulation.test.ts`, `x.integration.test.ts`, `x.e2e.test.ts`. */
 const kind = (name: string, include: string[], exclude: string[], timeoutMs: number) => ({
@@ -27,7 +28,7 @@ export default defineConfig({
       ),
       kind("simulation", ["{packages,tests}/**/*.simulation.test.ts"], [], 120_000),
       kind("integration", ["{packages,tests}/**/*.integration.test.ts"], [], 180_000),
-      kind("e2e", ["{packages,tests}/**/*.e2e.test.ts"], ["tests/clients/**"], 600_000),
+      kind("e2e", ["{packages,tests}/**/*.e2e.test.ts"], ["tests/clients/**", ...(isLong ? [] : ["**/*.long.e2e.test.ts"])], 600_000),
       // programs of other languages, which have to be built first
       kind("clients", ["tests/clients/**/*.e2e.test.ts"], [], 600_000),
     ],
