@@ -81,7 +81,7 @@ export async function startTestHosts(count: number): Promise<TestHosts> {
       if (!events.includes("populated 0")) throw new Error(`${address} still has processes`);
     }, log);
   };
-  const inside = enterNetwork(namespace, starting);
+  const inside = enterNetwork(namespace, starting.use(new AsyncDisposableStack()));
   const addresses = Array.from({ length: count }, (_, index) => `203.0.113.${101 + index}`);
   await Promise.all(addresses.map(boot));
   const running = starting.move();
