@@ -71,7 +71,7 @@ test("rule.json and both rule-bundle commands give the topology that the documen
   expect(tried.out).toContain("1 peer added");
   expect(await pdCtl('pd-ctl config placement-rules rule-bundle save --in="rule.json"')).toEqual({
     out: '"Update rules and groups successfully."',
-    err: "warning: rule pd/zone-west stands more than once in one file: the one with role learner and count 1 is kept as pd/zone-west-2",
+    err: "warning: rule pd/zone-west appears more than once in the file: the one with role learner and count 1 is kept as pd/zone-west-2",
     code: 0,
   });
   await untilLayout(cluster, "east Voter, east Voter, west Learner, west Voter");

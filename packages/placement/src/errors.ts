@@ -111,7 +111,7 @@ export const pdErrors = {
   regionStorage: pd(
     63032,
     (path: string) => `the regions' file ${path} cannot be read or written`,
-    "Please check the disk; the file may be deleted, regions come back with heartbeats.",
+    "Please check the disk; the file is safe to delete, since heartbeats restore the regions.",
     "high",
   ),
   regionCount: pd(63033, (id: number) => `region ${id} is not fully replicated`),
@@ -125,7 +125,7 @@ export const pdErrors = {
   externalTimestamp: pd(63037, (why: string) => `the external timestamp ${why}`, "Choose a timestamp between the previous one and now."),
   metricStorage: pd(
     63038,
-    (url: string, why: string) => `the metric storage ${url} cannot be asked: ${why}`,
+    (url: string, why: string) => `the metric storage ${url} cannot be queried: ${why}`,
     "Please correct `metric-storage` (`pd-ctl config set metric-storage http://HOST:9090`).",
   ),
   unreadableFile: pd(63039, (why: string) => why, "Please save the file as UTF-8."),

@@ -9,7 +9,7 @@ export const pdClientErrors = {
     level: "high",
     message: (what: string, endpoints: string, waitedMs: number) =>
       `no placement driver answered ${what} within ${waitedMs} ms; asked ${endpoints}`,
-    workaround: "Please check that a majority of the placement drivers runs and that the endpoints can be reached from here.",
+    workaround: "Please check that a majority of the placement drivers are running and that the endpoints can be reached from here.",
   }),
   clusterMismatch: define({
     code: 71902,
@@ -56,7 +56,7 @@ export const pdClientErrors = {
     class: "pd-client",
     scope: "internal",
     level: "high",
-    message: () => "no endpoint of a placement driver was given",
+    message: () => "no placement driver endpoint was given",
     workaround: "Please give at least one, as host:port or as a URL.",
   }),
 };

@@ -55,7 +55,7 @@ export class TimestampStream implements Disposable {
     if (this.connections.closing.aborted) return Promise.reject(this.connections.closing.reason as Error);
     if (!Number.isInteger(count) || count < 1 || count > batchCountMax) return Promise.reject(new RangeError(`count ${count}`));
     if (this.waiting.length >= waitersMax)
-      return Promise.reject(new RpcError("resource_exhausted", `${waitersMax} callers wait for timestamps already`));
+      return Promise.reject(new RpcError("resource_exhausted", `${waitersMax} callers are already waiting for timestamps`));
     return new Promise((resolve, reject) => {
       this.waiting.push({ count, resolve, reject });
       this.flushSoon();
@@ -157,7 +157,7 @@ export class TimestampStream implements Disposable {
       this.stream?.cancel();
       this.stream = null;
       this.connections.lost(client);
-      return this.failed(new RpcError("unavailable", refusal?.message ?? "an answer that belongs to no request of timestamps"));
+      return this.failed(new RpcError("unavailable", refusal?.message ?? "a timestamp response matches no request"));
     }
     this.underWay.shift();
     this.failures = 0;

@@ -277,7 +277,7 @@ const base = "pd-ctl config placement-rules";
 
 export const placementRulesCommand: Command = {
   usage: "placement-rules",
-  about: "say how many peers of which role belong on which stores",
+  about: "control how many peers of each role go on which stores",
   examples: [`${base} show`, `${base} rule-bundle load --out=before.json`, `${base} rule-bundle save --in=rule.json --dry-run`],
   subcommands: [
     { usage: "enable", about: "place peers by rules", run: run((context) => switchRules(context, true)) },
@@ -288,7 +288,7 @@ export const placementRulesCommand: Command = {
     },
     {
       usage: "show",
-      about: "show rules: all, of a group, one, or those of a region",
+      about: "show all rules, or select them by group, id or region",
       examples: [`${base} show --group=pd --id=default`, `${base} show --region=100 --detail`],
       flags: [...selection, { name: "detail", kind: "bool", about: "with --region: which peer serves which rule" }],
       run: run(async (context) => context.get(selected(context))),
@@ -309,7 +309,7 @@ export const placementRulesCommand: Command = {
     },
     {
       usage: "rule-group",
-      about: "where groups of rules stand among each other",
+      about: "manage the precedence of rule groups",
       subcommands: [
         {
           usage: "show [id]",

@@ -179,7 +179,7 @@ class StoredRules implements RuleManager {
         continue;
       }
       if (key !== ruleRecord(rule)) {
-        this.#log?.warn("a placement rule was kept under a wrong key", { key });
+        this.#log?.warn("a placement rule was stored under the wrong key", { key });
         mend.push({ key, value: null });
         if (rules.has(ruleKey(rule.groupId, rule.id))) continue;
         mend.push({ key: ruleRecord(rule), value: JSON.stringify(ruleJson(rule)) });
@@ -200,7 +200,7 @@ class StoredRules implements RuleManager {
       try {
         set = buildRuleSet(rules, groups);
       } catch (error) {
-        this.#log?.error("the kept placement rules do not cover all keys: the default rule joins them", { error });
+        this.#log?.error("the stored placement rules do not cover all keys; adding the default rule", { error });
       }
     }
     if (set === null) {

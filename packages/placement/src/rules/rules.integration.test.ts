@@ -181,12 +181,12 @@ describe("the two-centre document", () => {
     const saved = await control(["config", "placement-rules", "rule-bundle", "save", "--in=rule.json"]);
     expect(saved).toEqual({
       out: '"Update rules and groups successfully."\n\n',
-      err: "warning: rule pd/zone-west stands more than once in one file: the one with role learner and count 1 is kept as pd/zone-west-2\n",
+      err: "warning: rule pd/zone-west appears more than once in the file: the one with role learner and count 1 is kept as pd/zone-west-2\n",
       code: 0,
     });
     const body = await readFile(here("rule.json"), "utf8");
     const answer = await fetch(`${pd.url}/pd/api/v1/config/placement-rule`, { method: "POST", body });
-    expect(answer.headers.get("warning")).toMatch(/^299 - "rule pd\/zone-west stands more than once/);
+    expect(answer.headers.get("warning")).toMatch(/^299 - "rule pd\/zone-west appears more than once/);
     expect((await answer.text()).trim()).toBe('"Update rules and groups successfully."');
   });
 

@@ -161,7 +161,7 @@ export async function keepHotHistory(state: HotState, signal: AbortSignal): Prom
         if (hotRegionsReservedDays > 0) await state.history.write(hotNow(state, nowMs), nowMs);
         await state.history.prune(nowMs, hotRegionsReservedDays);
       } catch (error) {
-        log.warn("what is hot now could not be written down", { error });
+        log.warn("cannot save the hot region history", { error });
       }
     }
   } catch (error) {

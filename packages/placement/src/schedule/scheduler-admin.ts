@@ -21,7 +21,7 @@ export async function loadSchedulers(state: SchedulingState): Promise<void> {
     if (entry.disable) continue;
     const definition = definitionOfType(entry.type);
     if (definition === null) {
-      services.log.warn("a scheduler of the configuration is not known and does not run", { type: entry.type });
+      services.log.warn("ignoring an unknown scheduler in the configuration", { type: entry.type });
       continue;
     }
     const given = configOf(definition, entry);

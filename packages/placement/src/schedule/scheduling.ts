@@ -186,7 +186,7 @@ function createState(
     const id = internal.ids.shift();
     if (id === undefined) {
       internal.idsWanted = true;
-      throw new IdsAwaited("ids for new peers are awaited");
+      throw new IdsAwaited("waiting for ids for new peers");
     }
     return id;
   };
@@ -306,7 +306,7 @@ async function loop(world: World, state: State, signal: AbortSignal): Promise<vo
       await keepEvicted(state);
     } catch (error) {
       if (signal.aborted) return;
-      services.log.warn("a turn of the schedulers failed and is tried again", { error });
+      services.log.warn("a scheduling round failed; retrying", { error });
       await world.clock.sleep(1000, signal).catch(() => {});
     }
   }

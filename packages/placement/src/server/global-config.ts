@@ -35,7 +35,7 @@ export function createGlobalConfig(store: Metastore): GlobalConfig {
   return {
     store: async ({ changes, config_path: path }) => {
       if (changes.length > changesMax)
-        return { error: { type: "UNKNOWN", message: `${changes.length} changes at once, the most is ${changesMax}` } };
+        return { error: { type: "UNKNOWN", message: `${changes.length} changes at once, the limit is ${changesMax}` } };
       const operations = changes.map((item): Operation => {
         const key = keyOf(path, item.name);
         if (item.kind === "DELETE") return { op: "delete", select: { key } };

@@ -72,7 +72,7 @@ export async function campaignForLead(
         if (seen.modRevision !== leader.modRevision) Object.assign(seen, { modRevision: leader.modRevision, atMs: clock.monotonicMs() });
         silenceMs = seen.atMs + leaseS * 1000 + driftMs - clock.monotonicMs();
         if (silenceMs <= 0) {
-          options.log.warn("the leader is silent, its lead is over", { leaseS });
+          options.log.warn("the leader is not responding and has lost its leadership", { leaseS });
           await store.txn({
             compare: [{ key, target: "modRevision", is: "=", value: leader.modRevision }],
             success: [{ op: "delete", select: { key } }],
@@ -160,7 +160,7 @@ function lead(options: CampaignOptions, session: Session, revision: number, bega
       isHeard = true;
     } catch (error) {
       // The promise's end decides; until then the store may come back.
-      if (isHeard) log.warn("the leader's word did not reach the store, it is said again", { error });
+      if (isHeard) log.warn("the leader could not write to the metadata store; retrying", { error });
       isHeard = false;
       clock.timer(retryMs, () => void beat());
     } finally {

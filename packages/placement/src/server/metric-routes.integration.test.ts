@@ -30,7 +30,7 @@ test("without a storage the answer says how to name one; a wrong one is reported
   expect([none.status, none.text]).toEqual([500, expect.stringContaining("pd-ctl config set metric-storage")]);
   expect((await pd.http("POST", "/config", '{"metric-storage":"nowhere"}')).status).toBe(200);
   const wrong = await pd.http("GET", "/metric/query?query=up");
-  expect([wrong.status, wrong.text]).toEqual([500, expect.stringContaining("it is no http:// address")]);
+  expect([wrong.status, wrong.text]).toEqual([500, expect.stringContaining("it is not an http:// address")]);
 });
 
 test("question, body, status and answer go through", async () => {

@@ -39,12 +39,12 @@ function storageUrl(text: string): URL {
     throw refused(
       500,
       pdErrors.unsupported([
-        "A question for metrics without metric-storage",
+        "Querying metrics without metric-storage",
         "Name a Prometheus: pd-ctl config set metric-storage http://HOST:9090; the metrics themselves are at /metrics.",
       ]).detail,
     );
   const url = URL.canParse(text) ? new URL(text) : null;
-  if (url === null || url.protocol !== "http:") throw refused(500, pdErrors.metricStorage([text, "it is no http:// address"]).detail);
+  if (url === null || url.protocol !== "http:") throw refused(500, pdErrors.metricStorage([text, "it is not an http:// address"]).detail);
   return url;
 }
 

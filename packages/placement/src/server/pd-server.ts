@@ -292,7 +292,7 @@ class PdProcess implements PdServer {
       } catch (error) {
         // A file that could not be written is not written again by this process: whoever starts it anew reads what is there.
         if (signal.aborted || metastoreErrors.storageFailed.is(error)) throw error;
-        if (!isAbort(error)) this.#log.warn("the campaign has failed, it starts again", { error });
+        if (!isAbort(error)) this.#log.warn("the campaign failed; retrying", { error });
       }
       if (!signal.aborted) await this.#world.clock.sleep(retryMs, signal);
     }

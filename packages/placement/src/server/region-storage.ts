@@ -122,7 +122,7 @@ class SqliteRegions implements RegionStorage {
     try {
       this.flush();
     } catch (error) {
-      this.#log.warn("the last regions are not kept; they come back with heartbeats", { error });
+      this.#log.warn("the latest regions were not saved; heartbeats will restore them", { error });
     }
     this.#database.close();
   }

@@ -67,7 +67,7 @@ export function createResourceControl(
       const unchanged: Comparison = { key, target: "modRevision", is: "=", value: item?.modRevision ?? 0 };
       if (await write([unchanged], [decide(item)])) return;
     }
-    throw new RpcError("aborted", `${key} is changed by others all the time`);
+    throw new RpcError("aborted", `${key} keeps being modified concurrently`);
   };
   const controllerOf = (item: KeyValue | null): ControllerConfig => {
     if (item === null) return controllerDefaults;

@@ -15,7 +15,7 @@ interface Unserved {
 
 const plugins = {
   what: "Loading of plugins (shared objects of Go programs)",
-  instead: "Add one of the schedulers that are there: pd-ctl scheduler add --help.",
+  instead: "Add a built-in scheduler: pd-ctl scheduler add --help.",
 } as const;
 
 const unserved: readonly Unserved[] = [

@@ -140,7 +140,7 @@ class DrivenOracle implements TsoSource {
       (error: unknown) => {
         this.#isMoving = false;
         this.#isClosed = true;
-        this.#options.log.error("the end of the timestamps cannot be saved", { error });
+        this.#options.log.error("cannot save the timestamp window", { error });
         this.#options.onBroken(error);
         this.#wake();
       },

@@ -168,7 +168,7 @@ export const minResolvedCommand: Command = {
   about: "show the minimum resolved timestamp of the cluster, or of the given stores",
   run: async (context) => {
     const ids = context.args.flatMap((word) => word.split(","));
-    if (ids.some((id) => !wholeNumber.test(id))) return context.print("store ids should be numbers, with commas between");
+    if (ids.some((id) => !wholeNumber.test(id))) return context.print("store ids should be comma-separated numbers");
     await getOr(context, `min-resolved-ts${ids.length === 0 ? "" : `?scope=${ids.join(",")}`}`, "get min resolved ts");
   },
 };

@@ -164,7 +164,7 @@ export function separateTwins(inputs: readonly RuleInput[]): {
     const renamed = { ...rule, id: `${rule.id}-${number}` };
     taken.add(ruleKey(renamed.groupId, renamed.id));
     warnings.push(
-      `rule ${ruleName(rule)} stands more than once in one file: the one with role ${rule.role} and count ${rule.count} is kept as ${ruleName(renamed)}`,
+      `rule ${ruleName(rule)} appears more than once in the file: the one with role ${rule.role} and count ${rule.count} is kept as ${ruleName(renamed)}`,
     );
     return renamed;
   });

@@ -158,7 +158,7 @@ class RegionCheck {
     if (!isUnwell) {
       // The first one that may go: it is the healthiest, and must stay while others that do not answer could outvote the rest.
       for (const peer of orphans) {
-        const removed = this.#remove("remove-orphan-peer", peer, "no rule needs the peer, and all that rules need is there and well");
+        const removed = this.#remove("remove-orphan-peer", peer, "no rule needs the peer, and all required peers are healthy");
         if (removed !== null) return removed;
       }
       return null;
@@ -173,7 +173,7 @@ class RegionCheck {
       let hasHealthy = false;
       for (const peer of orphans) {
         if (this.#isReportedDown(peer) || this.#isPending(peer)) {
-          const removed = this.#remove("remove-unhealthy-orphan-peer", peer, "no rule needs the peer, and it is not well");
+          const removed = this.#remove("remove-unhealthy-orphan-peer", peer, "no rule needs the peer, and it is unhealthy");
           if (removed !== null) return removed;
         } else if (hasHealthy) return this.#remove("remove-orphan-peer", silent ?? peer, "there are more peers than rules ask for");
         else hasHealthy = true;
@@ -323,7 +323,7 @@ class RegionCheck {
     }
     if (rule.role === "leader" && !isLeader) {
       const kind = "fix-leader-role";
-      const why = this.#leadHindrance(peer) ?? (this.#isBetterLed(peer) ? null : "another rule would lose by it");
+      const why = this.#leadHindrance(peer) ?? (this.#isBetterLed(peer) ? null : "another rule would be satisfied less well");
       if (why !== null) return this.#block(rule, kind, why, true);
       return this.#lead(kind, rule, peer, `rule ${ruleName(rule)} wants the leader on store ${peer.storeId}`);
     }
@@ -498,7 +498,7 @@ class RegionCheck {
   }
 
   #leadHindrance(peer: Peer): string | null {
-    if (peer.role === "learner" || peer.role === "demotingVoter") return `the peer on store ${peer.storeId} is no voter`;
+    if (peer.role === "learner" || peer.role === "demotingVoter") return `the peer on store ${peer.storeId} is not a voter`;
     if (peer.isWitness) return `the peer on store ${peer.storeId} is a witness`;
     if (this.#isReportedDown(peer) || this.#isPending(peer)) return `the peer on store ${peer.storeId} has not caught up`;
     const store = this.#context.view.store(peer.storeId);

@@ -59,7 +59,7 @@ function lintRule(rule: Rule, stores: readonly StoreView[], add: Add): void {
     add({
       kind: "isolation-unknown",
       rule: name,
-      problem: `isolation_level ${level} is none of its location_labels [${labels.join(" ")}]: it keeps nothing apart`,
+      problem: `isolation_level ${level} is not among its location_labels [${labels.join(" ")}]: it isolates nothing`,
       next: "Add it to the rule's location_labels, or take it out.",
     });
   else if (level !== "") {
@@ -85,7 +85,7 @@ function lintRule(rule: Rule, stores: readonly StoreView[], add: Add): void {
       kind: "witness",
       rule: name,
       problem: "is_witness is kept, and its peers hold data like all others",
-      next: "Take is_witness out if nobody needs to read it.",
+      next: "Remove is_witness unless another tool reads it.",
     });
 }
 

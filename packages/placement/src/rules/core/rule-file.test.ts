@@ -16,7 +16,7 @@ test("a value of a wrong type is named with its line, its rule and what to write
   expect(problemIn('[\n  {"group_id": "pd", "id": "größe",\n   "count": "3"}\n]')).toBe(
     'r.json:3: rule pd/größe: count: "3" is text; write 3 (json: cannot unmarshal string into Go struct field Rule.count of type int)',
   );
-  expect(problemIn('[{"id": 7}]')).toMatch(/^r\.json:1: id: 7 is no text; write "7" \(json: /);
+  expect(problemIn('[{"id": 7}]')).toMatch(/^r\.json:1: id: 7 is not a string; write "7" \(json: /);
   expect(problemIn('[{"id": "a"}, {"id": "b", "override": "true"}]')).toMatch(
     /^r\.json:1: rule b: override: "true" is text; write true \(/,
   );

@@ -105,7 +105,8 @@ export function typeProblemText(problem: JsonTypeProblem, body: unknown, text: s
 }
 
 function whatIsRight(value: unknown, type: string): string {
-  if (type === "string") return typeof value === "number" || typeof value === "boolean" ? `is no text; write "${value}"` : "is refused";
+  if (type === "string")
+    return typeof value === "number" || typeof value === "boolean" ? `is not a string; write "${value}"` : "is refused";
   const plain = typeof value === "string" ? value.trim().toLowerCase() : "";
   const isMeant = type === "bool" ? /^(true|false)$/.test(plain) : /^u?int/.test(type) && /^-?\d+$/.test(plain);
   return isMeant ? `is text; write ${plain}` : "is refused";

@@ -226,7 +226,7 @@ export function dryRunText(run: DryRun, rules: RuleSet, warnings: readonly strin
   for (const warning of warnings) lines.push(`warning: ${warning}`);
   for (const { rule, problem, next } of run.findings) lines.push(`warning: rule ${rule}: ${problem}. ${next}`);
   if (warnings.length + run.findings.length > 0) lines.push("");
-  lines.push("Rules that would count:");
+  lines.push("Rules that would apply:");
   const shown = new Set<string>();
   for (const { effective } of rules.ranges)
     for (const rule of effective) {

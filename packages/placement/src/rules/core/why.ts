@@ -48,7 +48,7 @@ export function regionWhy(context: CheckerContext, region: RegionView, facts: Wh
       lines.push("Next: nothing; the region has no leader that the placement driver knows of. Look at its stores with `pd-ctl store`.");
       break;
     case "split":
-      lines.push(`Next: split the region at ${verdict.keys.map(hexOfKey).join(" ")}; it reaches over a border of the rules.`);
+      lines.push(`Next: split the region at ${verdict.keys.map(hexOfKey).join(" ")}; it spans a rule boundary.`);
       break;
     case "settled":
       lines.push("Next: nothing.");
@@ -65,7 +65,7 @@ export function regionWhy(context: CheckerContext, region: RegionView, facts: Wh
   if (verdict.kind === "suggestion" || verdict.kind === "blocked")
     for (const block of verdict.blocks)
       lines.push(
-        `Hindered: ${block.what}${block.rule === "" ? "" : ` of rule ${block.rule}`}: ${block.reason}${block.isTemporary ? " (looked at again soon)" : ""}.`,
+        `Blocked: ${block.what}${block.rule === "" ? "" : ` of rule ${block.rule}`}: ${block.reason}${block.isTemporary ? " (will be rechecked soon)" : ""}.`,
       );
   for (const { storeId } of meta.peers) {
     const store = context.view.store(storeId);
@@ -75,7 +75,7 @@ export function regionWhy(context: CheckerContext, region: RegionView, facts: Wh
       );
   }
   if (facts.operator !== null) lines.push(`Under way: ${facts.operator}`);
-  if (facts.isSchedulingHalted) lines.push("Hindered: scheduling is halted. Resume it with `pd-ctl config set halt-scheduling false`.");
+  if (facts.isSchedulingHalted) lines.push("Blocked: scheduling is halted. Resume it with `pd-ctl config set halt-scheduling false`.");
   if (facts.isDenied) lines.push("A region label says schedule=deny: schedulers leave the region alone (rules still hold).");
   return lines.join("\n");
 }

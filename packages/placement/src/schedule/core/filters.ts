@@ -73,7 +73,5 @@ function tooManySnapshots(context: ScheduleContext, store: StoreView): Why {
   const stats = store.stats;
   if (stats === null) return null;
   const most = Math.max(stats.sendingSnapCount, stats.receivingSnapCount, stats.applyingSnapCount);
-  return most > context.schedule.maxSnapshotCount
-    ? `${most} snapshots are on their way (at most ${context.schedule.maxSnapshotCount})`
-    : null;
+  return most > context.schedule.maxSnapshotCount ? `${most} snapshots are in flight (at most ${context.schedule.maxSnapshotCount})` : null;
 }

@@ -35,20 +35,20 @@ export function whyStore(
   const silence = formatDuration(Math.round(silentMs(store, nowMs) / 1000) * 1000);
 
   if (store.meta.state === "tombstone") {
-    say("It was removed and is empty. Its id never comes back.", "pd-ctl store remove-tombstone");
+    say("It was removed and is empty. Its id is never reused.", "pd-ctl store remove-tombstone");
     if (store.regionCount > 0) say(`${store.regionCount} regions still name a peer on it.`, `pd-ctl region store ${id}`);
     return lines;
   }
   if (store.meta.lastHeartbeatMs === 0) say("It never sent a heartbeat.", `look at the log of the store at ${store.meta.address}`);
   else if (isStoreDown(store, nowMs, schedule.maxStoreDownTimeMs))
     say(
-      `It has been silent for ${silence}, longer than max-store-down-time (${formatDuration(schedule.maxStoreDownTimeMs)}): its peers are made anew elsewhere where another store may take them.`,
+      `It has been silent for ${silence}, longer than max-store-down-time (${formatDuration(schedule.maxStoreDownTimeMs)}): its peers are being replaced wherever another store can take them.`,
       `start the store at ${store.meta.address}, or${isSpare(context, store) ? "" : " start a new one at another address, then"}: pd-ctl store delete ${id}`,
     );
   else if (isDisconnected(store, nowMs))
     say(
       `It has been silent for ${silence}. Its peers are replaced when it is silent for ${formatDuration(schedule.maxStoreDownTimeMs)} (max-store-down-time).`,
-      `look whether the store at ${store.meta.address} runs and reaches this placement driver`,
+      `check that the store at ${store.meta.address} is running and can reach this placement driver`,
     );
   if (schedule.haltScheduling) say("Scheduling is halted: nothing moves.", "pd-ctl config set halt-scheduling false");
 
@@ -122,8 +122,7 @@ function draining(
 }
 
 function whyRegionStays(context: ScheduleContext, region: RegionView, storeId: StoreId): WhyLine {
-  if (leaderOf(region) === null)
-    return { what: "no leader is known; nothing can be asked of it.", next: `pd-ctl region ${region.meta.id}` };
+  if (leaderOf(region) === null) return { what: "no leader is known; it cannot be scheduled.", next: `pd-ctl region ${region.meta.id}` };
   const change = context.policy.suggest(region);
   if (change !== null && !change.target.has(storeId))
     return { what: `${change.description} comes next.`, next: `pd-ctl region ${region.meta.id} --why` };

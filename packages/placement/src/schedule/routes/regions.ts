@@ -259,7 +259,7 @@ function keyInPath(request: PdHttpRequest): Uint8Array {
 
 function histogram({ query, pd }: PdHttpRequest, figure: (region: RegionView) => number, fallback: number): unknown {
   const bound = Number(query.get("bound") ?? fallback);
-  if (!Number.isInteger(bound) || bound < 1) throw refusal(400, `bound should be a whole number from 1 on`);
+  if (!Number.isInteger(bound) || bound < 1) throw refusal(400, `bound should be a positive integer`);
   const counts = new Map<number, number>();
   for (const region of regionsOf(pd)) {
     const bucket = Math.floor(figure(region) / bound);

@@ -51,7 +51,7 @@ export function storeRoutes(state: StateOf): readonly HttpRoute[] {
         const { params, query, pd } = request;
         const id = storeIdOf(params["id"] ?? "");
         const labels = Object.entries(objectOf(request)).map(([key, value]) => {
-          if (typeof value !== "string") throw inputRefusal(`the value of label ${key} is not a text`);
+          if (typeof value !== "string") throw inputRefusal(`the value of label ${key} is not a string`);
           return { key, value };
         });
         try {
@@ -172,7 +172,7 @@ export function storeRoutes(state: StateOf): readonly HttpRoute[] {
           const name = (Object.keys(scene) as (keyof LimitScene)[]).find((each) => each.toLowerCase() === key.toLowerCase());
           if (name === undefined) continue;
           const rate = numberOf(value);
-          if (rate === null || !Number.isSafeInteger(rate) || rate < 0) throw inputRefusal(`the rate of ${name} is no whole number`);
+          if (rate === null || !Number.isSafeInteger(rate) || rate < 0) throw inputRefusal(`the rate of ${name} is not a whole number`);
           scene[name] = rate;
         }
         state().limitScenes.set(type, scene);
@@ -233,7 +233,7 @@ const patternLengthMax = 1024;
 function patternOf(query: URLSearchParams, name: string): RE2JS {
   const text = query.get(name) ?? "";
   if (text.length > patternLengthMax)
-    throw refusal(500, `the pattern of ${name} has ${text.length} characters, the most is ${patternLengthMax}`);
+    throw refusal(500, `the pattern of ${name} has ${text.length} characters, the limit is ${patternLengthMax}`);
   try {
     return RE2JS.compile(text, RE2JS.CASE_INSENSITIVE);
   } catch (error) {

@@ -156,7 +156,7 @@ export class PdFile {
   /** Texts by keys of the operator's own. */
   texts(key: string): Readonly<Record<string, string>> {
     const table = this.#valueOf(key) ?? {};
-    if (!isObject(table)) return this.refuse(key, "is no table");
+    if (!isObject(table)) return this.refuse(key, "is not a table");
     return Object.fromEntries(Object.keys(table).map((name) => [name, this.#take(`${key}.${name}`, takeText) ?? ""]));
   }
 
@@ -164,17 +164,17 @@ export class PdFile {
   labelProperties(): Readonly<Record<string, readonly { readonly key: string; readonly value: string }[]>> {
     const table = this.#valueOf("label-property") ?? {};
     const isLabel = (each: unknown) => isObject(each) && typeof each["key"] === "string" && typeof each["value"] === "string";
-    if (!isObject(table)) return this.refuse("label-property", "is no table");
+    if (!isObject(table)) return this.refuse("label-property", "is not a table");
     for (const [type, labels] of Object.entries(table))
       if (!Array.isArray(labels) || !labels.every(isLabel))
-        this.refuse(`label-property.${type}`, "is no list of tables with a key and a value");
+        this.refuse(`label-property.${type}`, "is not a list of tables with a key and a value");
     return table as ReturnType<PdFile["labelProperties"]>;
   }
 
   section<I extends Items>(name: string, form: SectionForm<I>): Section<I> {
     const next: Record<string, unknown> = { ...(defaultsOf(form) as Readonly<Record<string, unknown>>) };
     const table = this.#valueOf(name);
-    if (table !== undefined && !isObject(table)) return this.refuse(name, "is no table");
+    if (table !== undefined && !isObject(table)) return this.refuse(name, "is not a table");
     for (const [key, item] of Object.entries(form.items)) {
       const value = this.#item(`${name}.${key}`, key, item);
       if (value !== undefined) next[propertyOf(key, item.type)] = value;
@@ -210,12 +210,12 @@ export class PdFile {
         const value = this.#valueOf(path);
         return value === undefined
           ? undefined
-          : (limitsOf(value, 15) ?? this.refuse(path, "is no table of stores with add-peer and remove-peer"));
+          : (limitsOf(value, 15) ?? this.refuse(path, "is not a table of stores with add-peer and remove-peer"));
       }
       case "schedulers": {
         const value = this.#valueOf(path);
         if (value === undefined) return undefined;
-        const entries = schedulersOf(value) ?? this.refuse(path, "is no list of tables with a type and args");
+        const entries = schedulersOf(value) ?? this.refuse(path, "is not a list of tables with a type and args");
         const types = new Set(entries.map(({ type }) => type));
         return [...entries, ...(item as Item<"schedulers">).default.filter(({ type }) => !types.has(type))];
       }
@@ -231,7 +231,7 @@ export class PdFile {
     const other = opposite !== undefined ? this.#own(opposite, (given) => !takeBoolean(given) as T) : old && this.#own(old, take);
     if (own === undefined || own === "") return other === undefined || other === "" ? own : other;
     if (other !== undefined && other !== "" && JSON.stringify(own) !== JSON.stringify(other))
-      this.refuse((opposite ?? old) as string, `contradicts ${key}, its name today, at ${this.placeOf(key)}: keep that one`);
+      this.refuse((opposite ?? old) as string, `contradicts ${key}, its current name, at ${this.placeOf(key)}: keep that one`);
     return own;
   }
 

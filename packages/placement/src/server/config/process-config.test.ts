@@ -72,14 +72,14 @@ describe("what is refused, in one line", () => {
     ["lease = 3\nlease = 4", expect.stringMatching(/^pd\.toml:2: /)],
     [
       "[schedule]\ndisable-make-up-replica = true\nenable-make-up-replica = true",
-      "pd.toml:2: schedule.disable-make-up-replica: contradicts schedule.enable-make-up-replica, its name today, at pd.toml:3: keep that one",
+      "pd.toml:2: schedule.disable-make-up-replica: contradicts schedule.enable-make-up-replica, its current name, at pd.toml:3: keep that one",
     ],
     ["advertise-client-urls = 'http://:2379'", "pd.toml:1: advertise-client-urls: http://:2379 has no host that others can reach"],
     ['[log]\nfile = "pd.log"', "pd.toml:2: log.file: is a table of keys, such as log.file.filename"],
-    ["[schedule.store-limit]\nall = 5", "pd.toml:1: schedule.store-limit: is no table of stores with add-peer and remove-peer"],
+    ["[schedule.store-limit]\nall = 5", "pd.toml:1: schedule.store-limit: is not a table of stores with add-peer and remove-peer"],
     [
       "client-urls = '10.0.0.1:2379'",
-      "pd.toml:1: client-urls: 10.0.0.1:2379 is no URL of the form http://host:port; write http://10.0.0.1:2379",
+      "pd.toml:1: client-urls: 10.0.0.1:2379 is not a URL of the form http://host:port; write http://10.0.0.1:2379",
     ],
     ["[security]\ncacert-path = 'ca.pem'", "pd.toml:2: security: cacert-path, cert-path and key-path must be given together"],
   ])("%s", (file, message) => {

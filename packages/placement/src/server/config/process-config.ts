@@ -185,7 +185,7 @@ function urlsOf(what: string, text: string): readonly string[] {
       const plain = url.replace(/\/$/, "").replace(/^(https?:\/\/)(?=:\d+$)/, "$1127.0.0.1");
       if (/^https?:\/\/[^/\s]+:\d+$/.test(plain)) return plain;
       const meant = /^[^/\s]*:\d+$/.test(plain) ? `; write http://${plain.startsWith(":") ? "127.0.0.1" : ""}${plain}` : "";
-      return refuse(`${what}: ${url} is no URL of the form http://host:port${meant}`);
+      return refuse(`${what}: ${url} is not a URL of the form http://host:port${meant}`);
     });
 }
 

@@ -69,9 +69,7 @@ export function balanceLeader(context: ScheduleContext, options: BalanceLeaderOp
     if (!isWorth(most, least)) break;
     if (!(moveOut(most) || moveIn(least)) || round > options.batch * 2) break;
   }
-  return operators.length === 0
-    ? idle("leaders are balanced, or no region with peers on both sides was drawn")
-    : { operators, summary: "" };
+  return operators.length === 0 ? idle("leaders are balanced, or no sampled region has peers on both sides") : { operators, summary: "" };
 
   function moveOut(source: StoreView): boolean {
     for (let tries = 0; tries < drawsMax; tries++) {

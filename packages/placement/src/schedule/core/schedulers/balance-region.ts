@@ -50,7 +50,7 @@ export function balanceRegion(context: ScheduleContext, description: string): Sc
         .filter((store) => context.policy.isAsGood(region, source.meta.id, store.meta.id))
         .sort((a, b) => scoreOf(context, a, delta(a)) - scoreOf(context, b, delta(b)) || a.meta.id - b.meta.id)[0];
       if (target === undefined) {
-        why = "no store may take a peer of the regions that were drawn";
+        why = "no store may take a peer of the sampled regions";
         continue;
       }
       const size = Math.max(region.approximateSize, 1);

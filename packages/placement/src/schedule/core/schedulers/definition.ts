@@ -91,7 +91,7 @@ export function wholeNumberItems(minimums: Readonly<Record<string, number>>) {
     if (least === undefined) return unknownItem;
     const number = Number(body[key]);
     if (!Number.isSafeInteger(number) || number < least)
-      return { refusal: `invalid value ${JSON.stringify(body[key])} for ${key}: a whole number from ${least} on is needed` };
+      return { refusal: `invalid value ${JSON.stringify(body[key])} for ${key}: expected an integer of at least ${least}` };
     return { config: { ...config, [key]: number } };
   };
 }

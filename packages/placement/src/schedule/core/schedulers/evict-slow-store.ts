@@ -16,7 +16,7 @@ export const evictSlowStoreScheduler = defineScheduler({
       (context, { evicted }) =>
         slowStores(context, evicted),
   },
-  run: evictFound("no store alone is slow"),
+  run: evictFound("no single store is slow"),
 });
 
 /** Slow scores go from 1 (well) to 100. */

@@ -21,7 +21,7 @@ export const evictSlowTrendScheduler = defineScheduler({
       };
     },
   },
-  run: evictFound("no store alone is slow"),
+  run: evictFound("no single store is slow"),
 });
 
 export interface TrendState {

@@ -10,7 +10,7 @@ export const evictStoppingStoreScheduler = defineScheduler({
   limit: "leader",
   defaults: { "evict-stores": [] },
   evicts: { item: "evict-stores", createFinder: () => stoppingStores },
-  run: evictFound("no store stops"),
+  run: evictFound("no store is stopping"),
 });
 
 export function stoppingStores(context: ScheduleContext): ReadonlySet<StoreId> {

@@ -29,5 +29,5 @@ function grantLeaders(context: ScheduleContext, description: string, stores: Rea
       return { operators: [[transfer(description, ["leader"], region, storeId, "high")]], summary: "" };
     }
   }
-  return idle("no region was drawn that the store could lead");
+  return idle("the store cannot lead any sampled region");
 }

@@ -18,7 +18,7 @@ function randomMerge(context: ScheduleContext, { definition }: Scheduler): Sched
   const stores = context.view.stores().filter((store) => store.meta.state === "up" && store.leaderCount > 0);
   if (stores.length === 0) return idle("no store leads a region");
   const region = draw(context, context.random.pick(stores).meta.id, "leader");
-  if (region === null || !isMovable(context, region)) return idle("no region was drawn that could merge");
+  if (region === null || !isMovable(context, region)) return idle("no sampled region could merge");
   const { previous, next } = context.view.neighbours(region.meta.id);
   const target = next === null || (previous !== null && context.random.chance(0.5)) ? previous : next;
   if (target === null || !isMovable(context, target)) return idle("the neighbour cannot merge");

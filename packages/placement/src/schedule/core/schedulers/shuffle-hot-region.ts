@@ -17,7 +17,7 @@ export const shuffleHotRegionScheduler = defineScheduler({
       if (body["limit"] === undefined) return { config: {} };
       const limit = numberOf(body["limit"]);
       return limit === null || !Number.isSafeInteger(limit) || limit < 1
-        ? { refusal: "limit should be a whole number from 1 on" }
+        ? { refusal: "limit should be a positive integer" }
         : { config: { limit } };
     },
     parse: ([limit]) => (limit === undefined ? null : { limit: Number(limit) }),
@@ -37,7 +37,7 @@ function shuffleHotRegion(context: ScheduleContext, cache: HotCache): ScheduleRe
   const peer = random.pick(leaders);
   const region = regionOf(context, peer);
   const from = peer.storeId;
-  if (region === null || leaderStore(region) !== from) return idle("the region that was drawn is at work or not whole");
+  if (region === null || leaderStore(region) !== from) return idle("the sampled region is busy or not fully replicated");
   const voters = leaderCandidates(context, region).map((store) => store.meta.id);
   const others = view
     .stores()
@@ -46,7 +46,7 @@ function shuffleHotRegion(context: ScheduleContext, cache: HotCache): ScheduleRe
     .filter((store) => context.policy.isAsGood(region, from, store.meta.id))
     .map((store) => store.meta.id);
   const targets = [...voters, ...others];
-  if (targets.length === 0) return idle("no other store may lead the region that was drawn");
+  if (targets.length === 0) return idle("no other store may lead the sampled region");
   const to = random.pick(targets);
   if (voters.includes(to)) return one(transfer("random-move-hot-leader", ["hot-region"], region, to, "low"));
   const plan = movePeer(context, region, { description: "random-move-hot-leader", kinds: ["hot-region"], from, to, leader: to });

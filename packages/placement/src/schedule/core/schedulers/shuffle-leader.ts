@@ -24,6 +24,6 @@ function shuffleLeader(context: ScheduleContext, { definition }: Scheduler): Sch
     !leaderCandidates(context, region).some((store) => store.meta.id === target.meta.id) ||
     leaderStore(region) === target.meta.id
   )
-    return idle("no region was drawn that the store could lead");
+    return idle("the store cannot lead any sampled region");
   return { operators: [[transfer(definition.type, ["leader"], region, target.meta.id, "high")]], summary: "" };
 }

@@ -35,5 +35,5 @@ function shuffleRegion(context: ScheduleContext, { definition, config }: Schedul
     });
     if ("operator" in plan) return one(plan.operator);
   }
-  return idle("no region was drawn that could move");
+  return idle("no sampled region could move");
 }
