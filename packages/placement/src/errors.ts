@@ -88,7 +88,7 @@ export const pdErrors = {
     (why: string) => `[PD:tso:ErrResetUserTimestamp]reset user timestamp failed, ${why}`,
     "Please choose a time that is later than now by less than `max-gap-reset-ts`.",
   ),
-  /** The persisted record is no such thing: what stands there was not written by this program. */
+  /** The persisted record is invalid; this program did not write it. */
   malformedRecord: pd(
     63025,
     (key: string) => `the metadata at ${key} cannot be read`,

@@ -6,7 +6,7 @@ import type { TUnsafe } from "@sinclair/typebox";
 import { formatDuration, type TSchema, Type, takeDuration, takeWord } from "@skein/base";
 import { at } from "./place.ts";
 
-/** `Raw` is the value as it stands in the file, `Value` as the program has it. */
+/** `Raw` is the value as written in the file, `Value` the parsed one. */
 export interface Key<Name extends string = string, Raw = unknown, Value = unknown> {
   readonly name: Name;
   readonly schema: TSchema;

@@ -310,7 +310,7 @@ describe("one master, two workers", () => {
     expect(await service.OperateTask({ op: "Resume", name: "t1" })).toMatchObject({ sources: [{ result: true }] });
     await store.delete({ key: keys.stage("src-1", "t9") });
 
-    // Nor does a source that is not enabled run what it is told to resume.
+    // A disabled source does not run a resumed task either.
     expect(await service.OperateSource({ op: "UpdateSource", sourceID: ["src-1"], enabled: "false" })).toMatchObject({ result: true });
     expect(await service.OperateTask({ op: "Resume", name: "t1" })).toMatchObject({
       sources: [{ result: false, msg: expect.stringContaining("src-1 is not enabled") }],

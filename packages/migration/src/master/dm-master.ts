@@ -126,7 +126,7 @@ class MasterProcess implements Master {
     const secretKey = config.secretKeyPath === "" ? null : await readSecretKey(this.#world.disk, config.secretKeyPath);
     const store = await openStore(this.#world, config, tls);
     this.#store = store;
-    // The file is this process's alone, so whoever campaigned in it before is dead: its lease need not be waited for.
+    // This process has the file to itself, so any earlier candidate is dead and its lease can be ignored.
     if (store.cluster === null) await store.store.delete({ prefix: prefixes.leader });
     const workers = createWorkerClients(this.#world, {
       timeoutMs: config.rpcTimeoutMs,

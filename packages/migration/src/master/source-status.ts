@@ -1,4 +1,4 @@
-/** The status of a source whose worker does not answer, or that has none, with what stands in the way and the next step. */
+/** The status of a source with an unresponsive worker or none, including the cause and the next step. */
 import { asCodedError } from "../errors.ts";
 import type { QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 import { type SchedulerState, workerOf } from "./core/scheduler.ts";

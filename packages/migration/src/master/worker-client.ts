@@ -1,4 +1,4 @@
-/** Calls to workers: a deadline each, at most so many at once a worker, and 38008 when none comes back. */
+/** Calls to workers, each with a deadline and a per-worker concurrency limit. No response gives 38008. */
 import { type TlsFiles, type World } from "@skein/base";
 import { createRpcClient, isRpcError, type Message, type RpcClient } from "@skein/rpc";
 import { dmErrors } from "../errors.ts";

@@ -57,7 +57,7 @@ async function clusterInfo(context: ApiContext): Promise<object> {
   };
 }
 
-/** Made once, by whoever asks first: seconds since 1970 in the upper half, chance in the lower; 8 bytes, big end first. */
+/** Generated on first use: 8 big-endian bytes, with Unix seconds in the upper half and random bits in the lower. */
 async function clusterId({ store, world }: ApiContext): Promise<bigint> {
   const made = Buffer.alloc(8);
   made.writeUInt32BE(Math.floor(world.clock.nowMs() / 1000), 0);

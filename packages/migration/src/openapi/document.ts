@@ -88,7 +88,7 @@ const operation = (
   rest: { readonly query?: Readonly<Record<string, Shape>>; readonly body?: Shape } = {},
 ): Operation => ({ method, path, id, summary, success, ...rest });
 
-/** Literal paths stand before those with names in the same place. */
+/** Literal paths come before parameterised ones. */
 export const operations: readonly Operation[] = [
   operation("GET", "/cluster/info", "getClusterInfo", "id and topology of the cluster", 200),
   operation("PUT", "/cluster/info", "updateClusterInfo", "set the topology", 200, { body: topology }),

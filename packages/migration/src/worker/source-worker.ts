@@ -228,7 +228,7 @@ export class SourceWorker implements AsyncDisposable {
     return entry;
   }
 
-  /** Without a master a subtask that begins again by itself continues as it was told last. */
+  /** Without a master, an automatically resumed subtask follows its last instructions. */
   async #loadConfig(entry: Entry): Promise<RunConfig> {
     const reading = this.#readConfig(entry.subtask.name).then((read) => {
       entry.known = read;

@@ -16,7 +16,7 @@ function processError(error: CodedError): ProcessErrorMessage {
   };
 }
 
-/** The unit that a step shows before it can tell by itself. */
+/** The unit shown for a step until the step reports its own. */
 const firstUnitOf: Readonly<Record<StepKind, UnitKind>> = { copy: "Dump", dump: "Dump", load: "Load", sync: "Sync" };
 
 export function subtaskStatus(facts: {

@@ -1,6 +1,6 @@
 /**
- * Runs one subtask: its units one after the other, as `core/subtask.ts` allows. One run is at work at most; commands come one after
- * the other (their caller sees to that), only `kill` may come at any time.
+ * Runs a subtask's units in order, as `core/subtask.ts` allows, with at most one run active. The caller serialises commands; only `kill`
+ * may arrive at any time.
  */
 import { isAbort, type Logger, unlessAborted, type World } from "@skein/base";
 import { MysqlConnectionError } from "@skein/mysql";

@@ -60,7 +60,7 @@ export class Connections implements Disposable {
     this.leader = null;
   }
 
-  /** The next call looks for the leader anew, if `client` is still taken for it. */
+  /** Makes the next call rediscover the leader, if `client` is still the cached one. */
   lost(client: RpcClient): void {
     if (this.leader === client) this.leader = null;
   }

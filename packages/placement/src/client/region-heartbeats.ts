@@ -9,12 +9,12 @@ export interface RegionHeartbeatListener {
   answer(response: pdpb.RegionHeartbeatResponse): void;
   /** The stream stands, perhaps to another placement driver: it knows nothing of what was sent on the one before. */
   connected?(): void;
-  /** What was sent is on its way: after `send` gave false, more is taken now. */
+  /** The buffer has drained: `send` accepts more after having returned false. */
   room?(): void;
 }
 
 export interface RegionHeartbeatStream extends Disposable {
-  /** The header is put in. False when it was not taken: there is no stream just now, or too much is on its way. */
+  /** Adds the header. Returns false if there is no stream or too much is in flight. */
   send(heartbeat: Omit<Input<pdpb.RegionHeartbeatRequest>, "header">): boolean;
   readonly isConnected: boolean;
   close(): void;
@@ -56,7 +56,7 @@ export function openRegionHeartbeats(world: World, connections: Connections, lis
       const client = await connections.find();
       if (!isClosed) start(client);
     } catch {
-      // Nobody leads just now. Whoever leads next receives every region again.
+      // There is no leader. The next one receives every region again.
       again();
     }
   };

@@ -65,7 +65,7 @@ describe("regions", () => {
     cluster.heartbeat(region(1, "m", "", { version: 2 }));
     expect([last("c"), last("m"), last("z")]).toEqual(["1@1", "1@2", "1@2"]);
     expect(cluster.regionByKey(key("c"))).toBeNull();
-    // its other half is split again before the first of them is heard of
+    // its other half splits again before either is reported
     cluster.heartbeat(region(3, "f", "m", { version: 3 }));
     expect([last("c"), last("g")]).toEqual(["1@1", "3@3"]);
     cluster.heartbeat(region(2, "", "f", { version: 3 }));

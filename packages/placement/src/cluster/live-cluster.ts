@@ -82,9 +82,9 @@ export class LiveCluster implements ClusterView {
   }
 
   /**
-   * The region that holds a key; in a hole, the one that last held it. After a split one half is heard of before the other, which may
-   * have an election before it. A store that is asked by the old region answers what it has become; some standard TiKV clients
-   * (`tikv-client` of Rust) lose the writes whose region cannot be found, and commit the others.
+   * The region that holds a key or, in a gap, the one that last held it. After a split, one half is reported before the other, which may
+   * need an election first. A store answers a request for the old region with the new ones, whereas some clients (Rust's `tikv-client`)
+   * drop writes whose region cannot be found and commit the rest.
    */
   lastRegionByKey(key: Uint8Array): RegionView | null {
     const found = this.regionByKey(key);

@@ -1,6 +1,6 @@
 /**
- * Regions as the storage keeps them (`metapb.Region`, without what heartbeats report), read straight into records: a start reads all of
- * them, and what lies between a message and a record, a dozen small objects for each region, took most of its time.
+ * Decodes stored regions (`metapb.Region`, without heartbeat data) straight into records. Startup reads all of them, and a dozen
+ * intermediate objects per region would dominate its time.
  */
 
 import { keyText } from "@skein/base";

@@ -21,7 +21,7 @@ export interface RulePolicy extends PlacementPolicy {
   operatorText(regionId: RegionId): string | null;
 }
 
-/** The context is asked for anew at each call: configuration and cluster change. */
+/** Fetches the context on every call, since the configuration and cluster change. */
 export function createRulePolicy(manager: Pick<RuleManager, "set" | "labels" | "services">, contextOf: () => ScheduleContext): RulePolicy {
   const layouts = new LayoutCache();
   let clearedMs = 0;
@@ -189,7 +189,7 @@ function scoring(config: StoreConfig) {
   return { version: config.regionScoreFormulaVersion, highSpaceRatio: config.highSpaceRatio, lowSpaceRatio: config.lowSpaceRatio };
 }
 
-/** For answers to a person, when no schedulers run. */
+/** For answering operators' queries when no schedulers are running. */
 export function plainContext(rules: RuleSet, services: PdServices): CheckerContext {
   return baseContext(rules, services.cluster, services.cluster.nowMs, services.config.current.schedule);
 }

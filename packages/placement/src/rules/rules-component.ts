@@ -8,13 +8,13 @@ import { ruleRoutes } from "./routes.ts";
 export interface RulesComponent extends PdComponent {
   readonly manager: RuleManager;
   /**
-   * What schedulers and checkers ask. The context is asked for anew at each call; from then on `region --why` sees the cluster through
-   * it, with limits and paused leaders.
+   * The policy that schedulers and checkers consult. It fetches the context on every call. From then on, `region --why` uses that context
+   * too, including limits and paused leaders.
    */
   policy(contextOf: () => ScheduleContext): RulePolicy;
 }
 
-/** Must stand before the schedulers among the server's components: they ask it from their start on. */
+/** Must come before the schedulers in the component list, since they use it from the start. */
 export function createRulesComponent(): RulesComponent {
   const manager = createRuleManager();
   let policy: RulePolicy | null = null;

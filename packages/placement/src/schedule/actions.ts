@@ -66,7 +66,7 @@ export async function scatterRegion(
   return { finishedPercentage: 100, failedRegionIds: [] };
 }
 
-/** Why it cannot be; null: the region is well where it is, or on its way. */
+/** The reason for failure; null if the region is already well placed or is being moved. */
 async function scatterOne(state: SchedulingState, region: RegionView, group: string): Promise<string | null> {
   await state.ensureIds(8);
   const context = state.context();

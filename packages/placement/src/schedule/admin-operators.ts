@@ -1,4 +1,4 @@
-/** Operators that a person asks for (`pd-ctl operator add …`): checked, planned, added. Refusals have PD's texts. */
+/** Validates, plans and adds manual operators (`pd-ctl operator add …`). Error messages match PD's. */
 
 import { keyOfHex } from "../core/keys.ts";
 import type { RegionView, StoreId } from "../core/model.ts";
@@ -183,7 +183,7 @@ function regionOf(state: SchedulingState, id: number): RegionView {
   return region;
 }
 
-/** A store that can take a peer because somebody says so: limits do not count, its state does. */
+/** A store that may receive a manually placed peer: its state matters, but its limits do not. */
 function storeFor(state: SchedulingState, id: StoreId, region: RegionView): void {
   const store = state.services.cluster.store(id);
   if (store === null) throw refusal(500, pdErrors.storeNotFound([id]).detail);

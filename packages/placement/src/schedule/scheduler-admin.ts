@@ -160,7 +160,7 @@ async function addStore(state: SchedulingState, name: string, storeId: StoreId):
   return "The scheduler has been applied to the store.";
 }
 
-/** For so many seconds; 0 resumes it. Not kept: a new leader starts with all of them running. */
+/** Pauses for this many seconds; 0 resumes. Not persisted, so a new leader starts with every scheduler running. */
 export function pauseScheduler(state: SchedulingState, name: string, delayS: number): void {
   const nowMs = state.services.world.clock.nowMs();
   const chosen = name === "all" ? [...state.schedulers.values()] : [state.schedulers.get(name)];

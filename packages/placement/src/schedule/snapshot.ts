@@ -1,4 +1,4 @@
-/** A look at the cluster that does not change while one turn decides: the stores are read once, regions as they are asked for. */
+/** A stable view of the cluster for one scheduling round. Stores are read once, regions on demand. */
 import type { ClusterView, StoreView } from "../core/model.ts";
 
 export function snapshotOf(view: ClusterView): ClusterView {

@@ -39,7 +39,7 @@ export interface SchedulingState {
   isRunning: boolean;
   policy(): PlacementPolicy;
   context(): ScheduleContext;
-  /** Has so many ids for new peers at hand, so that a plan can be made without waiting. */
+  /** Preallocates this many peer ids, so that planning need not wait. */
   ensureIds(count: number): Promise<void>;
   suspect(regionId: RegionId): void;
 }

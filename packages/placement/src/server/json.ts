@@ -45,7 +45,7 @@ export function parseGoJson(body: Uint8Array): unknown {
   }
 }
 
-/** Before it is read: what is that deep would overflow the stack of whoever walks it. Brackets in strings count only when there are many. */
+/** Checked before parsing, since deep nesting would overflow the stack. Brackets inside strings matter only in large numbers. */
 function isTooDeep(text: string): boolean {
   let opened = 0;
   for (let at = 0; at < text.length && opened <= depthMax; at++) {
@@ -196,7 +196,7 @@ export function syntaxError(text: string): { readonly message: string; readonly 
     return { message: "invalid JSON", offset: at };
   } catch (error) {
     if (error instanceof Stop) return { message: error.message, offset: error.offset };
-    // A stack that is too small for so many brackets.
+    // The nesting overflowed the stack.
     return { message: "exceeded max depth", offset: at };
   }
 }

@@ -34,7 +34,7 @@ export interface CampaignOptions {
 
 /** Between two machines' clocks that measure the same seconds. */
 const driftMs = 100;
-/** Between two looks at a store that does not answer. */
+/** The retry interval while the store is unreachable. */
 const retryMs = 100;
 /** A write may hang until the store has a leader again; the one after it need not. */
 const beatsUnderWayMax = 4;
@@ -42,7 +42,7 @@ const beatsUnderWayMax = 4;
 export const leaderKey = (root: string) => `${root}/leader`;
 export const nextLeaderKey = (root: string) => `${root}/leader_next`;
 
-/** Waits until this member leads. Rejects with the signal's reason; whoever calls it closes the session. */
+/** Waits until this member is the leader. Rejects with the signal's reason; the caller closes the session. */
 export async function campaignForLead(
   options: CampaignOptions,
   signal: AbortSignal,

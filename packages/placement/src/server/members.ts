@@ -1,4 +1,4 @@
-/** The members of the placement driver: who they are, which one leads, whether they live. */
+/** The placement driver's members, their health and their leader. */
 
 import type { Logger, World } from "@skein/base";
 import type { EtcdCluster, KeyValue, Metastore } from "@skein/metastore";
@@ -153,7 +153,7 @@ export class Members {
   }
 }
 
-/** FNV-1a of 64 bits: the same for the same text, and no number that a person would choose. */
+/** 64-bit FNV-1a: deterministic, and unlikely to collide with a hand-picked number. */
 function idOf(text: string): bigint {
   let hash = 0xcbf29ce484222325n;
   for (const byte of new TextEncoder().encode(text)) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);

@@ -207,7 +207,7 @@ test("buckets that stores report become hot, by region", async () => {
   const stats = { read_bytes: [0, 1_000_000], read_keys: [0, 10], write_bytes: [0, 0], write_keys: [0, 0] };
   const buckets = metapb.Buckets.complete({ region_id: 2, version: 1, keys: ["", "m", ""].map(bytes), stats, period_in_ms: 10_000 });
   const hot = async () => JSON.parse((await pd.http("GET", "/hotspot/buckets?region_id=2")).text) as Record<string, unknown>;
-  // The placement driver has just started anew: it takes reports when it leads and knows the region.
+  // The placement driver has just restarted; it accepts reports once it is the leader and knows the region.
   await until(async () => {
     stream.send({ header, buckets });
     return (await hot())["2"] !== undefined;

@@ -33,7 +33,7 @@ export interface PdServerOptions {
   readonly tls?: TlsFiles;
   /** Parts that plug in, in the order in which they are asked. */
   readonly components: readonly PdComponent[];
-  /** Changes with `/admin/log`; whoever made the logger reads it. */
+  /** Set through `/admin/log`, and read by the logger's owner. */
   readonly log: { level: LogLevel };
   readonly residentBytes: () => number;
 }
@@ -141,7 +141,7 @@ class PdProcess implements PdServer {
     this.#parts = parts;
     const clusterId = await clusterIdOf(world, parts.store);
     this.#storage = openRegionStorage(world, `${config.dataDir}/regions.sqlite`);
-    // The file is this process's alone, so whoever led in it before is dead: its lease need not be waited for.
+    // This process has the file to itself, so any earlier leader is dead and its lease can be ignored.
     if (parts.cluster === null) await parts.store.delete({ key: leaderKey(`/pd/${clusterId}`) });
     const pd: Pd = new Pd({
       world,
@@ -290,7 +290,7 @@ class PdProcess implements PdServer {
           this.#log.info("this member leads no longer");
         }
       } catch (error) {
-        // A file that could not be written is not written again by this process: whoever starts it anew reads what is there.
+        // After a failed write, this process leaves the file alone; a restart rereads it.
         if (signal.aborted || metastoreErrors.storageFailed.is(error)) throw error;
         if (!isAbort(error)) this.#log.warn("the campaign failed; retrying", { error });
       }

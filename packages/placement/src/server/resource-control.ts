@@ -60,7 +60,7 @@ export function createResourceControl(
   store: Metastore,
   write: (compare: readonly Comparison[], operations: readonly Operation[]) => Promise<boolean>,
 ): ResourceControl {
-  /** Decides on what a key holds and writes; anew when somebody else wrote meanwhile. */
+  /** Read-modify-write on one key, retried after a concurrent write. */
   const change = async (key: string, decide: (item: KeyValue | null) => Operation): Promise<void> => {
     for (let tries = 0; tries < triesMax; tries++) {
       const item = await store.get(key);

@@ -67,7 +67,7 @@ export interface ConfigStore {
 export interface IdAllocator {
   /** Never given before, nor ever again: ids of stores, regions, peers and states. */
   alloc(): Promise<number>;
-  /** So many in a row; the last of them. */
+  /** Allocates this many consecutive values and returns the last. */
   allocMany(count: number): Promise<number>;
 }
 

@@ -36,7 +36,7 @@ test("ids that the cluster has are not given again when the metadata was restore
   second.heardOf(given);
   const next = await second.alloc();
   expect(next).toBeGreaterThan(given);
-  // Stores report one after the other: what is heard of late counts, too.
+  // Stores report one by one, and late reports count too.
   restore(backup);
   const third = createIdAllocator(store);
   expect(await third.alloc()).toBeLessThanOrEqual(given);

@@ -15,8 +15,8 @@ export interface ResettableIds extends IdAllocator {
 }
 
 /**
- * Metadata that is older than the cluster's ids was restored from a backup. Ids that were given since would come twice: stores take a
- * second region of an id for the first one, and one replica for another. Behind the greatest that was heard of may be others.
+ * Metadata older than the cluster's ids was restored from a backup. Reissuing those ids would make stores confuse regions or replicas.
+ * There may be more ids above the highest one reported.
  */
 const unheardMax = 100_000;
 /** What claims to be beyond leaves too few, and is nobody's. */

@@ -1,6 +1,6 @@
 /**
- * The oracle at work: what it asks for is made durable, then it moves; takers are answered at once as long as the present millisecond
- * has timestamps, and wait for the next move else.
+ * Drives the oracle, persisting each window before it advances. Callers are served at once while the current millisecond has timestamps
+ * left, and otherwise wait for the next advance.
  */
 import type { Logger, World } from "@skein/base";
 import { pdErrors } from "../errors.ts";

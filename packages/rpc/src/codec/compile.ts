@@ -13,7 +13,7 @@ import type { Writer } from "./writer.ts";
 
 export type Kind = "u32" | "i32" | "u64" | "i64" | "big" | "bool" | "double" | "text" | "bytes" | "names" | "message";
 
-/** A field made ready: what reading and writing look at for each value. */
+/** A field's precomputed data for encoding and decoding. */
 export interface Step<C> {
   readonly name: string;
   readonly kind: Kind;

@@ -148,7 +148,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   #take(chunk: Buffer): void {
     if (this.#isOver) return;
     const left = this.#chunk.length - this.#at;
-    // A stream that is paused may still have had something on its way.
+    // A paused stream may still deliver data that was in flight.
     this.#chunk = left === 0 ? chunk : Buffer.concat([this.#chunk.subarray(this.#at), chunk]);
     this.#at = 0;
     this.#read();
@@ -407,7 +407,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
     }
     if (this.#unsentBytes + this.#stream.writableLength < unsentBytesMax) return true;
     this.#awaitsRoom = true;
-    // Who does not read answers is not read either, unless the listener sees to it.
+    // Stop reading from a caller that does not read responses, unless the listener handles backpressure.
     if (this.#listener !== null && this.#listener.drained === undefined) this.#isHeldUp = true;
     return false;
   }

@@ -65,7 +65,7 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
   let isDraining = false;
   const server = createHttp2Server({
     maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
-    // The messages that are on their way to a slow caller count here, too, and have limits of their own.
+    // Messages queued for a slow caller count here too, and have their own limits.
     maxSessionMemory: Number.MAX_SAFE_INTEGER,
     streamResetBurst: abandonedPerSecondMax,
     streamResetRate: abandonedPerSecondMax,

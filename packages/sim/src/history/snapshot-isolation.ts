@@ -79,7 +79,7 @@ export function checkSnapshotIsolation(history: readonly RecordedTransaction[]):
   for (const [writer, { after, until }] of windows) {
     if (after >= until) wrong.push(`${writer.name}: its writes were seen at ${until} and cannot have been committed after ${after}`);
     const written = new Map(writer.writes.map(({ key, value }) => [key, value]));
-    // Who finds nothing may have seen its delete.
+    // A reader that finds nothing may have seen its delete.
     for (const read of unseen)
       if (
         written.has(read.key) &&

@@ -56,7 +56,7 @@ function wildcardSource(text: string): string {
   return source;
 }
 
-/** A user's regular expression: in RE2's syntax, as in TiDB DM, and in time linear to what it looks at. */
+/** A user's regular expression. Uses RE2 syntax, like TiDB DM, and runs in linear time. */
 export interface SafeRegExp {
   readonly groupCount: number;
   test(text: string): boolean;

@@ -1,10 +1,10 @@
 /**
- * When a worker that does not answer counts as gone, before its lease is over. It is safe to be wrong: the target's fence keeps the old
- * worker from writing, and a worker that was evicted notices it by its deleted keepalive key and comes back. Being wrong only costs a
- * restart of its units, so the limits are for a busy machine, not for a perfect one.
+ * Decides when an unresponsive worker counts as gone, before its lease expires. A mistake is safe: the target's fence stops the old worker
+ * from writing, and it rejoins when it finds its keepalive key deleted. That costs only a restart of its units, so the limits are tuned for
+ * a busy machine.
  *
- * A refused connection says that nobody listens there: two in a row are enough. Silence may be a long pause of the process or the host.
- * Time alone does not tell: a master that was itself paused finds that much time has passed, and its probe cut off.
+ * Two refused connections in a row are enough. Silence may be just a long pause, and elapsed time alone proves nothing: a master that was
+ * itself paused also sees its probe time out.
  */
 export const livenessLimits = {
   probePauseMs: 1000,

@@ -250,7 +250,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       for (const each of fresh) {
         setNested(draft.subtasks, each.source, each.task, each.toml);
         setNested(draft.stages, each.source, each.task, event.stage);
-        // The flags and the configuration come before the stage: who reads the stage finds them.
+        // Write the flags and configuration before the stage, so that anyone who sees the stage finds them.
         operations.push({ op: "put", key: keys.subtask(each.source, each.task), value: each.toml });
         if (event.cliArgs !== null)
           operations.push({ op: "put", key: keys.cliArgs(each.task, each.source), value: encode.cliArgs(event.cliArgs) });

@@ -1,7 +1,7 @@
 /**
- * Whether a subtask that an error paused is to be started again now. Errors that come back for sure wait for a person.
+ * Decides whether to resume a subtask that an error paused. Permanent errors wait for an operator.
  *
- * A resume moves the wait on (1 s, 2 s, … up to `backoffMaxMs`); each `backoffRollbackMs` without a pause moves it one step back.
+ * Each resume increases the delay (1 s, 2 s, … up to `backoffMaxMs`); each `backoffRollbackMs` without a pause reduces it by one step.
  */
 import type { CodedError } from "@skein/base";
 import type { CheckerConfig } from "../../config/subtask-config.ts";

@@ -28,7 +28,7 @@ export interface SubtaskState {
 
 type Next = SubtaskStage | "stay" | "refuse";
 
-/** `unitEnded`: the unit's run came to an end because it was told to; `allFinished`: the last unit is done. */
+/** `unitEnded`: the unit stopped on request; `allFinished`: the last unit is done. */
 export const transitions: Record<SubtaskStage, Record<SubtaskEventKind, Next>> = {
   New: { run: "Running", pause: "Paused", stop: "Stopped", unitEnded: "stay", allFinished: "stay", failed: "Paused" },
   Running: { run: "refuse", pause: "Pausing", stop: "Stopping", unitEnded: "stay", allFinished: "Finished", failed: "Paused" },

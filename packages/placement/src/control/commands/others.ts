@@ -18,7 +18,7 @@ async function ask(
   context.print(answer.status === 200 ? answer.text : `Failed to ${what}: ${failureText(answer)}`);
 }
 
-/** With so many arguments, or the usage. */
+/** Requires this many arguments, or prints the usage. */
 const counted =
   (least: number, most: number, run: (context: CommandContext, ...words: string[]) => Promise<void>) => (context: CommandContext) =>
     context.args.length < least || context.args.length > most ? Promise.resolve(context.usage()) : run(context, ...context.args);

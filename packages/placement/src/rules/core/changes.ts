@@ -143,7 +143,7 @@ export function deleteBundles(before: RuleSet, isWanted: (groupId: string) => bo
   return draft.done();
 }
 
-/** Rules of one key that came together, told apart by suffixes. The same body gives the same names each time. */
+/** Adds suffixes to rules submitted together with the same key. The same body always gives the same names. */
 export function separateTwins(inputs: readonly RuleInput[]): {
   readonly rules: readonly RuleInput[];
   readonly warnings: readonly string[];

@@ -225,7 +225,7 @@ class RegionCheck {
   }
 
   #rule(fit: RuleFit): RuleSuggestion | null {
-    // What a rule lacks and cannot get ends the look at it: its other troubles wait, other rules do not.
+    // If a rule cannot get a missing peer, its other problems wait, but other rules are still checked.
     if (fit.peers.length < fit.rule.count) return this.#add(fit);
     for (const peer of fit.peers) {
       const store = this.#context.view.store(peer.storeId);
@@ -509,7 +509,7 @@ class RegionCheck {
     return mayLeadByRules(rules, store) ? null : `no rule lets store ${peer.storeId} lead`;
   }
 
-  /** Who leads when that peer does not any more; the one with the fewest leaders. */
+  /** Picks that peer's successor as leader: the one whose store has the fewest leaders. */
   #newLeader(without: Peer): StoreId | null {
     let best: StoreView | null = null;
     for (const peer of this.#region.meta.peers) {

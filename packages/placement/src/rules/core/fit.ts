@@ -55,7 +55,7 @@ export function extraCount(fit: RegionFit): number {
   return extra;
 }
 
-/** Whether a peer has the role that a rule asks for. Peers on their way in or out of a joint state count as voters. */
+/** Whether a peer has the role that a rule requires. Incoming and outgoing peers of a joint state count as voters. */
 export function hasRole(peer: Peer, rule: Rule, leaderPeerId: PeerId): boolean {
   switch (rule.role) {
     case "voter":

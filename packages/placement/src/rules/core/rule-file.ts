@@ -1,4 +1,4 @@
-/** Files of rules, as a person writes them: errors name their line and rule, and misspelt keys are caught. */
+/** Hand-written rule files: errors name the line and rule, and misspelt keys are caught. */
 import { nearestWord, previewValue } from "@skein/base";
 import { constraintOps, ruleRoles } from "./rule.ts";
 import { type JsonTypeProblem, offsetOf } from "./rule-json.ts";

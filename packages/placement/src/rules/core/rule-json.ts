@@ -16,7 +16,7 @@ export class JsonTypeProblem extends Error {
   readonly struct: string;
   /** `rules.count` */
   readonly field: string;
-  /** Where it stands in the body. */
+  /** Its position in the body. */
   readonly path: readonly (string | number)[];
   constructor(value: string, type: string, struct: string, field: string, path: readonly (string | number)[]) {
     super(

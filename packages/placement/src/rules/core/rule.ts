@@ -93,7 +93,7 @@ export const emptyRule: RuleInput = {
   createTimestamp: 0,
 };
 
-/** For maps; ids may hold any character, so lengths stand before them. */
+/** A map key. Ids may contain any character, so they are length-prefixed. */
 export function ruleKey(groupId: string, id: string): string {
   return `${groupId.length}:${groupId}/${id}`;
 }

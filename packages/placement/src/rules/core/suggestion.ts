@@ -33,7 +33,7 @@ export interface RuleSuggestion {
   readonly priority: "medium" | "high" | "urgent";
   /** Where the peers should be afterwards, and as what; a store that is not named loses its peer. */
   readonly target: ReadonlyMap<StoreId, "voter" | "learner">;
-  /** Who should lead afterwards; null: whoever may. */
+  /** The leader afterwards; null allows any eligible peer. */
   readonly leader: StoreId | null;
   /** The change in one piece, for texts; 0 where there is none. */
   readonly from: StoreId;
@@ -41,7 +41,7 @@ export interface RuleSuggestion {
   readonly peerId: PeerId;
   /** `group/id` of the rule that asks for it; "" for orphans. */
   readonly rule: string;
-  /** One sentence for a person. */
+  /** A one-sentence explanation. */
   readonly reason: string;
 }
 
@@ -51,7 +51,7 @@ export interface RuleBlock {
   readonly rule: string;
   readonly what: SuggestionKind;
   readonly reason: string;
-  /** True when it goes away by itself (limits, a silent store): look at the region again soon. */
+  /** True for transient causes (limits, a silent store): check the region again soon. */
   readonly isTemporary: boolean;
 }
 

@@ -1,7 +1,4 @@
-/**
- * What checkers and schedulers decide on: the cluster, the configuration, what rules say, and what is on its way already. They are
- * functions from it to operators; nothing else comes in.
- */
+/** The only input of checkers and schedulers: the cluster, configuration, rules and operators in progress. */
 import type { Random } from "@skein/base";
 import type { ClusterView, PeerId, RegionId, RegionView, StoreId, StoreView } from "../../core/model.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";

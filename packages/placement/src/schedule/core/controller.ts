@@ -14,7 +14,7 @@ import { limitingKind, operatorTimeMs } from "./operator-text.ts";
 import { confVerChange, isStepDone, stepAction, stepObstacle } from "./step.ts";
 import { limitCosts, type StoreLimits } from "./store-limits.ts";
 
-/** How long an operator may stand before its region was looked at once. */
+/** How long an operator may wait before its region is first checked. */
 export const startWithinMs = 3000;
 const fastPushMs = 2000;
 const slowPushMs = 5000;

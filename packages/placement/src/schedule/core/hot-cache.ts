@@ -1,7 +1,6 @@
 /**
- * Which peers carry how much load, from heartbeats: writes from the regions' (every peer writes what its leader writes), reads from the
- * stores' (each store says what it read for which region). Rates are a second's, smoothed over the last intervals; a peer is hot when
- * it was above the least rates so many times running.
+ * Tracks load per peer: writes from region heartbeats (every peer writes what its leader writes), and reads from store heartbeats. Rates
+ * are per second, smoothed over recent intervals. A peer is hot after enough consecutive reports above the minimum rates.
  */
 import type { PeerId, RegionId, RegionView, StoreId } from "../../core/model.ts";
 
@@ -22,14 +21,14 @@ export interface HotPeer {
 }
 
 export interface HotLimits {
-  /** So many reports below the rates, and it is forgotten. */
+  /** A peer is dropped after this many reports below the thresholds. */
   readonly zombieRoundsMax: number;
   readonly peersMax: number;
 }
 
 /** The least rates, a second. With many peers above them, only the larger ones count: see `topCount`. */
 const floors: Record<HotKind, Load> = { write: [1024, 32, 32], read: [8192, 128, 128] };
-/** A store with so many hot peers calls hot what has at least 0.8 of the load of the last of them. */
+/** Once a store has this many hot peers, the threshold becomes 0.8 of the load of the coolest. */
 const topCount = 60;
 const topRatio = 0.8;
 const thresholdKeptMs = 10_000;

@@ -1,6 +1,6 @@
 /**
- * Steps against regions: is it done, what is to be asked for, may it continue, how far did it move the epoch. A step that is done keeps
- * counting in the epoch: what the configuration moved beyond that was somebody else's doing, and the operator is stale.
+ * Evaluates a step against a region: whether it is done, what to request, whether it may continue, and how far it moved the epoch. Finished
+ * steps still count; any further epoch change came from elsewhere and makes the operator stale.
  */
 
 import { isSameKey } from "../../core/keys.ts";

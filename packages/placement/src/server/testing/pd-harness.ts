@@ -21,7 +21,7 @@ export interface TestPd extends AsyncDisposable {
     body?: string,
     headers?: Readonly<Record<string, string>>,
   ): Promise<{ readonly status: number; readonly type: string; readonly text: string }>;
-  /** Stops it and starts it anew on the same folder and port. */
+  /** Restarts it with the same folder and port. */
   restart(): Promise<void>;
 }
 

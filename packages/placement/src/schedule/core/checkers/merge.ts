@@ -13,7 +13,7 @@ import { isHealthy, isInJointState, leaderStore, peerOn } from "../regions.ts";
 const mergedSizeMax = 256;
 
 export interface MergeMemory {
-  /** Nothing merges before this: regions have only just been heard of. */
+  /** No merges before this time, since regions have only just been reported. */
   readonly notBeforeMs: number;
   /** Regions that came from a split, and when. */
   readonly splitAtMs: (regionId: number) => number | undefined;

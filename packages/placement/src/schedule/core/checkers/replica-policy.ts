@@ -10,7 +10,7 @@ import { regionTarget } from "../filters.ts";
 import { isDown, leaderStore, learners, peerOn, voters } from "../regions.ts";
 import { isStoreDown, isTiFlash, regionScore } from "../store-facts.ts";
 
-/** The context is asked for anew at each call: configuration and cluster change. */
+/** Fetches the context on every call, since the configuration and cluster change. */
 export function createReplicaPolicy(contextOf: () => ScheduleContext): PlacementPolicy {
   const storesOf = (context: ScheduleContext, region: RegionView, without: StoreId | null = null): StoreView[] =>
     region.meta.peers

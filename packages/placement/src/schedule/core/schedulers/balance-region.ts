@@ -9,9 +9,8 @@ import { defineScheduler, wholeRange } from "./definition.ts";
 import { draw, drawsMax, idle, isMovable, movePeer, one, type ScheduleResult, scoreOf } from "./scheduler.ts";
 
 /**
- * What is on its way counts so many times, and only where it speaks against a move: what leaves the source, what comes to the target.
- * Counted both ways, arrivals would make a store look full enough to give, and departures make it look empty enough to take: balance
- * swings for ever.
+ * The weight of moves in progress. They count only against a further move: departures from the source and arrivals at the target. Counted
+ * both ways, they would make stores look full enough to give or empty enough to take, and balancing would oscillate.
  */
 const influenceFactor = 5;
 

@@ -79,7 +79,7 @@ function isSlowerThanOthers(store: StoreView, stores: readonly StoreView[]): boo
   return faster.length > 0 && faster.length >= Math.floor((stores.length * 2 + 1) / 3);
 }
 
-/** A store that says nothing of its trend (older, or just started anew) is not held for ever. */
+/** A store that reports no trend (an older version, or just restarted) is not evicted for ever. */
 function isWellAgain(store: StoreView, stores: readonly StoreView[]): boolean {
   const own = trendOf(store);
   if (own === null) return true;

@@ -1,4 +1,4 @@
-/** What schedulers have in common: they look at the cluster and answer with operators, or with why they have none. */
+/** The scheduler interface: inspect the cluster, and return operators or the reason for having none. */
 import type { RegionView, StoreId, StoreView } from "../../../core/model.ts";
 import { buildPlan, currentTarget, type Plan, transferLeaderPlan } from "../builder.ts";
 import { mayLead } from "../checkers/patrol.ts";
@@ -31,7 +31,7 @@ export function draw(context: ScheduleContext, storeId: StoreId, kind: "leader" 
   return context.view.randomRegion(storeId, kind, (count) => context.random.below(count));
 }
 
-/** Nothing else is at work on it, and it can take a change. */
+/** The region has no operator and can be changed. */
 export function isFree(context: ScheduleContext, region: RegionView): boolean {
   return (
     context.operators.get(region.meta.id) === null &&
