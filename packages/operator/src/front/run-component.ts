@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { causeText, skeinFolder } from "@skein/base";
 import { tiupErrors } from "../errors/tiup-errors.ts";
 import { homeFolder, storageFolder } from "../home/home.ts";
-import { dataFolder, recordProcess } from "../home/processes.ts";
+import { dataFolder, listProcesses, recordProcess } from "../home/processes.ts";
 import { compareVersions } from "../home/version.ts";
 import { localPlatform } from "../mirror/repository.ts";
 import { type ComponentSpec, type Invocation, maskSecrets, tiupVersion } from "./core/invocation.ts";
@@ -53,6 +53,9 @@ async function runChild(session: Session, spec: ComponentSpec, program: string, 
   session.signal.throwIfAborted();
   const tag = keptTag || Buffer.from(world.random.bytes(4)).toString("hex");
   const dir = dataFolder(homeFolder(env), tag);
+  // With `playground:version`, the recorded process is this one.
+  for (const { name, pid, status } of keptTag === "" ? [] : await listProcesses(world, homeFolder(env)))
+    if (name === tag && status === "RUNNING" && pid !== process.pid) throw tiupErrors.instanceRuns([name, pid]);
   const variables = {
     TIUP_HOME: homeFolder(env),
     TIUP_VERSION: tiupVersion,
@@ -66,8 +69,8 @@ async function runChild(session: Session, spec: ComponentSpec, program: string, 
   await using cleanup = new AsyncDisposableStack();
   await world.disk.makeFolder(dir);
   if (keptTag === "") cleanup.defer(() => world.disk.remove(dir, { recursive: true }));
-  const unset = Object.entries(variables).filter(([name]) => !env[name]);
-  const { pid, exited } = world.processes.spawn(program, args, { env: Object.fromEntries(unset), inheritStdio: true });
+  const inherited = Object.entries(variables).map(([name, value]) => [name, env[name] || value] as const);
+  const { pid, exited } = world.processes.spawn(program, args, { env: Object.fromEntries(inherited), inheritStdio: true });
   if (pid === -1) throw tiupErrors.cannotStart([program], await exited.catch((cause: unknown) => cause));
   const forwarding = session.forwardSignals(pid);
   const created_time = new Date(world.clock.nowMs()).toISOString();

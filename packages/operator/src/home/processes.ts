@@ -1,6 +1,7 @@
 /** Components that `tiup` has started on this machine. Each has a folder `data/<tag>`. */
+import { uptime } from "node:os";
 import { join } from "node:path";
-import type { Disk } from "@skein/base";
+import type { Disk, World } from "@skein/base";
 import { checkName, listIfPresent, readIfPresent, writeText } from "./files.ts";
 
 const recordFile = "tiup_process_meta";
@@ -24,7 +25,9 @@ export const dataFolder = (home: string, tag: string): string => join(home, "dat
 export const recordProcess = (disk: Disk, record: ProcessRecord): Promise<void> =>
   writeText(disk, join(record.dir, recordFile), `${JSON.stringify(record)}\n`, 0o600);
 
-export async function listProcesses(disk: Disk, home: string): Promise<TaggedProcess[]> {
+export async function listProcesses({ disk, clock }: World, home: string): Promise<TaggedProcess[]> {
+  // After a reboot, the number belongs to another process.
+  const bootMs = clock.nowMs() - uptime() * 1000;
   const found: TaggedProcess[] = [];
   for (const name of await listIfPresent(disk, join(home, "data"))) {
     const dir = join(home, "data", name);
@@ -32,7 +35,16 @@ export async function listProcesses(disk: Disk, home: string): Promise<TaggedPro
     if (!text) continue;
     // Field by field: upstream TiUP also records the environment, which may hold secrets.
     const { component, created_time, pid, exec, args = [] } = JSON.parse(text) as ProcessRecord;
-    found.push({ name, component, created_time, pid, exec, args, dir, status: isRunning(pid) ? "RUNNING" : "TERM" });
+    found.push({
+      name,
+      component,
+      created_time,
+      pid,
+      exec,
+      args,
+      dir,
+      status: Date.parse(created_time) > bootMs && isRunning(pid) ? "RUNNING" : "TERM",
+    });
   }
   return found;
 }

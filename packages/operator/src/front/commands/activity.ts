@@ -14,7 +14,7 @@ export const statusCommand: Command = {
   about: "List running components, and stopped ones whose data was kept",
   flags: [formatFlag],
   async run(context) {
-    const rows = await listProcesses(context.world.disk, context.home);
+    const rows = await listProcesses(context.world, context.home);
     const table = tableOf(rows, {
       Name: (row) => row.name,
       Component: (row) => row.component,
@@ -37,7 +37,7 @@ export const cleanCommand: Command = {
   async run(context) {
     const { world, home, args, isSet } = context;
     const isAll = isSet("all") && args.length === 0;
-    const selected = (await listProcesses(world.disk, home)).filter(({ name }) => isAll || name === args[0]);
+    const selected = (await listProcesses(world, home)).filter(({ name }) => isAll || name === args[0]);
     if (selected.length === 0 && !isAll) throw new CommandLineError("give a name that `tiup status` lists, or use --all");
     for (const { name, pid, status } of selected) if (status === "RUNNING") throw tiupErrors.instanceRuns([name, pid]);
     for (const { component, dir } of selected) {

@@ -74,6 +74,7 @@ export function maskSecrets(command: string, args: readonly string[]): string[] 
   const isSecret = (flag = "") => secretFlag?.test(flag) === true;
   return args.map((word, at) => {
     if (isSecret(args[at - 1]) || (args[at - 1] === "--" && isSecret(args[at - 2]))) return "******";
+    if (isSecret("-p") && /^-p(?!d(=|$)|assword)./.test(word)) return "-p******";
     return isSecret(word.split("=")[0]) ? word.replace(/=.*/s, "=******") : withoutPassword(word);
   });
 }
