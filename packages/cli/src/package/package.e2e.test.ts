@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { builtFrom, type Child, freePort, nodeWorld } from "@skein/base";
 import { checkoutFolder } from "@skein/servers";
+import { isLong } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
 import { programs } from "./programs.ts";
@@ -153,6 +154,11 @@ test("npm installs the commands, and nothing that only a checkout needs", async 
   expect(installed.filter((file) => /(test|bench)(?!\.txt$|\/README\.md$|$)|src|(?<!\.d)\.m?ts$/.test(file))).toEqual([]);
 });
 
+test("tiup dm works from the archive and from npm", async () => {
+  expect(await run(...onHost("skein/bin/tiup", ["dm", "template"]))).toContain("master_servers:");
+  expect(await run("env", [`TIUP_HOME=${folder}/tiup`, "node_modules/.bin/tiup", "dm", "template"], project)).toContain("master_servers:");
+});
+
 test("without Node or npm, a command says what it needs", async () => {
   const result = await world.processes.run("env", ["-i", `PATH=${path}`, join(project, "node_modules/.bin/dmctl"), "--help"]);
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("Node 24 or newer is required") });
@@ -163,52 +169,16 @@ test("setting up a checkout builds nothing", async () => {
   expect(await world.disk.stat(join(checkoutFolder, "lib"))).toBeNull();
 });
 
-describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
-  let home = "";
-  let env: readonly string[] = [];
-  const asUser = (...line: readonly string[]) => run("env", [...env, ...line], home);
+const oldNode = `node-linux-${process.arch}@18.20.4`;
 
-  beforeAll(async () => {
-    home = join(folder, "user");
-    const [tools, repository] = [join(folder, "tools"), join(folder, "repository")];
-    await run("npm", ["install", "--prefix", tools, "--prefer-offline", "--no-audit", `node-linux-${process.arch}@18.20.4`, "npm@9.2.0"]);
-    // A repository of the working tree, so that uncommitted changes are tested too.
-    const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
-      git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -qm snapshot`;
-    await run("sh", ["-ec", snapshot, "sh", repository], checkoutFolder);
-    // The new home has no Node in its cache, but npm keeps its registry settings and downloads.
-    const settings = ["cache", "userconfig", "globalconfig"].map(
-      async (name) => `npm_config_${name}=${(await world.processes.run("npm", ["config", "get", name])).stdout.trim()}`,
-    );
-    env = [
-      "-u",
-      "NODE_PATH",
-      `HOME=${home}`,
-      `PATH=${tools}/node_modules/.bin:${path}`,
-      "npm_config_prefer_offline=true",
-      "npm_config_update_notifier=false",
-      ...(await Promise.all(settings)),
-    ];
-    await world.disk.makeFolder(home);
-    await writeFile(join(home, "package.json"), "{}");
-    await asUser("npm", "install", "--no-audit", `git+file://${repository}`);
-  });
+/** Returns the folder with their commands. */
+async function installOld(...packages: readonly string[]): Promise<string> {
+  await run("npm", ["install", "--prefix", join(folder, "tools"), "--prefer-offline", "--no-audit", ...packages]);
+  return join(folder, "tools/node_modules/.bin");
+}
 
-  test("the commands download their own Node once, and leave the project's alone", async () => {
-    await rm(join(home, ".cache/skein"), { recursive: true });
-    expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v24/);
-    const demo = await asUser("npx", "--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0");
-    expect(demo).toContain("EQUAL: every row of the source is in the target");
-    expect(demo).not.toContain("installing");
-    expect(await asUser("npx", "-c", "node --version")).toBe("v18.20.4\n");
-  });
-
-  test("the documented program runs as JavaScript and as TypeScript", async () => {
-    for (const file of await writeExamples(home)) expect(await asUser("node", file)).toBe("hello\n");
-  });
-
-  test("the client handles splits, batches, scans and conflicts", async () => {
-    const program = `import { kvErrors, openKvClient } from "skein";
+test("the client handles splits, batches, scans and conflicts on Node 18", async () => {
+  const program = `import { kvErrors, openKvClient } from "skein";
       const client = openKvClient({ endpoints: ["${await regionStore()}"] });
       const keys = ["x1", "x2", "x3"].map((key) => Buffer.from(key));
       await client.split([keys[1]]);
@@ -220,7 +190,52 @@ describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
       await client.raw().batchPut(keys.map((key) => ({ key, value: key })));
       console.log((await client.raw().batchGet(keys)).length);
       await client.close();`;
-    await writeFile(join(home, "more.mjs"), program);
-    expect(await asUser("FORCE_COLOR=0", "node", "more.mjs")).toBe("true\nx1\nx2\n3\n");
-  });
+  await writeFile(join(project, "more.mjs"), program);
+  expect(await run("env", ["FORCE_COLOR=0", join(await installOld(oldNode), "node"), "more.mjs"], project)).toBe("true\nx1\nx2\n3\n");
 });
+
+// This installs every development dependency and builds everything once more.
+if (isLong)
+  describe("installed from a git URL with Debian 12's Node 18 and npm 9", () => {
+    let home = "";
+    let env: readonly string[] = [];
+    const asUser = (...line: readonly string[]) => run("env", [...env, ...line], home);
+
+    beforeAll(async () => {
+      home = join(folder, "user");
+      const [tools, repository] = [await installOld(oldNode, "npm@9.2.0"), join(folder, "repository")];
+      // A repository of the working tree, so that uncommitted changes are tested too.
+      const snapshot = `git init -q "$1"; export GIT_DIR="$1/.git" GIT_WORK_TREE=.; git add -A
+      git -c user.name=Test -c user.email=test@example.org -c commit.gpgsign=false commit -qm snapshot`;
+      await run("sh", ["-ec", snapshot, "sh", repository], checkoutFolder);
+      // The new home has no Node in its cache, but npm keeps its registry settings and downloads.
+      const settings = ["cache", "userconfig", "globalconfig"].map(
+        async (name) => `npm_config_${name}=${(await world.processes.run("npm", ["config", "get", name])).stdout.trim()}`,
+      );
+      env = [
+        "-u",
+        "NODE_PATH",
+        `HOME=${home}`,
+        `PATH=${tools}:${path}`,
+        "npm_config_prefer_offline=true",
+        "npm_config_update_notifier=false",
+        ...(await Promise.all(settings)),
+      ];
+      await world.disk.makeFolder(home);
+      await writeFile(join(home, "package.json"), "{}");
+      await asUser("npm", "install", "--no-audit", `git+file://${repository}`);
+    });
+
+    test("the commands download their own Node once, and leave the project's alone", async () => {
+      await rm(join(home, ".cache/skein"), { recursive: true });
+      expect(await asUser("npx", "--no", "--", "dmctl", "-V")).toMatch(/installing Node[^]*Git Commit Hash: [0-9a-f]{40}[^]*Node\.js v24/);
+      const demo = await asUser("npx", "--no", "--", "skein", "demo", "--rows", "1000", "--seconds", "0");
+      expect(demo).toContain("EQUAL: every row of the source is in the target");
+      expect(demo).not.toContain("installing");
+      expect(await asUser("npx", "-c", "node --version")).toBe("v18.20.4\n");
+    });
+
+    test("the documented program runs as JavaScript and as TypeScript", async () => {
+      for (const file of await writeExamples(home)) expect(await asUser("node", file)).toBe("hello\n");
+    });
+  });
