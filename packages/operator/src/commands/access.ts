@@ -20,7 +20,7 @@ export function createAccess(
   let pool: HostPool | undefined;
   let account: Promise<Account> | undefined;
   return {
-    account: () => (account ??= findAccount(basics)),
+    account: (topology) => (account ??= findAccount(basics, chosenClient(basics) ?? topology?.global.ssh_type)),
     host: (cluster, at, as = { user: cluster.meta.user, credential: { kind: "key", file: keyFileOf(cluster) } }) => {
       pool ??= resources.use(
         createHostPool(world, {
@@ -54,11 +54,11 @@ export function chosenClient({ flags, env }: Pick<Basics, "flags" | "env">): Ssh
   return flags.has("ssh") ? (flags.text("ssh") as SshClient) : undefined;
 }
 
-async function findAccount({ world, env, flags, prompts }: Basics): Promise<Account> {
+async function findAccount({ world, env, flags, prompts }: Basics, client: SshClient | undefined): Promise<Account> {
   const user = flags.text("user") || userInfo().username;
   const usePassword = flags.bool("password");
   // A local shell ignores the credential, except for a password that sudo asks for.
-  if (chosenClient({ flags, env }) === "none" && !usePassword) return { user, credential: { kind: "agent", socket: "" } };
+  if (client === "none" && !usePassword) return { user, credential: { kind: "agent", socket: "" } };
   const askSecret = (prompt: string) => prompts.askSecret(prompt);
   return { user, credential: await findCredential(world, { usePassword, identityFile: flags.text("identity_file"), env, askSecret }) };
 }

@@ -93,7 +93,7 @@ async function runnerFor(context: Context, cluster: Cluster, plan: Plan, given?:
   const { world, flags, signal, clusters } = context;
   const { topology } = cluster.meta;
   const needsAccount = plan.some(({ jobs }) => jobs.some(({ target }) => target?.firstLogin));
-  const account = given ?? (needsAccount ? await context.account() : undefined);
+  const account = given ?? (needsAccount ? await context.account(topology) : undefined);
   const hostOf = (target: Target) => context.host(cluster, target, target.firstLogin && account);
   const progress = createProgress(world.clock, context.output);
   const waitMs = flags.number("wait-timeout") * 1000;

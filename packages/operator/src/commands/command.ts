@@ -6,7 +6,7 @@ import type { Credential } from "../remote/credentials.ts";
 import type { Host } from "../remote/host.ts";
 import type { Cluster, ClusterStore } from "../run/cluster-store.ts";
 import type { Output } from "../run/output.ts";
-import type { Instance, Kind } from "../topology/types.ts";
+import type { Instance, Kind, Topology } from "../topology/types.ts";
 import type { Prompts } from "./prompts.ts";
 
 export interface Command extends CommandShape {
@@ -53,7 +53,7 @@ export interface Context {
   /** Logs in as the deploy user with the cluster's key, unless `account` is given. */
   host(cluster: Cluster, at: Pick<Instance, "manageHost" | "sshPort">, account?: Account): Host;
   /** The account that `loginFlags` describe. Asks for a password at most once. */
-  account(): Promise<Account>;
+  account(topology?: Topology): Promise<Account>;
   /** A client for the members' APIs, with the cluster's certificates if it uses TLS. */
   http(cluster: Cluster, timeoutMs: number): Promise<MemberHttp>;
   /** Runs another command line within this one. */

@@ -5,8 +5,8 @@ import type { Package } from "../plan/files.ts";
 import type { Installation } from "../plan/install.ts";
 import { hostKeyOf } from "../plan/plan.ts";
 import { withOwnExporters } from "../plan/services.ts";
-import { obstaclesOf } from "../plan/survey.ts";
-import type { Cluster } from "../run/cluster-store.ts";
+import { obstaclesOf, type Replaces } from "../plan/survey.ts";
+import { type Cluster, keyFileOf } from "../run/cluster-store.ts";
 import { patchFileOf } from "../run/perform.ts";
 import { formatTable } from "../run/table.ts";
 import { withFields, withPlatforms } from "../topology/change.ts";
@@ -58,10 +58,13 @@ export async function prepareInstallation(
       .map(hostKeyOf),
   );
   const isNew = (instance: Instance) => !known.has(hostKeyOf(instance));
-  const account = options.account ?? (wanted.some(isNew) ? await context.account() : undefined);
+  const account = options.account ?? (wanted.some(isNew) ? await context.account(written) : undefined);
   const sudo = account?.user !== draft.meta.user;
   const hosts = await surveyHosts(context, draft, addedIn(written), (one) => (account && isNew(one) ? { account, sudo } : undefined));
-  for (const host of hosts) checkHost(context, host, takesOver);
+  // A key without metadata means that this cluster was deployed from here before, so units that match are its own.
+  const isRepeated = known.size === 0 && (await context.world.disk.stat(keyFileOf(draft))) !== null;
+  const replaces = isRepeated ? "own" : "none";
+  for (const host of hosts) checkHost(context, host, takesOver ? "all" : replaces);
 
   const patches = await keptPatches(context, draft, wanted);
   const patched = withFields(
@@ -88,9 +91,9 @@ export async function prepareInstallation(
   };
 }
 
-function checkHost({ output }: Context, host: SurveyedHost, takesOver: boolean): void {
+function checkHost({ output }: Context, host: SurveyedHost, replaces: Replaces): void {
   const { manageHost } = host.here[0];
-  const obstacles = obstaclesOf(host, host.here, takesOver);
+  const obstacles = obstaclesOf(host, host.here, replaces);
   if (obstacles.length > 0) throw operationErrors.hostConflict([manageHost, obstacles.join("; ")]);
   const adopted = host.occupied.filter((dir) => host.here.some(({ deployDir, dataDirs }) => dir === deployDir || dataDirs.includes(dir)));
   for (const dir of adopted)

@@ -1,4 +1,5 @@
 /** scale-in, prune and destroy. */
+import { hostErrors } from "../errors/host-errors.ts";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { dmApi } from "../members/dm-api.ts";
 import { pdApi, storeAt } from "../members/pd-api.ts";
@@ -11,7 +12,7 @@ import { readJournal } from "../run/journal.ts";
 import { storeAddressOf } from "../run/member-steps.ts";
 import { instancesOf } from "../topology/instances.ts";
 import { parseMeta } from "../topology/meta.ts";
-import { apiTimeoutMs, carryOut } from "./carry-out.ts";
+import { apiTimeoutMs, type CarryOptions, carryOut } from "./carry-out.ts";
 import type { Command, Context } from "./command.ts";
 import { transferTimeoutFlag } from "./flags.ts";
 import { findLeader, otherClusters, publicKeyOf } from "./gather.ts";
@@ -48,7 +49,7 @@ export const scaleInCommand: Command = {
     );
     const plan = planScaleIn(await removalOf(context, cluster), leaving, await loadRenderInputs(context.world, cluster, context));
     const next = `\nRegions are moving away. When \`display\` shows Tombstone, run \`tiup cluster prune ${name}\``;
-    await carryOut(context, cluster, plan, {
+    await remove(context, cluster, plan, {
       success: `Scaled cluster \`${name}\` in successfully${leaving.some(isStore) && !flags.bool("force") ? next : ""}`,
     });
   },
@@ -63,7 +64,7 @@ export const pruneCommand: Command = {
   run: async (context) => {
     const cluster = await context.cluster();
     const plan = await (context.kind === "dm" ? pruneMembers : pruneStores)(context, cluster);
-    await carryOut(context, cluster, plan, {
+    await remove(context, cluster, plan, {
       success: plan.length === 0 ? "Nothing to prune" : `Pruned cluster \`${cluster.name}\` successfully`,
     });
   },
@@ -96,7 +97,7 @@ export const destroyCommand: Command = {
       await removalOf(context, cluster),
       ({ id, host, role }) => nodes.includes(id) || nodes.includes(host) || roles.includes(role),
     );
-    await carryOut(context, cluster, plan, { success: `Destroyed cluster \`${cluster.name}\` successfully` });
+    await remove(context, cluster, plan, { success: `Destroyed cluster \`${cluster.name}\` successfully` });
   },
 };
 
@@ -145,4 +146,11 @@ async function pruneStores(context: Context, cluster: Cluster): Promise<Plan> {
 async function removalOf(context: Context, cluster: Cluster): Promise<Removal> {
   const others = (await otherClusters(context, cluster.name)).map(({ topology }) => topology);
   return { ...cluster, others, publicKey: await publicKeyOf(context, cluster), isForced: context.flags.bool("force") };
+}
+
+function remove(context: Context, cluster: Cluster, plan: Plan, options: CarryOptions): Promise<void> {
+  return carryOut(context, cluster, plan, options).catch((error: unknown) => {
+    if (!hostErrors.unreachable.is(error)) throw error;
+    throw error.with({ workaround: `${error.workaround} If the host is lost for good, repeat the command with --force.` });
+  });
 }

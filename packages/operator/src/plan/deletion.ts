@@ -1,6 +1,7 @@
 /** Which paths go when instances are removed from a host. */
 import { quote } from "../remote/quote.ts";
 import type { Instance } from "../topology/types.ts";
+import { isSystemDirectory } from "../topology/validate.ts";
 import { type ShellStep, shell } from "./plan.ts";
 import type { Systemd } from "./systemd.ts";
 
@@ -12,9 +13,8 @@ export interface Kept {
   readonly shared: readonly string[];
 }
 
-/** A topology may name one of these as an instance's directory, but it never owns it. */
-const systemDirectory =
-  /^\/(|bin|boot|dev|etc|home(\/[^/]+)?|lib|lib64|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr(\/[^/]+)?|var(\/(lib|log|tmp))?)$/;
+/** A meta.yaml may name one of these as an instance's directory, but the instance never owns it. */
+const isProtected = (path: string) => isSystemDirectory(path) || /^\/home\/[^/]+$/.test(path);
 
 export const rootsOf = ({ deployDir, dataDirs, logDir }: Instance): string[] => [deployDir, ...dataDirs, logDir];
 
@@ -22,7 +22,7 @@ const isWithin = (path: string, folder: string) => path === folder || path.start
 
 export function deleteFiles(systemd: Systemd, here: readonly Instance[], kept: Kept): ShellStep[] {
   const isForeign = (path: string) => kept.shared.includes(path) || kept.whole.some((folder) => isWithin(path, folder));
-  const isOwn = (path: string) => !isForeign(path) && !systemDirectory.test(path);
+  const isOwn = (path: string) => !isForeign(path) && !isProtected(path);
   const mayGo = (path: string) => isOwn(path) && ![...kept.whole, ...kept.shared].some((folder) => isWithin(folder, path));
   const words = here.flatMap(({ role, deployDir, dataDirs, logDir }) => {
     const data = dataDirs.filter(mayGo).map(quote);
@@ -38,7 +38,7 @@ export function deleteFiles(systemd: Systemd, here: readonly Instance[], kept: K
 
 export function deleteIfEmpty({ sudo }: Systemd, paths: readonly string[]): ShellStep[] {
   const words = [...new Set(paths)]
-    .filter((path) => !systemDirectory.test(path))
+    .filter((path) => !isProtected(path))
     .map(quote)
     .join(" ");
   return words === "" ? [] : [shell(`delete ${words} if empty`, `${sudo}rmdir ${words} 2>/dev/null || true`)];

@@ -25,8 +25,9 @@ export const programsIn = (bin: string, { role }: Instance): string => (isExport
 /** Of the existing directories, only empty ones change their owner. */
 export function makeDirectories({ sudo }: Systemd, paths: readonly string[]): ShellStep {
   const words = [...new Set(paths)].map(quote).join(" ");
+  const outermost = [...new Set(paths)].filter((path) => !paths.some((other) => path.startsWith(`${other}/`)));
   return shell(
-    `create ${words}`,
+    `create ${outermost.join(", ")}`,
     `own() { ${sudo}chown "$(id -u):$(id -g)" "$1"; }`,
     `make() { [ -d "$1/" ] || { make "\${1%/*}"; mkdir "$1" 2>/dev/null || { ${sudo}mkdir "$1"; own "$1"; }; }; }`,
     `for dir in ${words}; do`,

@@ -13,6 +13,8 @@ export interface HostFacts {
   readonly occupied: readonly string[];
   /** Instance ids. One that keeps crashing is not stopped. */
   readonly stopped: readonly string[];
+  /** The instances' units that exist, and those among them that run from another directory. */
+  readonly units: readonly string[];
   readonly foreignUnits: readonly string[];
 }
 
@@ -28,6 +30,7 @@ export function surveyScript(topology: Topology, here: readonly Instance[]): str
     "done",
     ...here.flatMap((one) => [
       `[[ $(${systemd.query} is-active ${quote(one.unit)}) =~ ^(activ|reloading) ]] || echo stopped ${quote(one.id)}`,
+      `[ ! -e ${unitFileOf(systemd, one)} ] || echo unit ${quote(one.unit)}`,
       `[ ! -e ${unitFileOf(systemd, one)} ] || ${ownsUnit(systemd, one)} || echo foreign ${quote(one.unit)}`,
     ]),
   ].join("\n");
@@ -43,17 +46,21 @@ export function parseSurvey(output: string): HostFacts {
     listening: values("port").map(Number),
     occupied: values("occupied"),
     stopped: values("stopped"),
+    units: values("unit"),
     foreignUnits: values("foreign"),
   };
 }
 
+/** Which existing units an installation may overwrite. */
+export type Replaces = "none" | "own" | "all";
+
 /** Why these instances cannot be installed on the host. */
-export function obstaclesOf(facts: HostFacts, here: readonly Instance[], takesOver: boolean): string[] {
+export function obstaclesOf(facts: HostFacts, here: readonly Instance[], replaces: Replaces): string[] {
   return [
     ...facts.missingPrograms.map((program) => `${program} is not installed`),
     ...here.flatMap(({ role, ports }) =>
       ports.filter((port) => facts.listening.includes(port)).map((port) => `port ${port} of ${role} is in use`),
     ),
-    ...(takesOver ? [] : facts.foreignUnits.map((unit) => `${unit} belongs to another deployment`)),
+    ...{ none: facts.units, own: facts.foreignUnits, all: [] }[replaces].map((unit) => `${unit} belongs to another deployment`),
   ];
 }

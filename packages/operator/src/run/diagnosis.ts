@@ -22,7 +22,7 @@ export function createDiagnosis(topology: Topology, hostOf: (target: Target) => 
       const needed = isMember(instance) ? instancesOf(topology).filter((other) => isCoordinator(other) && other.id !== instance.id) : [];
       const probes = needed.flatMap(({ role, host, port, ports }) =>
         (isCoordinator(instance) ? ports : [port]).map((each) => {
-          const problem = `  ${instance.host} cannot reach ${role} at ${addressOf(host, each)}`;
+          const problem = `  ${instance.host} cannot reach ${role} at ${addressOf(host, each)} (it is down, or a firewall blocks the port)`;
           return `timeout 2 bash -c ': <"$0"' ${quote(`/dev/tcp/${host}/${each}`)} || echo ${quote(problem)} &`;
         }),
       );

@@ -7,7 +7,7 @@ import { type PdApi, pdApi, storeAt } from "../members/pd-api.ts";
 import { apiAddressesOf, leaderCountOf, whyNotReady, whyNotResponding } from "../members/readiness.ts";
 import { describeStep } from "../plan/describe.ts";
 import type { Guard, MemberStep, RegistryStep } from "../plan/plan.ts";
-import { isCoordinator, majorityOf } from "../plan/roles.ts";
+import { isCoordinator, isStore, majorityOf } from "../plan/roles.ts";
 import { addressOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import type { Diagnosis } from "./diagnosis.ts";
@@ -29,6 +29,8 @@ export interface MemberOptions {
 type Check = () => Promise<string | null>;
 
 const exitCheckMs = 2000;
+/** Long enough for an election. A longer refusal is final, such as when too few stores would remain. */
+const storeRemovalMsMax = 10_000;
 
 export class MemberSteps {
   readonly #options: MemberOptions;
@@ -96,7 +98,7 @@ export class MemberSteps {
     const instance = this.#instance(step.id);
     const { role, name } = instance;
     const others = apiAddressesOf(this.#peersOf(instance), role);
-    return this.#insist(step, waitMs, report, async () => {
+    return this.#insist(step, isStore(instance) ? Math.min(waitMs, storeRemovalMsMax) : waitMs, report, async () => {
       if (role === "dm-master") await dmApi(http, others).removeMember("master", name);
       else if (role === "dm-worker") await this.#dm.removeMember("worker", name);
       else if (role === "pd") await pdApi(http, others).removeMember(name);

@@ -25,7 +25,7 @@ export async function runOperation(runner: Runner, disk: Disk, folder: string, j
     const undo = isCommitted(current) ? "" : ` or undo it with \`${course.commandFor("rollback")}\``;
     const advice = `The operation is unfinished. Complete it with \`${course.commandFor("resume")}\`${undo}.`;
     if (operationErrors.interrupted.is(error)) return error.with({ workaround: advice });
-    return asCoded(error).with({ workaround: `${asCoded(error).workaround}\n${advice} If a host is lost for good, add --force.` });
+    return asCoded(error).with({ workaround: `${asCoded(error).workaround}\n${advice} Add --force to skip what stays down.` });
   };
   try {
     await walk(course.direction);
