@@ -1,9 +1,9 @@
 /** The life of a DM cluster on test hosts. Each figure is the wall time of one `tiup dm` process, with its packages already cached. */
 import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
+import type { BenchCase, BenchContext, Benchmark, Contender } from "@skein/cli";
 import { type TestMirror, testMirror } from "@skein/cli/testing";
-import { checkoutFolder } from "@skein/servers";
+import { checkoutFolder, serverErrors } from "@skein/servers";
 import { openClusterStore } from "../packages/operator/src/run/cluster-store.ts";
 import { parseScaleOut } from "../packages/operator/src/topology/parse.ts";
 import { startTestHosts, type TestHosts } from "../tests/operator/hosts/test-hosts.ts";
@@ -29,7 +29,17 @@ export const benchmark: Benchmark = {
   describe: "Seconds for each tiup dm command on 9 instances on 3 systemd hosts, beside TiUP's recorded times; needs root.",
   async prepare(context) {
     await using opening = new AsyncDisposableStack();
-    const hosts = opening.use(await startTestHosts(4));
+    let hosts: TestHosts;
+    try {
+      hosts = opening.use(await startTestHosts(4));
+    } catch (error) {
+      if (!serverErrors.programMissing.is(error)) throw error;
+      return {
+        facts: {},
+        cases: [caseOf({ missing: error.detail, run: () => Promise.reject(error) })],
+        [Symbol.asyncDispose]: async () => {},
+      };
+    }
     context.say("building the mirror");
     const mirror = await testMirror();
     context.say("one unmeasured run fills the package cache");
@@ -42,19 +52,21 @@ export const benchmark: Benchmark = {
         "TiUP 1.16 with DM 7.5 on two shared cores, hosts on disk, s":
           "deploy 25, start 4.2, display 0.15, scale-out 14, scale-in 12, upgrade 34, reload 22, restart 56, stop 18, destroy 7",
       },
-      cases: [
-        {
-          name: "3 masters, 3 workers, 3 monitoring servers",
-          metrics: Object.keys(limits).map((name) => ({ name, unit: "s", better: "lower" })),
-          contenders: [{ name: "skein", isOurs: true, run }],
-          limits,
-          runsMax: 3,
-        },
-      ],
+      cases: [caseOf({ run })],
       [Symbol.asyncDispose]: () => opened.disposeAsync(),
     };
   },
 };
+
+function caseOf(ours: Pick<Contender, "run" | "missing">): BenchCase {
+  return {
+    name: "3 masters, 3 workers, 3 monitoring servers",
+    metrics: Object.keys(limits).map((name) => ({ name, unit: "s", better: "lower" })),
+    contenders: [{ name: "skein", isOurs: true, ...ours }],
+    limits,
+    runsMax: 3,
+  };
+}
 
 const servers = (addresses: readonly string[]) => addresses.map((host) => ({ host }));
 
