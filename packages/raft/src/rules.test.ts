@@ -482,3 +482,16 @@ describe("promises", () => {
     expect(settle(raft)).toEqual([]);
   });
 });
+
+test("a commit gets a message of its own only when nothing later is in flight", () => {
+  const leader = peer(1);
+  elect(leader, 2);
+  has(leader, 2, 1);
+  leader.propose(data);
+  leader.propose(data);
+  settle(leader);
+  has(leader, 2, 2);
+  expect([leader.committed, settle(leader)]).toEqual([2, []]);
+  has(leader, 2, 3);
+  expect(settle(leader)).toMatchObject([{ to: 2, kind: "append", entries: [], commit: 3 }]);
+});

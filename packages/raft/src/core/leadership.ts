@@ -195,11 +195,13 @@ export class Leadership {
   /** Appends, news of commits and heartbeats of one turn, one message a peer where possible. */
   flush(): void {
     if (this.#appendDue || this.#commitDue) {
+      // While later entries are in flight, the commit travels with the next append, commit or heartbeat. A membership change cannot
+      // wait: once it is applied, a removed peer receives nothing more.
+      const mustAnnounce = this.#commitDue && (this.#log.committed === this.#log.lastIndex || this.#pendingChangeIndex > this.#log.applied);
       for (const progress of this.progress.values()) {
         if (progress.peer === this.#id) continue;
         if (this.#appendDue) this.#sendAppend(progress, false);
-        // Followers apply as soon as they hear of the commit: with the next append, or at once when there is none.
-        if (this.#commitDue && progress.sentCommit < this.#log.committed) this.#sendAppend(progress, true);
+        if (mustAnnounce && progress.sentCommit < this.#log.committed) this.#sendAppend(progress, true);
       }
     }
     if (this.#roundDue) {

@@ -14,15 +14,16 @@ export function contextOf(
   nowMs: () => number,
 ): CommandContext {
   const limitMs = context?.max_execution_duration_ms ?? 0;
+  // Every request passes here, and an object literal without spreads is several times cheaper.
   return {
-    ...(limitMs > 0 ? { deadlineMs: nowMs() + limitMs } : {}),
+    deadlineMs: limitMs > 0 ? nowMs() + limitMs : undefined,
     regionId: context?.region_id ?? 0,
     confVer: context?.region_epoch?.conf_ver ?? 0,
     version: context?.region_epoch?.version ?? 0,
     peerId: context?.peer?.id ?? 0,
     storeId: context?.peer?.store_id ?? 0,
-    ...(serves.reads === undefined ? {} : { reads: serves.reads }),
-    ...(serves.isLarge === true ? { isLarge: true } : {}),
+    reads: serves.reads,
+    isLarge: serves.isLarge === true,
     replicaRead: serves.byReplica && context?.replica_read === true,
   };
 }

@@ -28,7 +28,7 @@ export interface Acting {
 
 /** When the caller stops waiting: a command that has not begun by then is not worth its work. By the monotonic clock. */
 export interface CommandContext extends RegionContext {
-  readonly deadlineMs?: number;
+  readonly deadlineMs?: number | undefined;
 }
 
 export interface SchedulerOptions {

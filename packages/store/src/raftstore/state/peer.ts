@@ -288,7 +288,7 @@ export class Peer {
 
   mayLeaseRead(nowMs: number, leaseMs: number): boolean {
     if (!this.isLeader || !this.hasAppliedOwnTerm || !this.raft.mayLease || this.applied < this.leaseBlockedTo) return false;
-    const confirmed = this.raft.confirmedRound;
+    const confirmed = this.rounds.length === 0 ? 0 : this.raft.confirmedRound;
     let done = 0;
     while (done < this.rounds.length && (this.rounds[done] as { round: number }).round <= confirmed) {
       this.leaseFromMs = (this.rounds[done] as { ms: number }).ms;
