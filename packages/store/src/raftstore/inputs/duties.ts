@@ -56,8 +56,8 @@ export class Duties {
     const { runtime, turn, sleep, rollCall, writes, reads, merging, logGc, regionChecks } = this.#uses;
     const { tick, options } = runtime;
     peer.raft.tick();
-    // A paused store keeps even replicas that were removed: they are part of the frozen DR copy.
-    if (peer.raft.leader !== 0 || !peer.isInitialized || this.#uses.centres.isPaused(runtime.storeId)) peer.leaderlessTicks = 0;
+    // Even replicas that were removed are part of a frozen DR copy.
+    if (peer.raft.leader !== 0 || !peer.isInitialized || this.#uses.centres.isFrozen(runtime.storeId)) peer.leaderlessTicks = 0;
     else if (++peer.leaderlessTicks % options.staleCheckTicks === 0) runtime.background(askWhatBecame(this.#uses, peer));
     reads.tick(peer);
     rollCall.tick(peer);

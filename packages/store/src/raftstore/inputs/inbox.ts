@@ -8,6 +8,7 @@ import type { Lifecycle } from "../data/lifecycle.ts";
 import type { ReplicaReads } from "../data/replica-reads.ts";
 import type { Orders } from "../orders/orders.ts";
 import type { SnapshotSender } from "../snapshots/snapshot-sender.ts";
+import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import { regionStateIn } from "../state/records.ts";
 import type { Replicas } from "../state/replicas.ts";
@@ -22,6 +23,7 @@ import { isPending, type Reports } from "./reports.ts";
 interface Uses {
   readonly runtime: Runtime;
   readonly replicas: Replicas;
+  readonly centres: Centres;
   readonly outbox: Outbox;
   readonly turn: Turn;
   readonly sleep: Sleep;
@@ -42,10 +44,11 @@ export class Inbox {
   }
 
   deliver(envelope: Envelope): void {
-    const { runtime, replicas, outbox, turn, sleep, rollCall, lifecycle, liveness } = this.#uses;
+    const { runtime, replicas, outbox, turn, sleep, rollCall, lifecycle, liveness, centres } = this.#uses;
     const { content, regionId, from, to, epoch } = envelope;
     if (runtime.isClosed || to.storeId !== runtime.storeId || runtime.removedStores.has(from.storeId)) return;
     replicas.silentStores.delete(from.storeId);
+    centres.heard(from.storeId);
     liveness.heard(envelope);
     if (content.kind === "alive") return;
     const peer = replicas.peers.get(regionId) ?? this.#create(envelope);

@@ -3,12 +3,14 @@ import { compareBytes } from "@skein/base";
 import { peerById, type Region, sameEpoch } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
 import type { PdLink } from "../pd-link.ts";
+import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Runtime } from "../state/runtime.ts";
 
 interface Uses {
   readonly runtime: Runtime;
   readonly pd: PdLink;
+  readonly centres: Centres;
   readonly lifecycle: Lifecycle;
 }
 
@@ -19,7 +21,7 @@ const ownersMax = 256;
  * A region that it does not know, and whose keys all have newer owners, was merged: then this replica makes room for others. It stays
  * until one comes, for a neighbour on this store may still need its log to take it in.
  */
-export async function askWhatBecame({ runtime, pd, lifecycle }: Uses, peer: Peer): Promise<void> {
+export async function askWhatBecame({ runtime, pd, lifecycle, centres }: Uses, peer: Peer): Promise<void> {
   const { region } = peer;
   let known: Region | null;
   let owner: Region | null = null;
@@ -31,6 +33,8 @@ export async function askWhatBecame({ runtime, pd, lifecycle }: Uses, peer: Peer
     return;
   }
   if (peer.isDestroyed || !sameEpoch(region, peer.region)) return;
+  // After an outage, this answer may arrive before the order that freezes the store.
+  if (centres.mayBePaused(runtime.world.clock)) return;
   if (known !== null && known.confVer > region.confVer && peerById(known, peer.id) === undefined) await lifecycle.destroy(peer);
   if (owner !== null) peer.mergedInto = owner.id;
 }

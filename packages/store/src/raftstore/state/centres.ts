@@ -16,6 +16,8 @@ export class Centres {
   #paused = new Set<number>();
   #isSelfPaused = false;
   #leaseEndMs = 0;
+  /** The last order under which a message came from the primary centre. */
+  #primaryHeardUnder = 0;
   /** Leaders that found both centres up to date under this order, with their term and region at the time. */
   #confirmed = new WeakMap<Peer, { readonly term: number; readonly region: Region }>();
 
@@ -47,6 +49,16 @@ export class Centres {
   /** The other stores may have paused this one, and may commit without it by now. */
   mayBePaused(clock: Clock): boolean {
     return this.#order.phase !== "majority" && (this.#isSelfPaused || clock.monotonicMs() >= this.#leaseEndMs);
+  }
+
+  heard(storeId: number): void {
+    if (this.#groups.get(storeId) === primaryGroup) this.#primaryHeardUnder = this.#order.state_id;
+  }
+
+  /** The DR copy stays as it is until catching up really begins: the primary centre may have been lost just before it was ordered. */
+  isFrozen(ownStoreId: number): boolean {
+    const { phase, state_id } = this.#order;
+    return this.#isSelfPaused || (phase === "catch_up" && this.isDr(ownStoreId) && this.#primaryHeardUnder !== state_id);
   }
 
   isDr(storeId: number): boolean {
