@@ -7,6 +7,8 @@ unfinished=$cache/apt-unfinished
 npm_version=11.19.1
 npm_sum=cedb312b1b7f92421a02cfb68b4194e88f8346651dacd6acc5364a25ef5309d4a32b19616a1ff8aff865e7280c0fa5c0835a99f5cd93368991e2a80ec9da75d2
 own_npm=$cache/npm-$npm_version
+# Whether npm should "include" or "omit" the compiler, linters and test runner.
+dev_tools=include
 
 has() {
   if [ -e "$unfinished" ] && is_among "$1" "$(cat "$unfinished")"; then
@@ -148,13 +150,13 @@ unlock() { exec 9<&-; }
 
 # Compares the lockfile with npm's record of what it installed. Optional packages may be for other platforms.
 has_libraries() (
-  cd "$root" && "$node" -e '
+  cd "$root" && DEV_TOOLS=$dev_tools "$node" -e '
     const { existsSync, readFileSync } = require("node:fs");
     const packages = (path) => JSON.parse(readFileSync(path, "utf8")).packages;
     const have = packages("node_modules/.package-lock.json");
     const want = Object.entries(packages("package-lock.json"));
-    const missing = want.filter(([path, { version, optional, link, resolved }]) => {
-      if (!path.startsWith("node_modules/")) return false;
+    const missing = want.filter(([path, { version, dev, optional, link, resolved }]) => {
+      if (!path.startsWith("node_modules/") || (dev && process.env.DEV_TOOLS === "omit")) return false;
       if (link) return existsSync(resolved) && !existsSync(path);
       return have[path] === undefined ? !optional : have[path].version !== version;
     });
@@ -165,7 +167,7 @@ has_libraries() (
 # Not `npm ci`, which rejects a lockfile that lacks packages of other platforms. The versions are the lockfile's either way.
 install_libraries() {
   say "installing the libraries into node_modules/"
-  PATH=${node%/*}:$PATH run_npm "the libraries" install --prefix "$root" --include=dev --ignore-scripts
+  PATH=${node%/*}:$PATH run_npm "the libraries" install --prefix "$root" "--$dev_tools=dev" --ignore-scripts
 }
 
 # Installs as many as it can; the caller checks what is still missing.

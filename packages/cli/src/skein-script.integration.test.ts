@@ -43,7 +43,7 @@ const fakes = {
   while [ "$1" != pack ] && [ "$1" != install ]; do shift; done
   case $1 in
     pack) cp "$M/package.tgz" "$3/$(echo "$6" | tr @ -).tgz"; echo node ;;
-    install) [ ! -p "$M/meeting" ] || cat "$M/meeting"; mkdir -p "$3/node_modules"; echo libraries ;;
+    install) [ ! -p "$M/meeting" ] || cat "$M/meeting"; mkdir -p "$3/node_modules"; echo "$4" >"$M/dev"; echo libraries ;;
   esac >>"$M/installed"`,
   node: `case $1:$3 in
     --version:) echo v24.21.0 ;;
@@ -202,6 +202,14 @@ test("Debian's packages and the libraries are installed at the same time", async
   // apt-get and npm each block on this pipe until the other has opened it.
   await processes.run("mkfifo", [join(machine, "meeting")]);
   expect(await skein("demo")).toMatchObject({ code: 0, stdout: "ran demo\n" });
+});
+
+test.each([
+  ["demo", "--omit=dev"],
+  ["setup", "--include=dev"],
+])("a first %s installs the libraries with %s", async (line, flag) => {
+  await skein(line);
+  expect(await readFile(join(machine, "dev"), "utf8")).toBe(`${flag}\n`);
 });
 
 test("without npm, downloads come from the registry that npm would use", async () => {
