@@ -112,7 +112,7 @@ describe("check", () => {
   test("passes empty hosts and leaves no listener", async () => {
     const { code, rows, failures } = await check("-u root --enable-disk");
     expect([code, failures]).toEqual([0, []]);
-    expect(rows).toContain(`${first} connectivity Pass reaches all 3 ports it needs`);
+    expect(rows).toContain(`${first} connectivity Pass reaches every port it needs (3)`);
     expect(await hosts.on(second, "ss -ltn")).not.toContain(":92");
   });
 

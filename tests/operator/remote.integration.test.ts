@@ -53,6 +53,19 @@ describe.each(["builtin", "system", "none"] as const)("%s", (client) => {
     expect(await readdir(join(folder, "back"))).toEqual(["received"]);
   });
 
+  test("a script can be made to end with its caller", async () => {
+    const host = open(client);
+    expect(await host.run("cat; wait; exit 3", { endsWithCaller: true })).toEqual({ code: 3, stdout: "", stderr: "" });
+    const lock = quote(join(hosts.folder, `${client}.lock`));
+    const caller = new AbortController();
+    const options = { endsWithCaller: true, signal: caller.signal, timeoutMs: 600_000 };
+    const running = host.run(`mkdir -p ${lock}; flock ${lock} sleep 600`, options);
+    await vi.waitFor(() => mustRun(host, `[ -d ${lock} ] && ! flock -n ${lock} true`), 60_000);
+    caller.abort(new Error("Ctrl-C"));
+    await expect(running).rejects.toThrow("Ctrl-C");
+    await mustRun(host, `flock -w 60 ${lock} true`);
+  });
+
   test("stays usable after a timeout", async () => {
     const host = open(client);
     await host.run("true");
@@ -113,6 +126,16 @@ describe.each(["builtin", "system"] as const)("%s over SSH", (client) => {
     await hosts.world.processes.run("ssh-keygen", ["-R", address, "-f", file]);
     await logIn(client);
   });
+});
+
+test("a recorded key of a less preferred type is not taken for a change", async () => {
+  const file = join(hosts.folder, "known by ecdsa");
+  const key = await hosts.on(
+    address,
+    `cd /etc/ssh; ssh-keygen -q -t ecdsa -N '' -f second; echo HostKey $PWD/second >>sshd_config; systemctl restart ssh; cat second.pub`,
+  );
+  await writeFile(file, `${address} ${key}`);
+  expect(await mustRun(open("builtin", {}, file), "echo in")).toBe("in\n");
 });
 
 test("the host ends scripts that timed out", async () => {

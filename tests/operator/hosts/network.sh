@@ -1,6 +1,7 @@
 #!/bin/sh
 # network.sh IMAGE FOLDER GROUP: process 1 of a set of hosts. Boots the host whose number it reads from standard input.
 set -eu
+umask 022
 image=$1 folder=$2 group=$3
 mount -t tmpfs tmpfs /run
 mkdir /run/image /run/group

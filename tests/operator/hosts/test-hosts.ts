@@ -1,7 +1,7 @@
 /** Real hosts for tests: Debian with systemd and sshd, in containers on a network that has no way out. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { causeText, nodeWorld } from "@skein/base";
@@ -106,6 +106,7 @@ async function supervise(cleanup: AsyncDisposableStack) {
     serverErrors.programMissing([`support for test hosts (${reason.trim().replaceAll(/[,\n]/g, ";")})`]);
   if (process.getuid?.() !== 0) throw unsupported("containers need root");
   if ((await disk.stat(image)) === null) throw serverErrors.programMissing(["the image of the test hosts"]);
+  if ((await stat(image)).uid !== 0) throw unsupported(`${image} does not belong to root; remove it and repeat the setup`);
   // Detached, so that it can clean up after a signal to the tests' whole process group.
   const child = spawn("sh", [join(import.meta.dirname, "supervise.sh"), image], { detached: true });
   const closed = once(child, "close");

@@ -46,7 +46,7 @@ async function exec(context: Context): Promise<void> {
   const results = await mapConcurrently(context, jobs, async ({ at, command }): Promise<Result> => {
     const outcome = await context
       .host(cluster, at)
-      .run(command, { sudo, signal })
+      .run(command, { sudo, signal, endsWithCaller: true })
       .catch((error: unknown) => ({ code: null, stdout: "", stderr: "", error: reasonOf(error) }));
     return { host: at.manageHost, command, ...outcome };
   });

@@ -1,5 +1,5 @@
 import { isCodedError, unlessAborted, type World } from "@skein/base";
-import type { Client, ConnectConfig } from "ssh2";
+import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from "ssh2";
 import { hostErrors } from "../errors/host-errors.ts";
 import { type Connection, type Login, labelOf, type RemoteProcess } from "./connection.ts";
 import { type Credential, readKey } from "./credentials.ts";
@@ -18,6 +18,7 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
   const { default: ssh2 } = await import("ssh2");
   const { host, port, credential } = login;
   const authentication = await authenticationOf(world, credential);
+  const serverHostKey = hostKeyAlgorithms(await options.knownHosts.typesOf(login));
   const socket = await world.network.connect({ host, port, timeoutMs: options.connectTimeoutMs, signal }).catch((error: unknown) => {
     throw hostErrors.unreachable([labelOf(login)], error);
   });
@@ -38,6 +39,7 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
     client.connect({
       ...authentication,
       sock: socket,
+      algorithms: { serverHostKey },
       username: login.user,
       readyTimeout: Math.max(loginMsMax, options.connectTimeoutMs),
       keepaliveInterval: 5000,
@@ -64,6 +66,11 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
       return closed;
     },
   };
+}
+
+function hostKeyAlgorithms(preferredTypes: readonly string[]): ServerHostKeyAlgorithm[] {
+  const all = ["ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521", "rsa-sha2-512", "rsa-sha2-256"] as const;
+  return [...new Set([...all.filter((name) => preferredTypes.includes(name.replace(/^rsa-.*/, "ssh-rsa"))), ...all])];
 }
 
 async function authenticationOf(world: World, credential: Credential): Promise<ConnectConfig> {

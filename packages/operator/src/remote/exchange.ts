@@ -5,6 +5,7 @@ import { startMark } from "./script-frame.ts";
 
 export interface Streams {
   readonly input?: AsyncIterable<Uint8Array>;
+  readonly keepsInputOpen?: boolean;
   /** Receives standard output, which is then not part of the outcome. */
   readonly output?: (parts: AsyncIterable<Buffer>) => Promise<void>;
 }
@@ -18,7 +19,7 @@ export interface Outcome {
 
 const outputBytesMax = 16 * 1024 * 1024;
 
-export async function exchange(remote: RemoteProcess, script: string, { input, output }: Streams): Promise<Outcome> {
+export async function exchange(remote: RemoteProcess, script: string, streams: Streams): Promise<Outcome> {
   let started = false;
   async function* afterMark(): AsyncIterable<Buffer> {
     let head = Buffer.alloc(0);
@@ -33,9 +34,9 @@ export async function exchange(remote: RemoteProcess, script: string, { input, o
       if (started) yield head.subarray(at + startMark.length);
     }
   }
-  const ended = Promise.all([(output ?? textOf)(afterMark()), textOf(partsOf(remote.stderr)), remote.exitCode]);
+  const ended = Promise.all([(streams.output ?? textOf)(afterMark()), textOf(partsOf(remote.stderr)), remote.exitCode]);
   // A script may exit without reading its input, so only a failure to produce the input is waited for.
-  const [stdout, stderr, code] = await Promise.race([ended, feed(remote.stdin, script, input).then(() => ended)]);
+  const [stdout, stderr, code] = await Promise.race([ended, feed(remote.stdin, script, streams).then(() => ended)]);
   return { started, code, stdout: stdout ?? "", stderr };
 }
 
@@ -43,11 +44,11 @@ function partsOf(stream: Readable): AsyncIterable<Buffer> {
   return stream.iterator({ destroyOnReturn: false });
 }
 
-async function feed(stdin: Writable, script: string, input: Streams["input"]): Promise<void> {
+async function feed(stdin: Writable, script: string, { input, keepsInputOpen }: Streams): Promise<void> {
   stdin.on("error", () => {}); // the exit code says why the script stopped reading
   stdin.write(script);
   for await (const part of input ?? []) if (await new Promise((written) => stdin.write(part, written))) return;
-  stdin.end();
+  if (!keepsInputOpen) stdin.end();
 }
 
 async function textOf(parts: AsyncIterable<Buffer>): Promise<string> {

@@ -17,6 +17,8 @@ export interface RunOptions {
   /** For a script, its total time. For a transfer, the longest time without progress. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** The script is terminated when the caller aborts or dies. By default it may finish, within its time limit. */
+  readonly endsWithCaller?: boolean;
 }
 
 export interface TransferOptions extends RunOptions {

@@ -29,8 +29,15 @@ export function frameScript(script: string, { sudo, password, limitS }: FrameOpt
   const outer = frame(`if sudo -k -n true 2>/dev/null; then exec sudo -n -H ${command}; fi
 password=${quote(password.reveal())}
 printf '%s\\n' "$password" | sudo -k -S -p '' true || exit
-{ printf '%s\\n' "$password"; cat; } | sudo -k -S -p '' -H ${command}`);
+exec sudo -k -S -p '' -H ${command} < <(printf '%s\\n' "$password"; exec cat 2>/dev/null)`);
   return { command: outer.command, input: outer.input + inner.input };
+}
+
+/** Needs a time limit, because `timeout` creates the process group that is signalled. */
+export function untilInputCloses(script: string): string {
+  return `{ read -r; kill -- -$PPID; } <&0 &>/dev/null & disown
+(eval ${quote(script)}) </dev/null
+code=$?; kill -KILL $!; exit $code`;
 }
 
 function frame(script: string): Frame {

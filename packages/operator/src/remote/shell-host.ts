@@ -4,7 +4,7 @@ import { hostErrors } from "../errors/host-errors.ts";
 import { type Connection, type Login, labelOf } from "./connection.ts";
 import { exchange, type Streams } from "./exchange.ts";
 import type { Host, RunOptions, RunResult, TransferOptions } from "./host.ts";
-import { frameScript } from "./script-frame.ts";
+import { frameScript, untilInputCloses } from "./script-frame.ts";
 import { receiveFile, sendFile } from "./transfer.ts";
 
 /** sshd allows ten sessions per connection by default, and frees one only some time after it has ended. */
@@ -33,7 +33,12 @@ export class ShellHost implements Host, AsyncDisposable {
     using deadline = this.#deadline(options);
     // The host's limit is the later one, so that a timeout is reported as such and not as an exit code.
     const limitS = Math.ceil((options.timeoutMs ?? this.#timeoutMs) / 1000) + 1;
-    return await this.#execute(script, { sudo: options.sudo, limitS }, deadline.signal);
+    const { sudo, endsWithCaller = false } = options;
+    return await this.#execute(
+      endsWithCaller ? untilInputCloses(script) : script,
+      { sudo, limitS, keepsInputOpen: endsWithCaller },
+      deadline.signal,
+    );
   }
 
   upload(localPath: string, remotePath: string, options: TransferOptions = {}): Promise<void> {

@@ -61,7 +61,7 @@ export function judgeRoutes(routes: readonly Route[], answers: readonly string[]
     if (answer === "open") return [];
     return fail("connectivity", `cannot reach ${target}: ${/refused/i.test(answer) ? "rejected by a firewall, or not listening" : answer}`);
   });
-  return problems.length > 0 || routes.length === 0 ? problems : [pass("connectivity", `reaches all ${routes.length} ports it needs`)];
+  return problems.length > 0 || routes.length === 0 ? problems : [pass("connectivity", `reaches every port it needs (${routes.length})`)];
 }
 
 /**
