@@ -3,7 +3,17 @@ import { readSources } from "./files.ts";
 import { importsOf } from "./source-text.ts";
 
 /** Run as programs, read by the compiler or added to a bundle, never imported. */
-const tools = ["@biomejs/biome", "@types/node", "@types/node-forge", "@types/semver", "core-js", "oxlint", "oxlint-tsgolint", "typescript"];
+const tools = [
+  "@biomejs/biome",
+  "@types/node",
+  "@types/node-forge",
+  "@types/semver",
+  "@types/ssh2",
+  "core-js",
+  "oxlint",
+  "oxlint-tsgolint",
+  "typescript",
+];
 
 const imports = [...readSources(/\.ts$/)].flatMap(([path, text]) =>
   importsOf(text)
