@@ -29,7 +29,7 @@ async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: Sim
 }
 
 test.each(seeds({ fixed: 4, fresh: 8 }))("D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i", async (seed) => {
-  await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+  const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
   await storm(centres);
   await centres.repair();
   await centres.until("sync");
@@ -39,19 +39,15 @@ test.each(seeds({ fixed: 4, fresh: 8 }))("D1, D2, D3: the state is true througho
 });
 
 test.each(seeds({ fixed: 4, fresh: 8 }))("the west recovers what the state promised when the east is lost, seed %i", async (seed) => {
-  await using centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
-  const { cluster, driver, chains, machinesIn } = centres;
+  const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+  const { cluster, chains, machinesIn } = centres;
   await storm(centres);
   const { state, acid_consistent } = await centres.status();
   void chains.stop();
   // The west loses power too, so only what it made durable counts.
   for (const machine of cluster.machines) if (machine.store !== null) cluster.crash(machine);
   await centres.repair(machinesIn("west"));
-  await cluster.sim.pass(21_000);
-  const recovery = "admin/unsafe/remove-failed-stores";
-  await cluster.sim.complete(driver.http(recovery, { stores: machinesIn("east").map(({ storeId }) => storeId) }));
-  while ((await driver.http<{ state: string }>(`${recovery}/status`)).state === "running") await cluster.sim.pass(200);
-  expect(await driver.http(`${recovery}/status`), cluster.describe()).toMatchObject({ state: "finished" });
+  await centres.recover(machinesIn("east").map(({ storeId }) => storeId));
   await cluster.until("the west leads all regions", () => cluster.cover() !== null);
   const leaders = cluster.cover() ?? [];
   const has = (key: string) =>
@@ -62,10 +58,10 @@ test.each(seeds({ fixed: 4, fresh: 8 }))("the west recovers what the state promi
 });
 
 async function loseOneWestStore(options: CentresOptions): Promise<void> {
-  await using centres = await startCentres(options);
+  const centres = await startCentres(options);
   const { cluster, driver, machinesIn, pass, until } = centres;
   const [lost, kept] = machinesIn("west") as [Machine, Machine];
-  await cluster.sim.complete(driver.pd.config.update({ "replica-schedule-limit": 0, "region-schedule-limit": 0 }));
+  await centres.configure({ "replica-schedule-limit": 0, "region-schedule-limit": 0 });
   // Without learners, each west store has some of the regions.
   for (const [at, { store, peer }] of (cluster.cover() ?? []).entries()) {
     const [stays, goes] = (at === 0 ? [lost, kept] : [kept, lost]).map(({ storeId }) =>
@@ -92,7 +88,7 @@ test("D3: async freezes the whole DR centre, and the checks notice when stores i
 });
 
 test("D3: a store that missed the end of async cannot commit without the DR centre", async () => {
-  await using centres = await startCentres({ seed: 2 });
+  const centres = await startCentres({ seed: 2 });
   const { driver, machinesIn, cutLink, pass, until, repair, status } = centres;
   const [, outdated] = machinesIn("east") as [Machine, Machine];
   cutLink();
@@ -109,10 +105,10 @@ test("D3: a store that missed the end of async cannot commit without the DR cent
 });
 
 test("D4: a west leader that is paused without knowing it adds no write to the frozen copy", async () => {
-  await using centres = await startCentres({ seed: 1 });
+  const centres = await startCentres({ seed: 1 });
   const { cluster, driver, chains, machinesIn, pass, until } = centres;
   const west = machinesIn("west");
-  await cluster.sim.complete(driver.pd.config.update({ "leader-schedule-limit": 0 }));
+  await centres.configure({ "leader-schedule-limit": 0 });
   const isWest = ({ storeId }: { readonly storeId: number }) => west.some((machine) => machine.storeId === storeId);
   const [first] = cluster.cover() ?? [];
   first?.store.transferLeader(first.peer.regionId, first.peer.region.peers.find((each) => each.role === "voter" && isWest(each))?.id ?? 0);
@@ -130,7 +126,7 @@ test("D4: a west leader that is paused without knowing it adds no write to the f
 });
 
 test("D1, D3: the DR voter can be removed neither in sync nor in async", async () => {
-  await using centres = await startCentres({ seed: 1 });
+  const centres = await startCentres({ seed: 1 });
   const west = centres.machinesIn("west").map(({ storeId }) => storeId);
   const [first] = centres.cluster.cover() ?? [];
   const voters = first?.peer.region.peers.filter(({ storeId, role }) => role === "voter" && west.includes(storeId)) ?? [];
@@ -144,7 +140,7 @@ test("D1, D3: the DR voter can be removed neither in sync nor in async", async (
 });
 
 test("the recovery point counts what the west lacks, across log compaction and changes of leader", async () => {
-  await using centres = await startCentres({ seed: 3 });
+  const centres = await startCentres({ seed: 3 });
   const { cluster, chains, machinesIn, cutLink, pass, until, repair, status } = centres;
   cutLink();
   expect(await until("async")).toBeLessThan(timeoutMs + 1000);
@@ -164,7 +160,7 @@ test("the recovery point counts what the west lacks, across log compaction and c
 });
 
 test("writes resume when only the link between the stores is cut", async () => {
-  await using centres = await startCentres({ seed: 1 });
+  const centres = await startCentres({ seed: 1 });
   centres.cutLink({ reachesPd: true });
   await centres.until("sync_recover");
   const before = centres.chains.acknowledged;
@@ -174,9 +170,9 @@ test("writes resume when only the link between the stores is cut", async () => {
 });
 
 test("a restart of the placement driver does not restart wait-store-timeout", async () => {
-  await using centres = await startCentres({ seed: 1 });
+  const centres = await startCentres({ seed: 1 });
   const { cluster, driver, cutLink, pass, until } = centres;
-  await cluster.sim.complete(driver.pd.config.update({ "replication-mode.dr-auto-sync.wait-store-timeout": "20s" }));
+  await centres.configure({ "replication-mode.dr-auto-sync.wait-store-timeout": "20s" });
   cutLink();
   await pass(15_000);
   await cluster.sim.complete(driver.start());
@@ -184,9 +180,9 @@ test("a restart of the placement driver does not restart wait-store-timeout", as
 });
 
 test("D2: sleeping regions confirm a state without waking", async () => {
-  await using centres = await startCentres({ seed: 1 });
-  const { cluster, driver, chains, pass, until } = centres;
-  const setMode = (mode: string) => cluster.sim.complete(driver.pd.config.update({ "replication-mode.replication-mode": mode }));
+  const centres = await startCentres({ seed: 1 });
+  const { cluster, chains, pass, until } = centres;
+  const setMode = (mode: string) => centres.configure({ "replication-mode.replication-mode": mode });
   const isAsleep = () => cluster.up.every(({ store }) => store.awakeCount === 0);
   await cluster.sim.complete(chains.stop());
   await setMode("majority");

@@ -1,25 +1,18 @@
 /** Two data centres under one seed: real stores, the real placement driver, writers, and the checks of what each centre holds. */
-import { openMetastore } from "@skein/metastore";
 import type { DrStatus } from "@skein/placement";
-import type { dr } from "@skein/placement/wire";
-import { storeMeta } from "../../../packages/placement/src/core/testing/views.ts";
 import { decodeCommand } from "../../../packages/store/src/raftstore/core/codec.ts";
-import { createPdLink } from "../../../packages/store/src/raftstore/pd-link.ts";
-import { type Machine, rowOf, StoreCluster } from "../../../packages/store/src/raftstore/testing/cluster.ts";
+import { type Machine, rowOf, type StoreCluster } from "../../../packages/store/src/raftstore/testing/cluster.ts";
 import { RegionError } from "../../../packages/store/src/region-kv.ts";
 import { Chains } from "./chains.ts";
-import { SimulatedPd } from "./simulated-pd.ts";
+import { type SimulatedOptions, startSimulated } from "./simulated-cluster.ts";
 
 export type Zone = "east" | "west";
 export const timeoutMs = 3000;
 export const valueBytes = 100;
 
-export interface CentresOptions {
-  readonly seed: number;
+export interface CentresOptions extends Pick<SimulatedOptions, "seed" | "mutate"> {
   /** Three voters in the east and two in the west, instead of two, one and a learner. */
   readonly isLarge?: boolean;
-  /** Changes what stores are ordered, to show that the checks notice. */
-  readonly mutate?: (order: dr.Order) => dr.Order;
 }
 
 const toml = `
@@ -36,30 +29,21 @@ wait-store-timeout = "${timeoutMs}ms"`;
 export type SimulatedCentres = Awaited<ReturnType<typeof startCentres>>;
 
 /** Resolves in `sync`, with three regions and running writers. */
-export async function startCentres({ seed, isLarge = false, mutate = (order) => order }: CentresOptions) {
+export async function startCentres({ isLarge = false, ...options }: CentresOptions) {
   const perZone = isLarge ? 3 : 2;
-  const zoneOf = (machine: Machine): Zone => (cluster.machines.indexOf(machine) < perZone ? "east" : "west");
-  const machinesIn = (zone: Zone) => cluster.machines.filter((machine) => zoneOf(machine) === zone);
-  const metaOf = (machine: Machine, id: number) => storeMeta(id, { labels: [{ key: "zone", value: zoneOf(machine) }] });
-  const cluster: StoreCluster = new StoreCluster({
-    seed,
+  const zoneAt = (position: number): Zone => (position < perZone ? "east" : "west");
+  const simulated = await startSimulated({
+    ...options,
     stores: 2 * perZone,
     options: { logGcCountMax: 40, snapshotChunkBytes: 8192 },
     store: { cacheBytes: 1 << 20 },
-    link: (machine, world) => {
-      const space = async () => ({ capacity: 2 ** 40, available: 2 ** 39, usedSize: 2 ** 20 });
-      const link = createPdLink(driver.client(machine, world), { store: (id) => metaOf(machine, id), space });
-      return { ...link, exchangeReplication: async (report) => mutate(await link.exchangeReplication(report)) };
-    },
+    pdConfig: toml,
+    labelsOf: (position) => [{ key: "zone", value: zoneAt(position) }],
   });
+  const { cluster, driver, disturb } = simulated;
   const { sim } = cluster;
-  const metastore = await openMetastore(sim.world("metastore"), { kind: "embedded", path: ":memory:" });
-  const driver = new SimulatedPd(sim, metastore, toml);
-  await sim.complete(driver.start());
-  for (const machine of cluster.machines) {
-    await cluster.boot(machine);
-    await sim.complete(driver.register(metaOf(machine, machine.storeId)));
-  }
+  const { seed } = options;
+  const machinesIn = (zone: Zone) => cluster.machines.filter((_, position) => zoneAt(position) === zone);
   const rules = [rule("east", "voter", perZone), rule("west", "voter", perZone - 1), ...(isLarge ? [] : [rule("west", "learner", 1)])];
   await sim.complete(driver.http("config/placement-rule", [{ group_id: "pd", rules }]));
   const chains = new Chains(3, (key) => put(cluster, key));
@@ -83,10 +67,7 @@ export async function startCentres({ seed, isLarge = false, mutate = (order) => 
     for (let left = ms; left > 0; left -= 100) {
       await sim.pass(100);
       await check();
-      // A peer that is added needs an id from the real placement driver.
-      const peerId = await sim.complete(driver.pd.ids.alloc());
-      cluster.pd.nextId = () => peerId;
-      cluster.disturb(changes);
+      await disturb(changes);
     }
   };
   /** Returns how long it took. */
@@ -118,8 +99,7 @@ export async function startCentres({ seed, isLarge = false, mutate = (order) => 
     await pass(500);
   }
   return {
-    cluster,
-    driver,
+    ...simulated,
     chains,
     machinesIn,
     status,
@@ -128,7 +108,6 @@ export async function startCentres({ seed, isLarge = false, mutate = (order) => 
     cutLink,
     put: (key: string) => put(cluster, key),
     repair,
-    [Symbol.asyncDispose]: () => metastore[Symbol.asyncDispose](),
   };
 }
 

@@ -10,7 +10,8 @@ import { pdComponents } from "../../../packages/placement/src/server/components.
 import { launchPd } from "../../../packages/placement/src/server/config/process-config.ts";
 import { heartbeatOf } from "../../../packages/placement/src/server/convert.ts";
 import type { PdHttpRequest } from "../../../packages/placement/src/server/http-routes.ts";
-import { Pd, type RegionStream } from "../../../packages/placement/src/server/pd.ts";
+import { Pd } from "../../../packages/placement/src/server/pd.ts";
+import type { RegionStream } from "../../../packages/placement/src/server/region-streams.ts";
 import { noRegions } from "../../../packages/placement/src/server/testing/terms.ts";
 import { RegionError } from "../../../packages/store/src/region-kv.ts";
 
@@ -84,7 +85,7 @@ export class SimulatedPd {
   }
 
   register(store: StoreMeta): Promise<void> {
-    return this.pd.putStore(wireStore(store));
+    return this.pd.stores.register(wireStore(store));
   }
 
   /** The calls that the region peers make, for one life of a store. */
@@ -146,7 +147,7 @@ export class SimulatedPd {
           send: (heartbeat) => {
             const pd = this.#pd;
             if (pd === null || this.cutOff.has(machine.name)) return false;
-            pd.bindStream(machine.storeId, stream);
+            pd.operators.bindStream(machine.storeId, stream);
             takeHeartbeat(pd, pdpb.RegionHeartbeatRequest.decode(pdpb.RegionHeartbeatRequest.encode(heartbeat)), stream);
             return true;
           },
@@ -161,7 +162,7 @@ function takeHeartbeat(pd: Pd, heartbeat: pdpb.RegionHeartbeatRequest, stream: R
   try {
     const region = heartbeatOf(heartbeat);
     const action = pd.regionHeartbeat(region);
-    if (action !== null) stream(pd.actionFor(region, action));
+    if (action !== null) stream(pd.operators.actionFor(region, action));
   } catch (error) {
     if (!isCodedError(error)) throw error; // a deposed leader's heartbeat is refused
   }

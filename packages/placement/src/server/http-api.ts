@@ -227,7 +227,7 @@ function clusterRoutes({ pd, startedS, members, leaderStarts, residentBytes }: A
         const scope = query.get("scope") ?? "";
         return json({
           is_real_time: pd.config.current.pdServer.minResolvedTsPersistenceIntervalMs > 0,
-          min_resolved_ts: pd.minResolvedTs(),
+          min_resolved_ts: pd.watermarks.minResolvedTs(),
           persist_interval: formatDuration(pd.config.current.pdServer.minResolvedTsPersistenceIntervalMs),
           stores_min_resolved_ts: scope === "" ? null : resolvedOf(pd, scope),
         });
@@ -240,7 +240,7 @@ function clusterRoutes({ pd, startedS, members, leaderStarts, residentBytes }: A
         const id = idOf(params["store_id"] ?? "");
         return json({
           is_real_time: true,
-          min_resolved_ts: pd.minResolvedOf(id) ?? 0n,
+          min_resolved_ts: pd.watermarks.minResolvedOf(id) ?? 0n,
           persist_interval: formatDuration(pd.config.current.pdServer.minResolvedTsPersistenceIntervalMs),
         });
       },
@@ -319,7 +319,7 @@ function isInitialized(pd: Pd): boolean {
 
 function resolvedOf(pd: Pd, scope: string): Readonly<Record<string, bigint>> {
   const ids = scope === "cluster" ? pd.cluster.stores().map(({ meta }) => meta.id) : scope.split(",").map(idOf);
-  return Object.fromEntries(ids.map((id) => [String(id), pd.minResolvedOf(id) ?? forever64]));
+  return Object.fromEntries(ids.map((id) => [String(id), pd.watermarks.minResolvedOf(id) ?? forever64]));
 }
 /** Of a store that has reported nothing: what upstream PD writes for it. */
 const forever64 = 18_446_744_073_709_551_615n;

@@ -78,7 +78,12 @@ export function metricsText(
           [{ status: "err" }, pd.refusedHeartbeatCount],
         ],
       },
-      { name: "pd_server_region_streams", help: "open streams of regions' heartbeats", kind: "gauge", values: [[{}, pd.openStreams]] },
+      {
+        name: "pd_server_region_streams",
+        help: "open streams of regions' heartbeats",
+        kind: "gauge",
+        values: [[{}, pd.operators.openStreams]],
+      },
       { name: "pd_tso_given_total", help: "timestamps that were given in this term", kind: "counter", values: [[{}, pd.tso.given]] },
     );
   }

@@ -11,7 +11,7 @@ const m = pdpb.pd.methods;
 const scanLimitMax = 100_000;
 
 export function regionMethods(pd: Pd, { header, unary, stream, checkCluster, refused }: Calls): PdHandlers {
-  const answered = (region: RegionView) => regionAnswer(region, pd.firstPeerOf(region));
+  const answered = (region: RegionView) => regionAnswer(region, pd.operators.firstPeerOf(region));
   const regionOrNone = (region: RegionView | null): Input<pdpb.GetRegionResponse> =>
     region === null ? { header } : { header, ...answered(region) };
   const regionsIn = (ranges: readonly { readonly start_key: Uint8Array; readonly end_key: Uint8Array }[], limit: number) => {
@@ -37,12 +37,12 @@ export function regionMethods(pd: Pd, { header, unary, stream, checkCluster, ref
           if (!pd.isServing) throw new HeaderRefusal("NOT_BOOTSTRAPPED", "cluster is not bootstrapped");
           const region = heartbeatOf(request);
           if (boundStore !== storeId && pd.cluster.storeMeta(storeId) !== null) {
-            pd.unbindStream(boundStore, send);
+            pd.operators.unbindStream(boundStore, send);
             boundStore = storeId;
-            pd.bindStream(storeId, send);
+            pd.operators.bindStream(storeId, send);
           }
           const action = pd.regionHeartbeat(region);
-          if (action !== null) send(pd.actionFor(region, action));
+          if (action !== null) send(pd.operators.actionFor(region, action));
         } catch (error) {
           pd.refusedHeartbeatCount++;
           send({
@@ -53,7 +53,7 @@ export function regionMethods(pd: Pd, { header, unary, stream, checkCluster, ref
           });
         }
       },
-      gone: () => pd.unbindStream(boundStore, send),
+      gone: () => pd.operators.unbindStream(boundStore, send),
     };
   }
 

@@ -24,7 +24,7 @@ export function storeMethods(pd: Pd, { header, unary }: Calls): PdHandlers {
     }),
     PutStore: unary(m.PutStore, async ({ store }) => {
       if (store === null) throw new HeaderRefusal("UNKNOWN", "invalid put store request, missing store");
-      await pd.putStore(store);
+      await pd.stores.register(store);
       return { header, replication_status: pd.replicationStatus() };
     }),
     GetAllStores: unary(m.GetAllStores, ({ exclude_tombstone_stores: isShort }) => ({

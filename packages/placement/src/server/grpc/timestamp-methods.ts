@@ -37,13 +37,13 @@ export function timestampMethods(pd: Pd, { header, unary, stream }: Calls, world
       };
     }),
     ReportMinResolvedTS: unary(m.ReportMinResolvedTS, ({ store_id, min_resolved_ts }) => {
-      pd.reportMinResolved(store_id, min_resolved_ts);
+      pd.watermarks.reportMinResolved(store_id, min_resolved_ts);
       return { header };
     }),
     SetExternalTimestamp: unary(m.SetExternalTimestamp, async ({ timestamp }) => {
-      await pd.setExternalTimestamp(timestamp);
+      await pd.watermarks.setExternalTimestamp(timestamp);
       return { header };
     }),
-    GetExternalTimestamp: unary(m.GetExternalTimestamp, async () => ({ header, timestamp: await pd.externalTimestamp() })),
+    GetExternalTimestamp: unary(m.GetExternalTimestamp, async () => ({ header, timestamp: await pd.watermarks.externalTimestamp() })),
   };
 }

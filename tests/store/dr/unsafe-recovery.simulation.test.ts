@@ -6,53 +6,27 @@
  * - whatever a survivor had applied is still there, unless the manifest reports its range as lost.
  */
 
-import { openMetastore } from "@skein/metastore";
 import { seeds } from "@skein/sim";
-import { expect, onTestFinished, test } from "vitest";
-import { hexOfKey } from "../../packages/placement/src/core/keys.ts";
-import { storeMeta } from "../../packages/placement/src/core/testing/views.ts";
-import type { Loss } from "../../packages/placement/src/recovery/core/losses.ts";
-import { createPdLink } from "../../packages/store/src/raftstore/pd-link.ts";
-import { type Machine, rowOf, StoreCluster } from "../../packages/store/src/raftstore/testing/cluster.ts";
-import { SimulatedPd } from "./dr/simulated-pd.ts";
+import { expect, test } from "vitest";
+import { hexOfKey } from "../../../packages/placement/src/core/keys.ts";
+import type { Loss } from "../../../packages/placement/src/recovery/core/losses.ts";
+import { type Machine, rowOf, type StoreCluster } from "../../../packages/store/src/raftstore/testing/cluster.ts";
+import { type SimulatedCluster, startSimulated } from "./simulated-cluster.ts";
 
 const keys = Array.from({ length: 100 }, (_, at) => `k${String(at).padStart(3, "0")}`);
 const holds = (loss: Loss, key: string) => loss.start_key <= key && (loss.end_key === "" || key < loss.end_key);
 
-const route = "admin/unsafe/remove-failed-stores";
-
-interface Setting {
-  readonly cluster: StoreCluster;
-  readonly driver: SimulatedPd;
-}
-
-const configure = ({ cluster, driver }: Setting, items: Record<string, unknown>) => cluster.sim.complete(driver.pd.config.update(items));
-const space = async () => ({ capacity: 2 ** 40, available: 2 ** 39, usedSize: 2 ** 20 });
-
-async function started(seed: number, stores: number, replicas: number): Promise<Setting> {
-  const cluster: StoreCluster = new StoreCluster({
-    seed,
-    stores,
-    link: (machine, world) => createPdLink(driver.client(machine, world), { store: (id) => storeMeta(id), space }),
-  });
-  const { sim } = cluster;
-  const metastore = await openMetastore(sim.world("metastore"), { kind: "embedded", path: ":memory:" });
-  onTestFinished(async () => metastore[Symbol.asyncDispose]());
-  const driver = new SimulatedPd(sim, metastore, "[schedule]\nleader-schedule-limit = 0");
-  await sim.complete(driver.start());
-  for (const machine of cluster.machines) {
-    await cluster.boot(machine);
-    await sim.complete(driver.register(storeMeta(machine.storeId)));
-  }
-  await sim.complete(driver.http("stores/limit", { rate: 6000 }));
-  await replicate({ cluster, driver }, replicas);
-  return { cluster, driver };
+async function started(seed: number, stores: number, replicas: number): Promise<SimulatedCluster> {
+  const setting = await startSimulated({ seed, stores, pdConfig: "[schedule]\nleader-schedule-limit = 0" });
+  await setting.cluster.sim.complete(setting.driver.http("stores/limit", { rate: 6000 }));
+  await replicate(setting, replicas);
+  return setting;
 }
 
 /** Lets the placement driver give each region this many voters on live stores and no other peers, then halts it. */
-async function replicate(setting: Setting, replicas: number): Promise<void> {
+async function replicate(setting: SimulatedCluster, replicas: number): Promise<void> {
   const { cluster, driver } = setting;
-  await configure(setting, { "max-replicas": replicas, "halt-scheduling": "false", "region-schedule-limit": 0 });
+  await setting.configure({ "max-replicas": replicas, "halt-scheduling": "false", "region-schedule-limit": 0 });
   const live = cluster.machines.map(({ storeId }) => storeId);
   await cluster.until(
     "all regions are replicated",
@@ -67,28 +41,11 @@ async function replicate(setting: Setting, replicas: number): Promise<void> {
             driver.pd.cluster.region(region.id)?.meta.epoch.version === region.version,
         ) === true,
   );
-  await configure(setting, { "halt-scheduling": "true" });
-}
-
-/** Returns the manifest. `meanwhile` is called every 50 ms. */
-async function recover({ cluster, driver }: Setting, stores: readonly number[], meanwhile = async () => {}): Promise<Loss[]> {
-  const { sim } = cluster;
-  await sim.pass(21_000);
-  await sim.complete(driver.http(route, { stores, timeout: 120 }));
-  while ((await driver.http<{ state: string }>(`${route}/status`)).state === "running") {
-    await sim.pass(50);
-    cluster.throwFailures();
-    await meanwhile();
-  }
-  const { state, ranges } = await sim.complete(
-    driver.http<{ state: string; ranges: Loss[] }>(`${route}/history/:id`, undefined, { id: "1" }),
-  );
-  expect(state, `${JSON.stringify(await sim.complete(driver.http(`${route}/show`)))}\n${cluster.describe()}`).toBe("finished");
-  return ranges;
+  await setting.configure({ "halt-scheduling": "true" });
 }
 
 /** Stores that are only cut off keep running, and are heard again when the network heals. */
-function fail({ cluster, driver }: Setting, victims: readonly Machine[], how: "crash" | "cut"): number[] {
+function fail({ cluster, driver }: SimulatedCluster, victims: readonly Machine[], how: "crash" | "cut"): number[] {
   const ids = victims.map(({ storeId }) => storeId);
   for (const victim of victims) cluster.machines.splice(cluster.machines.indexOf(victim), 1);
   for (const victim of victims) {
@@ -111,7 +68,7 @@ async function versionsOn(cluster: StoreCluster): Promise<Set<string>> {
   return versions;
 }
 
-async function check(setting: Setting, manifest: readonly Loss[], before: ReadonlySet<string>) {
+async function check(setting: SimulatedCluster, manifest: readonly Loss[], before: ReadonlySet<string>) {
   const { cluster } = setting;
   cluster.isOver = true;
   cluster.messages.faults = { loss: 0, duplication: 0, delayMsMax: 2 };
@@ -137,12 +94,10 @@ test.each(seeds({ fixed: 12, fresh: 4 }))("recovery after a storm, seed %i", asy
   messages.faults = { loss: 0.02, duplication: 0.02, delayMsMax: random.pick([3, 30]) };
   for (const id of [0, 1]) cluster.client(id, keys.length);
   const member = random.pick([0, 0.1, 0.6]);
-  await configure(setting, { "halt-scheduling": "false", "region-schedule-limit": 4 });
+  await setting.configure({ "halt-scheduling": "false", "region-schedule-limit": 4 });
   if (random.chance(0.5)) await sim.complete(driver.http("schedulers", { name: "shuffle-region-scheduler" }));
   for (let round = random.between(40, 120); round > 0; round--) {
-    const peerId = await sim.complete(driver.pd.ids.alloc());
-    cluster.pd.nextId = () => peerId;
-    cluster.disturb({ split: 0.3, merge: 0.5, transfer: 0.05, member });
+    await setting.disturb({ split: 0.3, merge: 0.5, transfer: 0.05, member });
     if (random.chance(0.05)) messages.cut(random.pick(machines).storeId, random.pick(machines).storeId);
     await sim.pass(random.below(80));
   }
@@ -155,7 +110,7 @@ test.each(seeds({ fixed: 12, fresh: 4 }))("recovery after a storm, seed %i", asy
   const before = await versionsOn(cluster);
 
   let crashes = 4;
-  const manifest = await recover(setting, failed, async () => {
+  const manifest = await setting.recover(failed, async () => {
     if (!random.chance(0.1) || crashes-- <= 0) return;
     if (random.chance(0.5)) return sim.complete(driver.start());
     const survivor = random.pick(machines);
@@ -167,7 +122,8 @@ test.each(seeds({ fixed: 12, fresh: 4 }))("recovery after a storm, seed %i", asy
 
 /** Two regions on three stores, led by the first one. The third store will survive. */
 async function twoRegions() {
-  const { cluster, driver } = await started(1, 3, 3);
+  const setting = await started(1, 3, 3);
+  const { cluster } = setting;
   const [first, , last] = cluster.up;
   const id = first?.store.regions()[0]?.id ?? 0;
   const [left] = await cluster.sim.complete(first?.store.split(id, [rowOf("k050")]) ?? Promise.resolve([]));
@@ -176,7 +132,7 @@ async function twoRegions() {
   await cluster.sim.complete(Promise.all(keys.map((key) => cluster.put(0, key, "before", cluster.random))));
   await cluster.sim.pass(100);
   const peers = left.peers.toSorted((a, b) => a.storeId - b.storeId);
-  return { cluster, driver, id, left: { ...left, peers }, leader: first.store, survivor: last.store };
+  return { ...setting, id, left: { ...left, peers }, leader: first.store, survivor: last.store };
 }
 
 const changes: Record<string, (setting: Awaited<ReturnType<typeof twoRegions>>) => Promise<unknown>> = {
@@ -214,7 +170,7 @@ test.each([
   await cluster.until("the entry has arrived", () => logLength() >= wanted);
   expect([...survivor.peers.values()].some(({ raft }) => raft.committed < raft.lastIndex)).toBe(true);
   const failed = fail(setting, cluster.machines.slice(0, 2), "crash");
-  const manifest = await recover(setting, failed);
+  const manifest = await setting.recover(failed);
   expect(new Set(manifest.map(({ outcome }) => outcome))).toEqual(new Set(["may lose writes"]));
   await check(setting, [], before);
 });
@@ -224,7 +180,7 @@ test("removed stores that kept a quorum among themselves cannot overwrite a surv
   const { cluster, id, leader } = setting;
   const failed = fail(setting, cluster.machines.slice(0, 2), "cut");
   const pair = leader.peers.get(id);
-  await recover(setting, failed);
+  await setting.recover(failed);
   // They reach a term that the survivor would have to follow.
   pair?.raft.step({ kind: "heartbeatAnswer", from: 0, to: pair.id, term: 100, context: 0 });
   if (pair !== undefined) leader.layers.sleep.wake(pair);
@@ -247,7 +203,7 @@ test("a peer whose removal the survivor missed is removed again", async () => {
   await cluster.until("its replica is destroyed", () => cluster.peersOf(left.id).length === 2);
   const failed = fail(setting, cluster.machines.slice(0, 1), "crash");
   cluster.messages.heal();
-  expect(await recover(setting, failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
+  expect(await setting.recover(failed)).toMatchObject([{ region_id: left.id, store_id: survivor.storeId }]);
   await check(setting, [], before);
 });
 
@@ -258,7 +214,7 @@ test("the placement driver forgets splits that only the failed stores had", asyn
   for (const { storeId } of cluster.machines) cluster.messages.cut(survivor.storeId, storeId);
   await cluster.sim.complete(leader.split(id, [rowOf("k060"), rowOf("k070")]));
   await cluster.until("the new regions have reported", () => driver.pd.cluster.regionCount === 4);
-  const manifest = await recover(setting, fail(setting, cluster.machines.slice(0, 2), "crash"));
+  const manifest = await setting.recover(fail(setting, cluster.machines.slice(0, 2), "crash"));
   expect(manifest).toMatchObject([{ missing_entries: null }, { region_id: id, missing_entries: expect.toSatisfy((count) => count > 0) }]);
   await check(setting, [], before);
   expect(driver.pd.cluster.regionCount).toBe(2);
