@@ -1,9 +1,11 @@
 /** Whenever time passes here, both centres are checked against the state that the placement driver reports. */
+
 import { seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import { containsKey } from "../../../packages/store/src/raftstore/core/region.ts";
 import { type Machine, rowOf } from "../../../packages/store/src/raftstore/testing/cluster.ts";
 import { type CentresOptions, contentOf, type SimulatedCentres, startCentres, timeoutMs, valueBytes } from "./simulated-centres.ts";
+import { recoveryRoute } from "./simulated-cluster.ts";
 
 const regionChanges = { split: 0.02, merge: 0.03, transfer: 0.1, member: 0.05 };
 
@@ -191,4 +193,66 @@ test("D2: sleeping regions confirm a state without waking", async () => {
   await setMode("dr-auto-sync");
   await until("sync");
   expect(isAsleep()).toBe(true);
+});
+
+test("the recovery point outlives the east and the placement driver, and ends up in the manifest", async () => {
+  const { cluster, driver, chains, machinesIn, cutLink, pass, until, repair, status, recover } = await startCentres({ seed: 3 });
+  cutLink();
+  await until("async");
+  await pass(5000);
+  await cluster.sim.complete(chains.stop());
+  await pass(2000);
+  const {
+    recovery_point: { entries, bytes },
+    regions,
+  } = await status();
+  expect(regions).toHaveLength(3);
+  for (const machine of machinesIn("east")) {
+    cluster.crash(machine);
+    await cluster.sim.pass(6000);
+  }
+  await repair(machinesIn("west"));
+  await cluster.sim.complete(driver.start());
+  await cluster.sim.pass(80_000);
+  const after = await status();
+  expect(after).toMatchObject({ acid_consistent: true, recovery_point: { entries, bytes, measured_at: expect.any(String) } });
+  expect(after.failures[0]).toEqual({ of: "centre east", writes: "stop (no majority)", may_lose_data: true });
+  const manifest = await recover(machinesIn("east").map(({ storeId }) => storeId));
+  for (const region of regions)
+    expect(manifest.find(({ region_id }) => region_id === region.id)).toHaveProperty("dr_lag", {
+      entries: region.entries,
+      bytes: region.bytes,
+    });
+  expect(await driver.http(`${recoveryRoute}/status`)).toMatchObject({ dr_recovery_point: { entries, bytes } });
+});
+
+test("in async, a region that needs a DR voter gets it even if a new placement driver has never heard of the region", async () => {
+  const { cluster, driver, chains, configure, cutLink, repair, until, status, put } = await startCentres({ seed: 1 });
+  await cluster.sim.complete(chains.stop());
+  await configure({ "halt-scheduling": "true", "replication-mode.dr-auto-sync.wait-recover-timeout": "1h" });
+  // With two voters in each centre the east has no majority, although the rules say that it has.
+  const [first] = cluster.cover() ?? [];
+  const learner = first?.peer.region.peers.find(({ role }) => role === "learner");
+  if (first === undefined || learner === undefined) throw new Error("the first region has no learner");
+  await cluster.sim.complete(
+    first.store.changePeers(first.peer.regionId, [{ kind: "addVoter", peerId: learner.id, storeId: learner.storeId }]),
+  );
+  cutLink();
+  await until("async");
+  const restartAll = async () => {
+    for (const machine of cluster.machines) cluster.crash(machine);
+    await cluster.sim.complete(driver.start());
+    await repair();
+  };
+  await restartAll();
+  await cluster.sim.pass(60_000);
+  expect(await status()).toMatchObject({ state: "async", acid_consistent: true });
+  await cluster.sim.pass(30_000);
+  expect(await cluster.sim.complete(put("k000/first"))).toBe(true);
+  expect(await status()).toMatchObject({ state: "async", acid_consistent: false });
+
+  // The next one does not pause the west while it waits for reports.
+  await restartAll();
+  await cluster.sim.pass(20_000);
+  expect(await cluster.sim.complete(put("k000/second"))).toBe(true);
 });

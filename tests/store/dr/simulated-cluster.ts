@@ -1,15 +1,14 @@
 /** Real stores and the real placement driver under one seed, for the simulations of DR Auto-Sync and unsafe recovery. */
 import { openMetastore } from "@skein/metastore";
-import type { Label } from "@skein/placement";
+import type { Label, Loss } from "@skein/placement";
 import type { dr } from "@skein/placement/wire";
 import { expect, onTestFinished } from "vitest";
 import { storeMeta } from "../../../packages/placement/src/core/testing/views.ts";
-import type { Loss } from "../../../packages/placement/src/recovery/core/losses.ts";
 import { createPdLink } from "../../../packages/store/src/raftstore/pd-link.ts";
 import { type Machine, StoreCluster } from "../../../packages/store/src/raftstore/testing/cluster.ts";
 import { SimulatedPd } from "./simulated-pd.ts";
 
-export interface SimulatedOptions extends Omit<ConstructorParameters<typeof StoreCluster>[0], "link"> {
+export interface SimulatedOptions extends Omit<ConstructorParameters<typeof StoreCluster>[0], "link" | "mutate"> {
   readonly pdConfig: string;
   readonly labelsOf?: (position: number) => readonly Label[];
   /** Changes what stores are ordered, to show that the checks notice. */

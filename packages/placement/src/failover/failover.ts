@@ -1,12 +1,14 @@
 /** Promotion, rejoin and demotion as a component of the placement driver. The leader runs a confirmed plan, with or without pd-ctl. */
+
 import { detailOf, pdErrors } from "../errors.ts";
 import type { Recoveries } from "../recovery/recoveries.ts";
-import type { DrState } from "../replication/core/state.ts";
+import type { Measurement } from "../replication/core/measurement.ts";
 import { countText } from "../replication/core/words.ts";
+import type { ReplicationMode } from "../replication/replication-mode.ts";
 import type { RuleManager } from "../rules/manager.ts";
 import type { PdComponent } from "../server/component.ts";
 import { api, type HttpRoute, json, refusal } from "../server/http-routes.ts";
-import { dataFindings, type FailoverStatus, otherCentre, type Plan, stepTexts } from "./core/plan.ts";
+import { dataFindings, type FailoverStatus, lagFindings, otherCentre, type Plan, stepTexts } from "./core/plan.ts";
 import { type Action, type FailoverRecord, type FailoverRequest, nextStep, recordKey, stateOf } from "./core/record.ts";
 import { failoverErrors } from "./errors.ts";
 import { currentLayout, planners, readRecord } from "./planner.ts";
@@ -15,8 +17,13 @@ import { stepRunners, type Term } from "./steps.ts";
 
 const retryMs = 1000;
 
+export interface FailoverComponent extends PdComponent {
+  /** While a promotion runs: what the DR centre lacked before the promotion switched DR Auto-Sync off. */
+  readonly lagAtPromotion: () => Measurement | null;
+}
+
 /** Must start after the components that it uses. */
-export function createFailover(rules: RuleManager, recoveries: () => Recoveries, state: () => DrState): PdComponent {
+export function createFailover(rules: RuleManager, recoveries: () => Recoveries, replication: ReplicationMode): FailoverComponent {
   let failover: Failover | null = null;
   const current = () => {
     if (failover === null) throw pdErrors.notLeader([]);
@@ -32,8 +39,9 @@ export function createFailover(rules: RuleManager, recoveries: () => Recoveries,
   ];
   return {
     name: "failover",
+    lagAtPromotion: () => failover?.lagAtPromotion ?? null,
     start: async (pd, signal) => {
-      failover = new Failover({ pd, rules, recoveries: recoveries(), signal }, state);
+      failover = new Failover({ pd, rules, recoveries: recoveries(), signal }, replication);
       signal.addEventListener("abort", () => (failover = null), { once: true });
       await failover.resume();
     },
@@ -46,13 +54,18 @@ export function createFailover(rules: RuleManager, recoveries: () => Recoveries,
 
 class Failover {
   readonly #term: Term;
-  readonly #state: () => DrState;
+  readonly #replication: ReplicationMode;
   #latest: FailoverRecord | null = null;
   #isStarting = false;
 
-  constructor(term: Term, state: () => DrState) {
+  constructor(term: Term, replication: ReplicationMode) {
     this.#term = term;
-    this.#state = state;
+    this.#replication = replication;
+  }
+
+  get lagAtPromotion(): Measurement | null {
+    const record = this.#latest;
+    return record?.action === "promote" && stateOf(record) === "running" ? (record.evidence.lag ?? null) : null;
   }
 
   async resume(): Promise<void> {
@@ -78,7 +91,7 @@ class Failover {
           `dr ${latest.action} ${latest.centre} is running; wait for it, or end its recovery with: unsafe remove-failed-stores abort`,
         ]);
     }
-    return await planners[action]({ ...this.#term, state: this.#state(), latest }, request);
+    return await planners[action]({ ...this.#term, state: this.#replication.state(), lag: this.#replication.lastLag(), latest }, request);
   }
 
   /** Resolves when the plan is durable. */
@@ -120,11 +133,11 @@ class Failover {
     const runs = stateOf(record) === "finished" ? journal.runs.filter(({ startedMs }) => startedMs >= record.evidence.takenAtMs) : [];
     const losses: string[] = [];
     for (const run of runs) {
-      const count = (await journal.manifest(run)).filter(({ outcome }) => outcome === "lost").length;
+      const count = (await journal.manifest(run, ({ outcome }) => outcome === "lost")).length;
       if (count > 0)
         losses.push(`Data: ${countText(count, "key range")} LOST ENTIRELY; see: unsafe remove-failed-stores history ${run.id}`);
     }
-    return losses.length > 0 ? losses : dataFindings(record, other);
+    return losses.length > 0 ? [...losses, ...lagFindings(record)] : dataFindings(record, other);
   }
 
   #otherCentre({ layout, centre }: FailoverRecord): string {
@@ -150,10 +163,14 @@ class Failover {
   }
 
   async #advance(record: FailoverRecord): Promise<FailoverRecord> {
-    const { action, centre, layout } = record;
+    const { action, centre, layout, evidence } = record;
     const step = nextStep(record);
     if (step === null) return record;
-    if (layout === null) return { ...record, layout: currentLayout(this.#term) };
+    if (layout === null) {
+      // The plan was made from DR_STATE, which has only the totals.
+      const lag = evidence.lag ? { ...evidence.lag, regions: this.#replication.lastLag()?.regions ?? [] } : null;
+      return { ...record, evidence: { ...evidence, lag }, layout: currentLayout(this.#term) };
+    }
     this.#term.pd.log.warn(`dr ${action} starts a step`, { centre, step });
     try {
       await stepRunners[step](this.#term, record, layout);

@@ -1,6 +1,8 @@
 /** Checks a request against the cluster as the leader sees it, and changes nothing. */
+
 import { isDisconnected } from "../cluster/core/store-state.ts";
 import { pdErrors } from "../errors.ts";
+import type { Measurement } from "../replication/core/measurement.ts";
 import { type DrState, stateName } from "../replication/core/state.ts";
 import { readRule, ruleJson } from "../rules/core/rule-json.ts";
 import { rulesOfGroup, sortedGroups } from "../rules/core/rule-set.ts";
@@ -25,6 +27,7 @@ import { lostStores, type Term } from "./steps.ts";
 
 export interface Situation extends Term {
   readonly state: DrState;
+  readonly lag: Measurement | null;
   readonly latest: FailoverRecord | null;
 }
 
@@ -127,12 +130,13 @@ function rearrange(situation: Situation, action: Action, request: FailoverReques
   return { record, plan: { state: "new", other_centre: other, findings, steps: stepTexts(record, other) } };
 }
 
-function liveEvidence({ pd, state }: Situation): Evidence {
+function liveEvidence({ pd, state, lag }: Situation): Evidence {
   return {
     primary: state.centres.primary,
     state: stateName(state.phase),
     since: new Date(state.sinceMs).toISOString(),
     isConsistent: state.isConsistent,
+    lag,
     cutOff: null,
     takenAtMs: pd.cluster.nowMs,
   };

@@ -1,9 +1,11 @@
 /** `pd-ctl unsafe`. */
+
 import { formatSize } from "@skein/base";
 import { type Command, type CommandContext, failureText } from "../control/command.ts";
 import { wholeNumber } from "../control/commands/helpers.ts";
 import { notUint } from "../core/value-words.ts";
-import { idList, type Loss, tablesText } from "./core/losses.ts";
+import { recoveryPointText } from "../replication/core/measurement.ts";
+import { idList, type Loss, type RewoundRange, tablesText } from "./core/losses.ts";
 import type { DryRun } from "./recoveries.ts";
 
 const path = "admin/unsafe/remove-failed-stores";
@@ -80,6 +82,7 @@ function dryRunText(plan: DryRun, stores: string): string {
     `Regions that keep a quorum:   ${plan.healthy_regions}`,
     `Regions that may lose writes: ${plan.ranges.length - lost}`,
     `Key ranges lost entirely:     ${lost}`,
+    ...(plan.dr_recovery_point ? [`Recovery point:               ${recoveryPointText(plan.dr_recovery_point)}`] : []),
     "Nothing was changed. To carry out this plan:",
     `  pd-ctl unsafe remove-failed-stores ${stores} --plan ${plan.hash}`,
   ].join("\n");
@@ -94,8 +97,11 @@ function lossText(loss: Loss): string {
         : `about ${formatSize(loss.approximate_bytes)}, ${loss.approximate_keys} keys when last measured`;
     return `LOST ${keys}\n  no replica is left (${size}); an empty region replaces it`;
   }
-  const missing = loss.missing_entries;
-  const lag = missing === null ? "any later writes are lost (number unknown)" : `at least ${missing} later log entries are lost`;
   const survivor = `the ${loss.is_learner ? "learner" : "voter"} on store ${loss.store_id}`;
-  return `MAY LOSE WRITES ${keys}\n  region ${loss.region_id} continues from ${survivor} at index ${loss.last_index}; ${lag}`;
+  return `MAY LOSE WRITES ${keys}\n  region ${loss.region_id} continues from ${survivor} at index ${loss.last_index}; ${missingText(loss)}`;
+}
+
+function missingText({ missing_entries: missing, dr_lag: lag }: RewoundRange): string {
+  if (lag !== undefined) return `it lacked ${lag.entries} log entries (${lag.bytes} bytes) when last measured`;
+  return missing === null ? "any later writes are lost (number unknown)" : `at least ${missing} later log entries are lost`;
 }

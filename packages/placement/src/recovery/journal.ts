@@ -2,8 +2,10 @@
  * Recoveries in the metastore. A run has a small record and lists that grow with the number of regions. Lists are stored in pages;
  * the record is written last and says how many pages count, so an interrupted write leaves no trace.
  */
+
 import type { StoreId } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
+import type { RecoveryPoint } from "../replication/core/measurement.ts";
 import type { Metadata } from "../server/services.ts";
 import { type Loss, manifestOf } from "./core/losses.ts";
 
@@ -33,6 +35,8 @@ export interface RunRecord {
   readonly endedMs: number | null;
   /** A run that is still running with an error only winds down. */
   readonly error: string | null;
+  /** What the DR centre lacked, if only its stores survive. */
+  readonly drRecoveryPoint?: RecoveryPoint | null;
   readonly pages: Readonly<Record<keyof Lists, number>>;
 }
 

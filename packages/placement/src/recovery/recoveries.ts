@@ -1,12 +1,14 @@
 /** Unsafe recovery while this member leads: checks requests, makes dry runs, and starts or resumes one run at a time. */
+
 import { createHash } from "node:crypto";
 import type { Input } from "@skein/rpc";
 import { disconnectedAfterMs, isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
+import { type Measurement, type RecoveryPoint } from "../replication/core/measurement.ts";
 import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import { type Failure, failedStoresOf, lastKnownIn } from "./cluster-facts.ts";
-import { decisionOf, expectedLosses, idList, type Loss } from "./core/losses.ts";
+import { decisionOf, drLagIn, expectedLosses, idList, type Loss } from "./core/losses.ts";
 import { surveyOf } from "./core/survey.ts";
 import { recoveryErrors } from "./errors.ts";
 import { Exchange } from "./exchange.ts";
@@ -23,6 +25,7 @@ export interface DryRun {
   readonly hash: string;
   readonly failed_stores: readonly StoreId[];
   readonly healthy_regions: number;
+  readonly dr_recovery_point: RecoveryPoint | null;
   readonly ranges: readonly Loss[];
 }
 
@@ -35,13 +38,15 @@ export class Recoveries {
   readonly journal: Journal;
   readonly #pd: PdServices;
   readonly #lead: AbortSignal;
+  readonly #drLag: () => Measurement | null;
   /** The last heartbeats of running stores that a restored placement driver has forgotten. Auto-detect must not give them up. */
   readonly #unknownStores = new Map<StoreId, number>();
   #run: Run | null = null;
   /** Of the request that is being answered. */
   #admitted: Exchange | null = null;
 
-  constructor(pd: PdServices, lead: AbortSignal) {
+  constructor(pd: PdServices, lead: AbortSignal, drLag: () => Measurement | null) {
+    this.#drLag = drLag;
     this.#pd = pd;
     this.#lead = lead;
     this.journal = new Journal(pd.metadata);
@@ -80,7 +85,7 @@ export class Recoveries {
       const pages = { stages: 0, losses: 0, expected: 0 };
       const info = `Unsafe recovery enters collect report stage: failed stores ${isAutoDetect ? "are detected automatically" : idList(failedStores)}`;
       const record = await this.journal.save(
-        { ...request, id, state: "running", startedMs, endedMs: null, error: null, pages },
+        { ...request, id, state: "running", startedMs, endedMs: null, error: null, drRecoveryPoint: this.#recoveryPoint(exchange), pages },
         { stages: [{ info, time: timeText(startedMs) }], expected: plan?.ranges ?? [] },
       );
       this.#launch(record);
@@ -158,16 +163,29 @@ export class Recoveries {
     this.#check(failure); // a store may have returned meanwhile
     const failed = failedStoresOf(cluster, failure, reports);
     const survey = surveyOf(reports, (id) => failed.includes(id) || this.journal.removedStores.includes(id));
-    const ranges = expectedLosses(survey, lastKnownIn(cluster));
+    const ranges = expectedLosses(survey, lastKnownIn(cluster), drLagIn(this.#drLag()));
     const digest = createHash("sha256").update(`${clusterId} ${idList(failed)}`);
     for (const loss of ranges) digest.update(`\n${decisionOf(loss)}`);
     const healthy = survey.regions.filter(({ hasQuorum }) => hasQuorum).length;
-    return { hash: digest.digest("hex").slice(0, 16), failed_stores: failed, healthy_regions: healthy, ranges };
+    return {
+      hash: digest.digest("hex").slice(0, 16),
+      failed_stores: failed,
+      healthy_regions: healthy,
+      dr_recovery_point: this.#recoveryPoint(exchange),
+      ranges,
+    };
+  }
+
+  /** Null if a store outside the DR centre survives: it may have the missing writes. */
+  #recoveryPoint({ survivors }: Exchange): RecoveryPoint | null {
+    const lag = this.#drLag();
+    const holders = survivors.filter(({ id }) => this.#pd.cluster.store(id)?.regionCount !== 0);
+    return lag !== null && holders.every(({ id }) => lag.drStores.includes(id)) ? lag.total : null;
   }
 
   #launch(record: RunRecord): void {
     this.#pd.log.warn("unsafe recovery is running; scheduling is paused", { run: record.id, failedStores: idList(record.failedStores) });
-    this.#run = new Run(this.#pd, this.journal, record);
+    this.#run = new Run(this.#pd, this.journal, record, this.#drLag);
     void this.#run.drive(this.#lead).then(() => (this.#run = null));
   }
 }

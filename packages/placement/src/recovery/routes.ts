@@ -72,5 +72,6 @@ function summaryOf(run: RunRecord) {
     started: timeText(run.startedMs),
     ended: run.endedMs === null ? null : timeText(run.endedMs),
     error: run.error,
+    dr_recovery_point: run.drRecoveryPoint ?? null,
   };
 }

@@ -4,13 +4,15 @@
  *   collect ─▶ bury the failed stores ─▶ (plan ─▶ journal ─▶ stores act and report)* ─▶ finished
  *        timeout, abort, a failed store's heartbeat ─▶ exit force leader ─▶ failed
  */
+
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { RegionId, RegionMeta, StoreId } from "../core/model.ts";
 import { detailOf, pdErrors } from "../errors.ts";
+import type { Measurement } from "../replication/core/measurement.ts";
 import type { PdServices } from "../server/services.ts";
 import { failedStoresOf, lastKnownIn, recordsAhead } from "./cluster-facts.ts";
-import { beyondPlan, expectedGaps, idList, isInSummary, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
+import { beyondPlan, drLagIn, expectedGaps, idList, isInSummary, type Loss, lossSummary, lostRange, rewoundRange } from "./core/losses.ts";
 import { collectAgain, nextRound, type Round, type Stage } from "./core/planner.ts";
 import { emptyPlan, planLines, type StorePlan, storePlans } from "./core/store-plans.ts";
 import { type StoreReport, type Survey, surveyOf } from "./core/survey.ts";
@@ -30,6 +32,7 @@ export class Run {
   readonly exchange: Exchange;
   readonly #pd: PdServices;
   readonly #journal: Journal;
+  readonly #drLag: () => Measurement | null;
   readonly #stop = new AbortController();
   readonly #stopSaved = Promise.withResolvers<void>();
   /** Regions in the manifest. */
@@ -42,7 +45,8 @@ export class Run {
   #gaps: Survey["gaps"] = [];
   #withoutQuorum: readonly RegionId[] = [];
 
-  constructor(pd: PdServices, journal: Journal, record: RunRecord) {
+  constructor(pd: PdServices, journal: Journal, record: RunRecord, drLag: () => Measurement | null) {
+    this.#drLag = drLag;
     this.#pd = pd;
     this.#journal = journal;
     this.#record = record;
@@ -107,9 +111,10 @@ export class Run {
     }
     const broken = survey.regions.filter(({ hasQuorum }) => !hasQuorum);
     this.#withoutQuorum = broken.slice(0, namedRegionsMax).map(({ best }) => best.regionId);
+    const drLag = drLagIn(this.#drLag());
     const losses: Loss[] = broken
       .filter(({ best }) => !this.#recovered.has(best.regionId))
-      .map((region) => rewoundRange(region, lastKnownIn(cluster)));
+      .map((region) => rewoundRange(region, lastKnownIn(cluster), drLag));
     const plans = await this.#plansOf(survey, round, losses);
     await this.#checkApproved(losses);
     await this.#noteGaps(survey);

@@ -1,5 +1,7 @@
 /** Online unsafe recovery as a component of the placement driver. */
+
 import { pdErrors } from "../errors.ts";
+import type { Measurement } from "../replication/core/measurement.ts";
 import type { PdComponent } from "../server/component.ts";
 import { Recoveries } from "./recoveries.ts";
 import { recoveryRoutes } from "./routes.ts";
@@ -11,7 +13,7 @@ export interface UnsafeRecovery extends PdComponent {
   readonly current: () => Recoveries;
 }
 
-export function createUnsafeRecovery(): UnsafeRecovery {
+export function createUnsafeRecovery(drLag: () => Measurement | null = () => null): UnsafeRecovery {
   let recoveries: Recoveries | null = null;
   const isRunning = () => recoveries?.isRunning === true;
   const current = () => {
@@ -23,7 +25,7 @@ export function createUnsafeRecovery(): UnsafeRecovery {
     isRunning,
     current,
     start: async (services, signal) => {
-      recoveries = new Recoveries(services, signal);
+      recoveries = new Recoveries(services, signal, drLag);
       signal.addEventListener("abort", () => (recoveries = null), { once: true });
       await recoveries.resume();
     },

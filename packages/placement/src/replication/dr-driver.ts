@@ -3,23 +3,27 @@ import type { StoreId } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import type { RuleSet } from "../rules/core/rule-set.ts";
 import type { PdServices } from "../server/services.ts";
-import type { Order, Report } from "../wire/dr.ts";
+import type { Order, Report, StoreLag } from "../wire/dr.ts";
 import { Contacts } from "./core/contacts.ts";
+import { Coverage } from "./core/coverage.ts";
 import { warnings } from "./core/explain.ts";
-import { type Facts, isUp, voterRules } from "./core/facts.ts";
+import { type Facts, isUp, storeIds, voterRules } from "./core/facts.ts";
+import { bestOf, dated, type Measurement, measure, measuredRegions } from "./core/measurement.ts";
 import { Placements } from "./core/placements.ts";
 import { advanceProgress, noProgress } from "./core/progress.ts";
 import { type Situation, stateFile } from "./core/reports.ts";
-import { type DrState, decodeState, encodeState, majorityState, pausedStores, stateName } from "./core/state.ts";
+import { type DrState, decodeState, encodeState, isLossless, majorityState, pausedStores, stateName } from "./core/state.ts";
 import { nextState, reconfiguredState } from "./core/transitions.ts";
 
 const stateKey = "replication_mode/dr-auto-sync";
 /** Pairs of store id and wall time of its last report, so that a new leader does not restart `wait-store-timeout`. */
 const silenceKey = "replication_mode/silent-stores";
+const lagKey = "replication_mode/last-lag";
 
 const tickMs = 100;
 const retryMs = 1000;
 const publishMs = 1000;
+const saveLagMs = 10_000;
 const warnMs = 10_000;
 /** After this process started to lead or was stalled, stores get this long to report before their silence counts. */
 const graceMs = 2000;
@@ -33,6 +37,10 @@ export class DrDriver {
   #progress = noProgress;
   /** Null in majority mode. */
   #placements: Placements | null = null;
+  #coverage = new Coverage();
+  #lastLag: Measurement | null = null;
+  #savedLagEntries = 0;
+  #saveLagAtMs = 0;
   #savedSilence = "";
   #logged: readonly string[] = [];
   #tickedAtMs = Number.NEGATIVE_INFINITY;
@@ -50,12 +58,19 @@ export class DrDriver {
     return this.#state;
   }
 
+  /** Null when the DR centre is not known to lack anything. */
+  get lastLag(): Measurement | null {
+    return this.#lastLag;
+  }
+
   async load(): Promise<void> {
     const { clock } = this.#pd.world;
     this.#state = (await this.#read(stateKey, decodeState)) ?? majorityState;
     const silent = (await this.#read(silenceKey, (text) => new Map(JSON.parse(text) as [StoreId, number][]))) ?? new Map<StoreId, number>();
     for (const [id, atMs] of silent) this.#contacts.resume(id, clock.monotonicMs() - Math.max(0, clock.nowMs() - atMs));
     this.#savedSilence = [...silent.keys()].join();
+    this.#lastLag = await this.#read(lagKey, (text) => JSON.parse(text) as Measurement | null);
+    this.#savedLagEntries = this.#lastLag?.total.entries ?? 0;
     await this.#switchTo(reconfiguredState(this.#state, this.#facts()));
   }
 
@@ -90,9 +105,14 @@ export class DrDriver {
     const facts = this.#facts();
     // A change of configuration or labels ends `sync` at once, not with the next tick.
     const state = reconfiguredState(this.#state, facts) ?? this.#state;
+    const { regionCount } = this.#pd.cluster;
+    const lag = bestOf(measure(state, this.#lags(state, facts), regionCount), this.#lastLag);
+    return { state, facts, progress: this.#progress, regionCount, lag };
+  }
+
+  #lags(state: DrState, facts: Facts): StoreLag[] {
     const measuring = state.phase === "majority" ? [] : facts.stores.filter((store) => isUp(store) && store.stateId === state.id);
-    const lags = measuring.flatMap(({ id }) => this.#contacts.lagOf(id) ?? []);
-    return { state, facts, progress: this.#progress, regionCount: this.#pd.cluster.regionCount, lags };
+    return measuring.flatMap(({ id }) => this.#contacts.lagOf(id) ?? []);
   }
 
   async #tick(signal: AbortSignal): Promise<void> {
@@ -110,6 +130,7 @@ export class DrDriver {
     this.tickCount++;
     const { phase, id } = this.#state;
     if (phase === "catch_up" || phase === "verify") this.#progress = advanceProgress(this.#progress, cluster, id);
+    if (this.#coverage.state !== "complete") this.#coverage.advance(cluster, storeIds(this.#facts(), isUp), nowMs);
     const facts = this.#facts();
     const mayJudge = nowMs >= this.#graceEndMs || facts.stores.every(isUp);
     await this.#switchTo(mayJudge ? nextState(this.#state, facts) : reconfiguredState(this.#state, facts), signal);
@@ -117,6 +138,7 @@ export class DrDriver {
     this.#publish();
     this.#warn(facts);
     if (mayJudge || this.#state.phase === "majority") await this.#saveSilence(facts);
+    await this.#keepLag(facts);
   }
 
   #facts(): Facts {
@@ -130,6 +152,7 @@ export class DrDriver {
       stores: stores.map((store) => this.#contacts.factsOf(store, config, nowMs)),
       rules: voterRules(this.#rules(), stores, config),
       placements: this.#placements?.all() ?? [],
+      coverage: this.#coverage.state,
       isConfirmed: this.#progress.fraction === 1,
     };
   }
@@ -138,7 +161,9 @@ export class DrDriver {
     if (next === null) return;
     const state = { ...next, id: await this.#pd.ids.alloc() };
     signal?.throwIfAborted(); // this member may lead again by now, with another driver
-    await this.#pd.metadata.put(stateKey, encodeState(state));
+    const endsLag = state.phase === "majority" || isLossless(state.phase);
+    await this.#pd.metadata.write([{ key: stateKey, value: encodeState(state) }, ...(endsLag ? [{ key: lagKey, value: null }] : [])]);
+    if (endsLag) [this.#lastLag, this.#savedLagEntries] = [null, 0];
     const [from, to] = [stateName(this.#state.phase), stateName(state.phase)];
     this.#state = state;
     this.#progress = noProgress;
@@ -150,6 +175,7 @@ export class DrDriver {
   async #scanPlacements(signal: AbortSignal): Promise<void> {
     const placements = new Placements();
     this.#placements = placements;
+    this.#coverage = new Coverage();
     for (let key: Uint8Array = new Uint8Array(); ; await this.#pd.world.clock.sleep(0, signal)) {
       const regions = this.#pd.cluster.scanRegions(key, new Uint8Array(), scanRegionsMax);
       for (const region of regions) placements.set(region.meta.id, region);
@@ -164,6 +190,20 @@ export class DrDriver {
     if (ids === this.#savedSilence) return;
     await this.#pd.metadata.put(silenceKey, JSON.stringify(silent.map(({ id, silentMs }) => [id, Math.round(facts.nowMs - silentMs)])));
     this.#savedSilence = ids;
+  }
+
+  async #keepLag(facts: Facts): Promise<void> {
+    const { regionCount } = this.#pd.cluster;
+    const lags = this.#lags(this.#state, facts);
+    const current = measure(this.#state, lags, regionCount);
+    // Just after a change of leader, two stores count the same region.
+    if (measuredRegions(lags) <= regionCount && bestOf(current, this.#lastLag) === current)
+      this.#lastLag = current.total.entries === 0 ? null : dated(current, new Date(facts.nowMs).toISOString());
+    const entries = this.#lastLag?.total.entries ?? 0;
+    if (entries === this.#savedLagEntries || this.#tickedAtMs < this.#saveLagAtMs) return;
+    this.#saveLagAtMs = this.#tickedAtMs + saveLagMs;
+    await this.#pd.metadata.put(lagKey, JSON.stringify(this.#lastLag));
+    this.#savedLagEntries = entries;
   }
 
   /** Continues after the mode is switched off, so that no member keeps a file that says `sync`. */

@@ -5,7 +5,8 @@ import type { PdComponent } from "../server/component.ts";
 import { api, json } from "../server/http-routes.ts";
 import { textOf } from "../server/metrics.ts";
 import type { PdServices } from "../server/services.ts";
-import { drStatus, recoveryPoint, standardStatus } from "./core/reports.ts";
+import type { Measurement } from "./core/measurement.ts";
+import { drStatus, standardStatus } from "./core/reports.ts";
 import { type DrState, stateName } from "./core/state.ts";
 import { DrDriver } from "./dr-driver.ts";
 
@@ -14,8 +15,13 @@ const waitSyncTimeoutHint = 60;
 const wireStates = { sync: "SYNC", async_wait: "ASYNC_WAIT", async: "ASYNC", sync_recover: "SYNC_RECOVER" } as const;
 const stateNumbers = { majority: 0, sync: 1, async_wait: 2, async: 3, sync_recover: 4 } as const;
 
+export interface ReplicationMode extends PdComponent {
+  readonly state: () => DrState;
+  readonly lastLag: () => Measurement | null;
+}
+
 /** `rules` returns null while placement rules are off. */
-export function createReplicationMode(rules: () => RuleSet | null = () => null): PdComponent & { readonly state: () => DrState } {
+export function createReplicationMode(rules: () => RuleSet | null = () => null): ReplicationMode {
   let term: { readonly driver: DrDriver; readonly pd: PdServices } | null = null;
   const driver = () => {
     if (term === null) throw pdErrors.notLeader([]);
@@ -26,6 +32,7 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
   return {
     name: "replication-mode",
     state: () => driver().situation().state,
+    lastLag: () => term?.driver.lastLag ?? null,
     start: async (pd, signal) => {
       const started = new DrDriver(pd, rules);
       await started.load();
@@ -69,7 +76,7 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
 function metrics(driver: DrDriver): string {
   const situation = driver.situation();
   const { state, progress } = situation;
-  const point = recoveryPoint(situation);
+  const point = situation.lag.total;
   const sample = (name: string, help: string, value: number, kind: "gauge" | "counter" = "gauge") =>
     textOf({ name: `pd_replication_dr_${name}`, help, kind, values: [[{}, value]] });
   return [

@@ -1,5 +1,5 @@
 /** What a pd-server is made of besides its core: placement rules, unsafe recovery, scheduling, the replication mode, failover. */
-import { createFailover } from "../failover/failover.ts";
+import { createFailover, type FailoverComponent } from "../failover/failover.ts";
 import { createUnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import { createReplicationMode } from "../replication/replication-mode.ts";
 import { createRulesComponent } from "../rules/rules-component.ts";
@@ -9,13 +9,8 @@ import type { PdComponent } from "./component.ts";
 /** New ones for each server. Rules come first: the schedulers ask them from their start on. */
 export function pdComponents(): readonly PdComponent[] {
   const rules = createRulesComponent();
-  const recovery = createUnsafeRecovery();
+  const recovery = createUnsafeRecovery(() => failover.lagAtPromotion() ?? replication.lastLag());
   const replication = createReplicationMode(() => rules.manager.set);
-  return [
-    rules,
-    recovery,
-    createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning),
-    replication,
-    createFailover(rules.manager, recovery.current, replication.state),
-  ];
+  const failover: FailoverComponent = createFailover(rules.manager, recovery.current, replication);
+  return [rules, recovery, createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning), replication, failover];
 }

@@ -12,6 +12,7 @@ test.each<[Partial<Evidence>, number[], string]>([
   [{ cutOff }, [], "COMPLETE IF east stopped before 02:01."],
   [{ cutOff, primary: "west" }, [], "COMPLETE IF west, the primary,"],
   [{ state: "async" }, [], "INCOMPLETE. west has a consistent copy as of 01:00."],
+  [{ state: "async", cutOff }, [], "INCOMPLETE. west has a consistent copy as of 01:00. Later writes are lost. If its stores began"],
   [{ state: "async", isConsistent: false }, [], "INCOMPLETE AND POSSIBLY INCONSISTENT."],
   [{ state: "sync_recover", isConsistent: false }, [], "INCOMPLETE AND POSSIBLY INCONSISTENT."],
   [{}, [4], "NOT PROVEN."],

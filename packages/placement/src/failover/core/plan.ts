@@ -1,5 +1,7 @@
 /** What an operator reads before confirming, and while the plan runs. */
+
 import type { StoreId } from "../../core/model.ts";
+import { recoveryPointText } from "../../replication/core/measurement.ts";
 import type { Centres } from "../../replication/core/state.ts";
 import { storesText } from "../../replication/core/words.ts";
 import { failoverErrors } from "../errors.ts";
@@ -87,7 +89,12 @@ export function dataFindings(record: FailoverRecord, other: string): string[] {
   return [
     `Last known state: ${state} since ${since}${cutOff === null ? "" : `; last contact ${cutOff.lastContact}`}`,
     `Data: ${verdict(record, other)}`,
+    ...lagFindings(record),
   ];
+}
+
+export function lagFindings({ centre, evidence: { lag, primary } }: FailoverRecord): string[] {
+  return lag && centre !== primary ? [`Recovery point: ${recoveryPointText(lag.total)}`] : [];
 }
 
 function verdict({ centre, alsoFailed, evidence }: FailoverRecord, other: string): string {
@@ -101,8 +108,9 @@ function verdict({ centre, alsoFailed, evidence }: FailoverRecord, other: string
       `COMPLETE IF ${other} stopped before ${cutOff?.syncUntil}. ` +
       `If it ran longer, writes that it acknowledged after that time may be lost.`
     );
+  const caveat = cutOff === null ? "" : ` If its stores began to catch up after ${cutOff.lastContact}, the copy may be inconsistent.`;
   if (state === "async" && evidence.isConsistent)
-    return `INCOMPLETE. ${centre} has a consistent copy as of ${since}. Later writes are lost.`;
+    return `INCOMPLETE. ${centre} has a consistent copy as of ${since}. Later writes are lost.${caveat}`;
   return (
     "INCOMPLETE AND POSSIBLY INCONSISTENT. Regions may be at different points in time, so transactions may be partly applied. " +
     `Repair ${other} instead if you can.`

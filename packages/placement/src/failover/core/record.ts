@@ -1,5 +1,7 @@
 /** The durable record of the latest promotion, rejoin or demotion. Every step can be repeated, so a new leader resumes from it. */
+
 import type { StoreId } from "../../core/model.ts";
+import type { Measurement } from "../../replication/core/measurement.ts";
 import type { BundleInput } from "../../rules/core/rule.ts";
 import type { DrAutoSyncConfig } from "../../server/config/core/items.ts";
 
@@ -36,6 +38,7 @@ export interface Evidence {
   readonly state: string;
   readonly since: string;
   readonly isConsistent: boolean;
+  readonly lag?: Measurement | null;
   /** Null when the placement driver kept its quorum, so that the state is certainly the latest. */
   readonly cutOff: { readonly lastContact: string; readonly syncUntil: string | null } | null;
   /** It says nothing about what the other centre did after this time. */

@@ -1,5 +1,7 @@
 /** What a member must know to promote its centre when it cannot read the metadata. The leader adds it to `DR_STATE`. */
+
 import type { StoreView } from "../../core/model.ts";
+import { dated } from "../../replication/core/measurement.ts";
 import type { DrStateFile } from "../../replication/core/reports.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";
 import type { StoreAddress } from "./plan.ts";
@@ -41,7 +43,9 @@ export function addressesOf(stores: readonly StoreView[], labelKey: string): Sto
 
 export function evidenceOf(file: RosterFile, nowMs: number): Evidence {
   const cutOff = { lastContact: file.last_contact, syncUntil: file.sync_until ?? null };
-  return { primary: file.primary, state: file.state, since: file.since, isConsistent: file.acid_consistent, cutOff, takenAtMs: nowMs };
+  const total = file.recovery_point;
+  const lag = total.entries === 0 ? null : dated({ drStores: file.dr_stores, total, regions: [] }, file.last_contact);
+  return { primary: file.primary, state: file.state, since: file.since, isConsistent: file.acid_consistent, lag, cutOff, takenAtMs: nowMs };
 }
 
 /** Above every timestamp of the lost leader, even if its clock was ahead and it ran until now. The last two times are local. */

@@ -1,5 +1,7 @@
 /** What a recovery costs: the entries of a dry run and of a manifest, in the form in which they are stored and printed. */
+
 import type { RegionId, RegionView, StoreId } from "../../core/model.ts";
+import type { Measurement } from "../../replication/core/measurement.ts";
 import { byStart, gapsOf, holdsSqlMeta, type KeyRange, overlapsAny, type TableSpan, tablesOf } from "./key-ranges.ts";
 import { storeForGap } from "./planner.ts";
 import { ownPeer, type Survey, type SurvivingRegion } from "./survey.ts";
@@ -22,6 +24,8 @@ export interface RewoundRange extends AffectedRange {
   readonly unconfirmed_entries: number;
   /** A lower bound, from the old leader's last heartbeat; null when unknown. Never 0: writes may have followed that heartbeat. */
   readonly missing_entries: number | null;
+  /** If the survivor is in the DR centre: what that centre lacked when DR Auto-Sync last measured it. */
+  readonly dr_lag?: { readonly entries: number; readonly bytes: number };
 }
 
 /** No replica is left; an empty region takes its place. */
@@ -40,12 +44,24 @@ export type Loss = RewoundRange | LostRange;
 /** The regions in a range, as their leaders last reported them. */
 export type LastKnown = (range: KeyRange) => readonly RegionView[];
 
+/** What a store lacked of these regions; null when nothing is known. */
+export type DrLag = (storeId: StoreId, regionIds: readonly RegionId[]) => NonNullable<RewoundRange["dr_lag"]> | null;
+
+export function drLagIn(measurement: Measurement | null): DrLag {
+  const byId = new Map(measurement?.regions.map((lag) => [lag.id, lag]));
+  return (storeId, regionIds) => {
+    const lags = measurement?.drStores.includes(storeId) ? [...new Set(regionIds)].flatMap((id) => byId.get(id) ?? []) : [];
+    const sum = (of: "entries" | "bytes") => lags.reduce((total, lag) => total + lag[of], 0);
+    return lags.length === 0 ? null : { entries: sum("entries"), bytes: sum("bytes") };
+  };
+}
+
 export const rangeOf = (loss: Loss): KeyRange => ({ start: loss.start_key, end: loss.end_key });
 
 /** In key order. */
-export function expectedLosses(survey: Survey, lastKnown: LastKnown): Loss[] {
+export function expectedLosses(survey: Survey, lastKnown: LastKnown, drLag = drLagIn(null)): Loss[] {
   return [
-    ...survey.regions.filter(({ hasQuorum }) => !hasQuorum).map((region) => rewoundRange(region, lastKnown)),
+    ...survey.regions.filter(({ hasQuorum }) => !hasQuorum).map((region) => rewoundRange(region, lastKnown, drLag)),
     ...expectedGaps(survey, lastKnown),
   ].sort((a, b) => byStart(rangeOf(a), rangeOf(b)));
 }
@@ -54,9 +70,12 @@ export function expectedGaps(survey: Survey, lastKnown: LastKnown): LostRange[] 
   return survey.gaps.map((gap) => lostRange(gap, storeForGap(survey, gap), lastKnown));
 }
 
-export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown): RewoundRange {
+export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown, drLag: DrLag): RewoundRange {
   const { best } = region;
-  const committed = lastKnown(region).find(({ meta }) => meta.id === best.regionId)?.committedIndex ?? 0;
+  const known = lastKnown(region);
+  // The survivor also lacks the writes to regions that were split off without it.
+  const lag = drLag(best.storeId, [best.regionId, ...known.map(({ meta }) => meta.id)]);
+  const committed = known.find(({ meta }) => meta.id === best.regionId)?.committedIndex ?? 0;
   return {
     outcome: "may lose writes",
     region_id: best.regionId,
@@ -68,6 +87,7 @@ export function rewoundRange(region: SurvivingRegion, lastKnown: LastKnown): Rew
     last_index: best.lastIndex,
     unconfirmed_entries: best.lastIndex - best.commit,
     missing_entries: committed > best.lastIndex ? committed - best.lastIndex : null,
+    ...(lag === null ? {} : { dr_lag: lag }),
   };
 }
 

@@ -40,6 +40,7 @@ export function warnings(facts: Facts): string[] {
   const partial = oneSided(facts);
   const [example] = partial[0]?.regions ?? [];
   if (example !== undefined) found.push(`one centre has no voter of ${regionsText(partial)}; see: region ${example} --why`);
+  if (facts.coverage === "overdue") found.push("some keys have had no leader since this pd-server began to lead");
   if (config.waitStoreTimeoutMs < storeTimeoutMs(facts.config))
     found.push(`wait-store-timeout is too short; ${timeoutText(facts)} is used`);
   return found;
@@ -115,13 +116,16 @@ function failure(state: DrState, facts: Facts, of: string, isLost: StoreFilter):
   const survives: StoreFilter = (store) => isUp(store) && !isLost(store);
   const stopped = facts.placements.filter((placement) => !hasQuorum(placement, storeIds(facts, survives)));
   const waiting = state.phase === "async" ? [] : blocked(facts, survives);
-  let writes = "continue";
+  // The rules stand in for regions that have not reported.
+  const isPartial = facts.coverage !== "complete";
+  let writes = isPartial && !hasMajority(facts, survives) ? "stop (no majority)" : "continue";
   if (stopped.length > 0) writes = `stop in ${regionsText(stopped)} (no majority)`;
   else if (waiting.length > 0)
     writes = `wait in ${regionsText(waiting)} ${hasMajority(facts, survives) ? `for up to ${timeoutText(facts)}` : "until a store returns"}`;
   // A write is lost only if the lost stores could have committed it among themselves.
   const lost = storeIds(facts, isLost);
-  return { of, writes, may_lose_data: !isLossless(state.phase) && facts.placements.some((placement) => hasQuorum(placement, lost)) };
+  const couldCommit = facts.placements.some((placement) => hasQuorum(placement, lost)) || (isPartial && hasMajority(facts, isLost));
+  return { of, writes, may_lose_data: !isLossless(state.phase) && couldCommit };
 }
 
 function regionsText(placements: readonly Placement[]): string {

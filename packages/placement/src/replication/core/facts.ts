@@ -44,6 +44,8 @@ export interface Facts {
   readonly stores: readonly StoreFacts[];
   readonly rules: readonly VoterRule[];
   readonly placements: readonly Placement[];
+  /** `placements` lacks regions whose leaders have not reported yet. `overdue`: they probably cannot elect one. */
+  readonly coverage: "complete" | "partial" | "overdue";
   /** Every region has confirmed the current state. */
   readonly isConfirmed: boolean;
 }

@@ -1,8 +1,9 @@
 /** The JSON documents that describe DR Auto-Sync: the standard status, the detailed status, and the `DR_STATE` file. */
-import { type Lag, type StoreLag, sumOfLags } from "../../wire/dr.ts";
+
 import { storeTimeoutMs } from "./contacts.ts";
 import { type Failure, failures, outlook, warnings } from "./explain.ts";
 import { type Centre, canCommitInBoth, type Facts, isNotDown, type StoreFacts, storeIds } from "./facts.ts";
+import { type Measurement, type RecoveryPoint, seconds } from "./measurement.ts";
 import type { Progress } from "./progress.ts";
 import { type DrState, isLossless, pausedStores, type StateName, stateName } from "./state.ts";
 
@@ -12,22 +13,7 @@ export interface Situation {
   readonly facts: Facts;
   readonly progress: Progress;
   readonly regionCount: number;
-  /** Of the stores that are up. */
-  readonly lags: readonly StoreLag[];
-}
-
-export interface Shortfall {
-  readonly entries: number;
-  readonly bytes: number;
-  readonly seconds: number;
-  /** More may be missing than was measured. */
-  readonly partial: boolean;
-}
-
-/** What the DR centre lacks. */
-export interface RecoveryPoint extends Shortfall {
-  readonly regions_behind: number;
-  readonly regions_unmeasured: number;
+  readonly lag: Measurement;
 }
 
 interface Summary {
@@ -55,8 +41,7 @@ export interface DrStatus extends Summary {
     readonly paused: boolean;
   }[];
   readonly failures: readonly Failure[];
-  /** Furthest behind first. */
-  readonly regions: readonly (Shortfall & { readonly id: number })[];
+  readonly regions: Measurement["regions"];
 }
 
 /** `DR_STATE` in the data directory of each member. Times are ISO 8601, by the leader's clock. */
@@ -94,12 +79,11 @@ export function standardStatus({ state, progress, regionCount }: Situation): unk
 }
 
 export function drStatus(situation: Situation): DrStatus {
-  const { state, facts, progress, lags } = situation;
+  const { state, facts, progress, lag } = situation;
   const paused = pausedStores(
     state,
     storeIds(facts, () => true),
   );
-  const behind = isLossless(state.phase) ? [] : lags.flatMap(({ regions }) => regions);
   return {
     ...summary(situation),
     reason: state.reason,
@@ -114,7 +98,7 @@ export function drStatus(situation: Situation): DrStatus {
       paused: paused.includes(id),
     })),
     failures: failures(state, facts),
-    regions: behind.sort((a, b) => b.bytes - a.bytes).map((lag) => ({ id: lag.region_id, ...shortfall(lag) })),
+    regions: lag.regions,
   };
 }
 
@@ -133,18 +117,6 @@ export function stateFile(situation: Situation): DrStateFile {
   };
 }
 
-export function recoveryPoint({ state, lags, regionCount }: Situation): RecoveryPoint {
-  if (isLossless(state.phase)) return { ...shortfall(sumOfLags([])), regions_behind: 0, regions_unmeasured: 0 };
-  const total = shortfall(sumOfLags(lags.flatMap((lag) => lag.total ?? [])));
-  const unmeasured = Math.max(0, regionCount - lags.reduce((sum, lag) => sum + lag.regions_measured, 0));
-  return {
-    ...total,
-    partial: total.partial || unmeasured > 0,
-    regions_behind: lags.reduce((sum, lag) => sum + lag.regions_behind, 0),
-    regions_unmeasured: unmeasured,
-  };
-}
-
 function summary(situation: Situation): Summary {
   const { phase, id, sinceMs, centres, isConsistent } = situation.state;
   return {
@@ -155,13 +127,8 @@ function summary(situation: Situation): Summary {
     primary: centres.primary,
     dr: centres.dr,
     acid_consistent: isConsistent,
-    recovery_point: recoveryPoint(situation),
+    recovery_point: situation.lag.total,
   };
 }
 
-function shortfall({ entries, bytes, age_ms, is_partial }: Lag): Shortfall {
-  return { entries, bytes, seconds: seconds(age_ms), partial: is_partial };
-}
-
-const seconds = (ms: number) => Math.round(ms / 100) / 10;
 const timeText = (ms: number) => new Date(ms).toISOString();

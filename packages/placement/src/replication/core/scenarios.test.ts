@@ -8,6 +8,7 @@ import { defaultReplicationMode, defaultsOf, scheduleForm, takeReplicationMode }
 import { Contacts } from "./contacts.ts";
 import { warnings } from "./explain.ts";
 import type { Facts, Placement, VoterRule } from "./facts.ts";
+import { measure } from "./measurement.ts";
 import { noProgress } from "./progress.ts";
 import { drStatus } from "./reports.ts";
 import { decodeState, encodeState, majorityState, pausedStores } from "./state.ts";
@@ -43,7 +44,13 @@ class Walk {
     lose: ([list]) => (this.#lost = [...this.#lost, ...ids(list)]),
     warnings: () => this.#out.push(...warnings(this.#facts())),
     why: () => {
-      const situation = { state: this.#state, facts: this.#facts(), progress: noProgress, regionCount: this.#placements.length, lags: [] };
+      const situation = {
+        state: this.#state,
+        facts: this.#facts(),
+        progress: noProgress,
+        regionCount: this.#placements.length,
+        lag: measure(this.#state, [], this.#placements.length),
+      };
       this.#out.push(statusText(drStatus(situation), true));
     },
   };
@@ -109,6 +116,7 @@ class Walk {
       stores: [...this.#stores.values()].map((meta) => this.#contacts.factsOf(storeView(meta, { regionCount: 1 }), config, this.#nowMs)),
       rules: this.#rules,
       placements: this.#placements,
+      coverage: "complete",
       isConfirmed: this.#confirmedId === this.#state.id,
     };
   }

@@ -1,6 +1,7 @@
 /** The output of `pd-ctl dr status`. */
-import type { DrStatus, Shortfall } from "./reports.ts";
-import { countText } from "./words.ts";
+
+import { atLeast, recoveryPointText } from "./measurement.ts";
+import type { DrStatus } from "./reports.ts";
 
 const regionsShownMax = 10;
 
@@ -21,9 +22,7 @@ export function statusText(status: DrStatus, withWhy: boolean): string {
 
 function recoveryText({ state, recovery_point: point }: DrStatus): string {
   if (state === "sync" || state === "async_wait") return "0: every acknowledged write is in both centres";
-  const amount = `${countText(point.entries, "entry", "entries")}, ${point.bytes} bytes, ${point.seconds} s`;
-  const unmeasured = point.regions_unmeasured === 0 ? "" : `; ${countText(point.regions_unmeasured, "region")} not measured`;
-  return `the DR centre lacks ${atLeast(point)}${amount} in ${countText(point.regions_behind, "region")}${unmeasured}`;
+  return recoveryPointText(point);
 }
 
 function details(status: DrStatus): string[] {
@@ -46,8 +45,6 @@ function details(status: DrStatus): string[] {
   const more = status.regions.length > regions.length ? ["For more regions, run: dr status --json"] : [];
   return [...tables.filter((rows) => rows.length > 1).map(table), ...more];
 }
-
-const atLeast = ({ partial }: Shortfall) => (partial ? "at least " : "");
 
 function table(rows: readonly (readonly string[])[]): string {
   const width = (column: number) => Math.max(...rows.map((row) => row[column]?.length ?? 0));

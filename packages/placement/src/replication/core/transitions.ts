@@ -116,7 +116,7 @@ function stopEnforcing(state: DrState, facts: Facts): Change {
 function fromAsyncWait(state: DrState, facts: Facts): Change {
   if (canCommitInBoth(facts, isUp)) return { phase: "sync", available: [], reason: "the stores returned before any write missed them" };
   if (isMisconfigured(facts)) return recover(facts, noVoterByRules);
-  const available = availableStores(facts);
+  const available = availableStores(state, facts);
   if (!isSame(available, state.available)) return { available };
   // A paused store must know it, or its lease must be over even if its clock is slow.
   const mustFollow: StoreFilter = ({ id, silentMs }) => available.includes(id) || silentMs < 1.5 * orderLeaseMs;
@@ -128,7 +128,7 @@ function fromAsync(state: DrState, facts: Facts): Change {
   if (isMisconfigured(facts)) return recover(facts, noVoterByRules);
   if (canSync(facts, isUp) && facts.nowMs - state.sinceMs >= facts.config.drAutoSync.waitRecoverTimeoutMs)
     return recover(facts, "both centres have stores for their voters again");
-  const available = availableStores(facts);
+  const available = availableStores(state, facts);
   if (isSame(available, state.available) || !allFollow(state, facts, ({ id }) => available.includes(id))) return null;
   return { available, isConsistent: staysConsistent(state, available) };
 }
@@ -151,7 +151,7 @@ function recover(facts: Facts, reason: string): Change {
 }
 
 function degrade(phase: "async_wait" | "async", state: DrState, facts: Facts): Change {
-  const available = availableStores(facts);
+  const available = availableStores(state, facts);
   const down = storeIds(facts, isDown);
   const reason = `${down.length > 0 ? `${storesText(down)} did not report` : "writes did not reach the other centre"} for wait-store-timeout`;
   if (phase === "async_wait") return { phase, available, reason };
@@ -163,13 +163,17 @@ function staysConsistent(state: DrState, available: readonly StoreId[]): boolean
 }
 
 /** The live stores outside the DR centre; all live stores if some region needs the DR centre for its majority. */
-function availableStores(facts: Facts): StoreId[] {
+function availableStores(state: DrState, facts: Facts): StoreId[] {
   const isOutside: StoreFilter = (store) => isNotDown(store) && store.centre !== "dr";
   const [outside, all] = [storeIds(facts, isOutside), storeIds(facts, isNotDown)];
   const needsDr =
     (hasMajority(facts, isNotDown) && !hasMajority(facts, isOutside)) ||
     facts.placements.some((placement) => hasQuorum(placement, all) && !hasQuorum(placement, outside));
-  return needsDr ? all : outside;
+  // A region that needs a paused voter has no leader to say so. Resuming ends the consistency of the DR copy, so it is the last resort.
+  const mayNeedDr =
+    (facts.coverage !== "complete" && state.available.some((id) => state.drStores.includes(id))) ||
+    (facts.coverage === "overdue" && hasMajority(facts, isOutside));
+  return needsDr || mayNeedDr ? all : outside;
 }
 
 function allFollow(state: DrState, facts: Facts, filter: StoreFilter): boolean {
