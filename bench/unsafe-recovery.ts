@@ -75,8 +75,8 @@ async function run(context: BenchContext): Promise<Record<string, number>> {
   let peak = before.rss;
   await post(cluster, recovery, { stores });
   await until(context, "the recovery has finished", async () => {
-    peak = Math.max(peak, await rss());
     const status = (await cluster.ask(`${recovery}/status`)) as { state: string; error: string } | null;
+    peak = Math.max(peak, await rss());
     if (status?.state === "failed") throw new Error(`the recovery failed: ${status.error}`);
     return status?.state === "finished";
   });

@@ -1,11 +1,15 @@
 /** Launcher of pd-server. */
 import { hostname } from "node:os";
 import { dirname } from "node:path";
+import { measureMemory } from "node:vm";
 import { flagHelp, readPemFile, readTextFile } from "@skein/base";
 import { pdComponents } from "../packages/placement/src/server/components.ts";
 import { launchPd, pdFlags, readTls } from "../packages/placement/src/server/config/process-config.ts";
 import { startPdServer } from "../packages/placement/src/server/pd-server.ts";
 import { runPd } from "../packages/placement/src/server/process.ts";
+
+/** An eager measurement starts an incremental collection, which does not block requests as `gc()` would. */
+const collectGarbage = () => void measureMemory({ execution: "eager" });
 
 await runPd({
   launch: launchPd(process.argv.slice(2), { hostname: hostname(), readFile: readTextFile, cwd: process.cwd() }),
@@ -20,7 +24,7 @@ await runPd({
       config,
       hostname: hostname(),
       deployPath: dirname(process.argv[1] ?? "."),
-      components: pdComponents(),
+      components: pdComponents(collectGarbage),
       log,
       residentBytes: () => process.memoryUsage().rss,
       ...(tls === null ? {} : { tls }),

@@ -1,7 +1,7 @@
 /** Reports and plans on the wire. */
 import type { Input } from "@skein/rpc";
 import { labelOf } from "../cluster/core/store-state.ts";
-import type { StoreId, StoreMeta } from "../core/model.ts";
+import type { RegionId, StoreId, StoreMeta } from "../core/model.ts";
 import { peerMessage, peerOf, regionMessage } from "../wire/convert.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import type { Stage } from "./core/planner.ts";
@@ -10,6 +10,7 @@ import type { Replica, StoreReport } from "./core/survey.ts";
 
 export const isTiFlash = (store: StoreMeta): boolean => labelOf(store, "engine").startsWith("tiflash");
 
+const noRegions: readonly RegionId[] = [];
 const hexOf = (key: Uint8Array) => Buffer.from(key).toString("hex").toUpperCase();
 
 export interface ReportPart {
@@ -49,7 +50,7 @@ function replicaOf(storeId: StoreId, report: pdpb.PeerReport): Replica | null {
     lastIndex: raft?.last_index ?? 0,
     commit: raft?.hard_state?.commit ?? 0,
     isForcedLeader: report.is_force_leader,
-    mergeSources: report.merge_sources,
+    mergeSources: report.merge_sources.length === 0 ? noRegions : report.merge_sources,
     mergeTarget: target && { id: target.id, version: target.region_epoch?.version ?? 0, confVer: target.region_epoch?.conf_ver ?? 0 },
   };
 }

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import type { Input } from "@skein/rpc";
 import { disconnectedAfterMs, isDisconnected } from "../cluster/core/store-state.ts";
 import type { StoreId, StoreMeta } from "../core/model.ts";
-import { type Measurement, type RecoveryPoint } from "../replication/core/measurement.ts";
+import type { RecoveryPoint } from "../replication/core/measurement.ts";
 import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
 import { type Failure, failedStoresOf, lastKnownIn } from "./cluster-facts.ts";
@@ -14,7 +14,7 @@ import { recoveryErrors } from "./errors.ts";
 import { Exchange } from "./exchange.ts";
 import { Journal, type RunRecord, type StageOutput, timeText } from "./journal.ts";
 import { isTiFlash } from "./messages.ts";
-import { Run } from "./run.ts";
+import { type RecoveryHooks, Run } from "./run.ts";
 
 export interface RecoveryRequest extends Failure {
   readonly timeoutMs: number;
@@ -38,15 +38,15 @@ export class Recoveries {
   readonly journal: Journal;
   readonly #pd: PdServices;
   readonly #lead: AbortSignal;
-  readonly #drLag: () => Measurement | null;
+  readonly #hooks: RecoveryHooks;
   /** The last heartbeats of running stores that a restored placement driver has forgotten. Auto-detect must not give them up. */
   readonly #unknownStores = new Map<StoreId, number>();
   #run: Run | null = null;
   /** Of the request that is being answered. */
   #admitted: Exchange | null = null;
 
-  constructor(pd: PdServices, lead: AbortSignal, drLag: () => Measurement | null) {
-    this.#drLag = drLag;
+  constructor(pd: PdServices, lead: AbortSignal, hooks: RecoveryHooks) {
+    this.#hooks = hooks;
     this.#pd = pd;
     this.#lead = lead;
     this.journal = new Journal(pd.metadata);
@@ -163,7 +163,7 @@ export class Recoveries {
     this.#check(failure); // a store may have returned meanwhile
     const failed = failedStoresOf(cluster, failure, reports);
     const survey = surveyOf(reports, (id) => failed.includes(id) || this.journal.removedStores.includes(id));
-    const ranges = expectedLosses(survey, lastKnownIn(cluster), drLagIn(this.#drLag()));
+    const ranges = expectedLosses(survey, lastKnownIn(cluster), drLagIn(this.#hooks.drLag()));
     const digest = createHash("sha256").update(`${clusterId} ${idList(failed)}`);
     for (const loss of ranges) digest.update(`\n${decisionOf(loss)}`);
     const healthy = survey.regions.filter(({ hasQuorum }) => hasQuorum).length;
@@ -178,14 +178,14 @@ export class Recoveries {
 
   /** Null if a store outside the DR centre survives: it may have the missing writes. */
   #recoveryPoint({ survivors }: Exchange): RecoveryPoint | null {
-    const lag = this.#drLag();
+    const lag = this.#hooks.drLag();
     const holders = survivors.filter(({ id }) => this.#pd.cluster.store(id)?.regionCount !== 0);
     return lag !== null && holders.every(({ id }) => lag.drStores.includes(id)) ? lag.total : null;
   }
 
   #launch(record: RunRecord): void {
     this.#pd.log.warn("unsafe recovery is running; scheduling is paused", { run: record.id, failedStores: idList(record.failedStores) });
-    this.#run = new Run(this.#pd, this.journal, record, this.#drLag);
+    this.#run = new Run(this.#pd, this.journal, record, this.#hooks);
     void this.#run.drive(this.#lead).then(() => (this.#run = null));
   }
 }

@@ -28,11 +28,18 @@ const retryMs = 500;
 const exitMsMax = 15_000;
 const namedRegionsMax = 100;
 
+/** What a recovery needs besides the placement driver's services. */
+export interface RecoveryHooks {
+  readonly drLag: () => Measurement | null;
+  /** Starts a garbage collection without waiting for it. */
+  readonly collectGarbage: () => void;
+}
+
 export class Run {
   readonly exchange: Exchange;
   readonly #pd: PdServices;
   readonly #journal: Journal;
-  readonly #drLag: () => Measurement | null;
+  readonly #hooks: RecoveryHooks;
   readonly #stop = new AbortController();
   readonly #stopSaved = Promise.withResolvers<void>();
   /** Regions in the manifest. */
@@ -45,8 +52,8 @@ export class Run {
   #gaps: Survey["gaps"] = [];
   #withoutQuorum: readonly RegionId[] = [];
 
-  constructor(pd: PdServices, journal: Journal, record: RunRecord, drLag: () => Measurement | null) {
-    this.#drLag = drLag;
+  constructor(pd: PdServices, journal: Journal, record: RunRecord, hooks: RecoveryHooks) {
+    this.#hooks = hooks;
     this.#pd = pd;
     this.#journal = journal;
     this.#record = record;
@@ -111,7 +118,7 @@ export class Run {
     }
     const broken = survey.regions.filter(({ hasQuorum }) => !hasQuorum);
     this.#withoutQuorum = broken.slice(0, namedRegionsMax).map(({ best }) => best.regionId);
-    const drLag = drLagIn(this.#drLag());
+    const drLag = drLagIn(this.#hooks.drLag());
     const losses: Loss[] = broken
       .filter(({ best }) => !this.#recovered.has(best.regionId))
       .map((region) => rewoundRange(region, lastKnownIn(cluster), drLag));
@@ -128,6 +135,8 @@ export class Run {
   }
 
   #exchangeRound(signal: AbortSignal): Promise<Reports> {
+    // The reports of earlier rounds are in the old generation, where they would pile up until the heap has doubled.
+    this.#hooks.collectGarbage();
     return this.exchange.round((id) => planMessage(this.#stage, this.#plans.get(id) ?? emptyPlan(), this.#journal.removedStores), signal);
   }
 

@@ -1,10 +1,10 @@
 /** Online unsafe recovery as a component of the placement driver. */
 
 import { pdErrors } from "../errors.ts";
-import type { Measurement } from "../replication/core/measurement.ts";
 import type { PdComponent } from "../server/component.ts";
 import { Recoveries } from "./recoveries.ts";
 import { recoveryRoutes } from "./routes.ts";
+import type { RecoveryHooks } from "./run.ts";
 
 export interface UnsafeRecovery extends PdComponent {
   /** Scheduling, splits and merges pause meanwhile. */
@@ -13,7 +13,7 @@ export interface UnsafeRecovery extends PdComponent {
   readonly current: () => Recoveries;
 }
 
-export function createUnsafeRecovery(drLag: () => Measurement | null = () => null): UnsafeRecovery {
+export function createUnsafeRecovery(hooks: RecoveryHooks): UnsafeRecovery {
   let recoveries: Recoveries | null = null;
   const isRunning = () => recoveries?.isRunning === true;
   const current = () => {
@@ -25,7 +25,7 @@ export function createUnsafeRecovery(drLag: () => Measurement | null = () => nul
     isRunning,
     current,
     start: async (services, signal) => {
-      recoveries = new Recoveries(services, signal, drLag);
+      recoveries = new Recoveries(services, signal, hooks);
       signal.addEventListener("abort", () => (recoveries = null), { once: true });
       await recoveries.resume();
     },

@@ -7,9 +7,9 @@ import { createScheduling } from "../schedule/scheduling.ts";
 import type { PdComponent } from "./component.ts";
 
 /** New ones for each server. Rules come first: the schedulers ask them from their start on. */
-export function pdComponents(): readonly PdComponent[] {
+export function pdComponents(collectGarbage = () => {}): readonly PdComponent[] {
   const rules = createRulesComponent();
-  const recovery = createUnsafeRecovery(() => failover.lagAtPromotion() ?? replication.lastLag());
+  const recovery = createUnsafeRecovery({ drLag: () => failover.lagAtPromotion() ?? replication.lastLag(), collectGarbage });
   const replication = createReplicationMode(() => rules.manager.set);
   const failover: FailoverComponent = createFailover(rules.manager, recovery.current, replication);
   return [rules, recovery, createScheduling((contextOf) => rules.policy(contextOf), recovery.isRunning), replication, failover];

@@ -86,7 +86,7 @@ function demotions(survey: Survey): Action[] {
     if (region.hasQuorum || leader === undefined || mayStillMerge(survey, leader)) return [];
     const { regionId, storeId } = leader;
     const peers = leader.peers.filter((peer) => peer.role !== "learner" && survey.isLost(regionId, peer));
-    return [{ kind: "demote", storeId, regionId, peers }];
+    return [{ kind: "demote", storeId, regionId, peers: [...peers] }]; // the copy has no spare capacity
   });
 }
 

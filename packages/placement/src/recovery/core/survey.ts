@@ -65,7 +65,10 @@ export function surveyOf(reports: ReadonlyMap<StoreId, StoreReport>, isFailed: (
   const regions: SurvivingRegion[] = [];
   const byId = new Map<RegionId, SurvivingRegion>();
   const outdated: Replica[] = [];
-  for (const [id, group] of Map.groupBy(replicas, ({ regionId }) => regionId)) {
+  // `concat` allocates the exact length, where `Map.groupBy` reserves 17 elements for every region.
+  const groups = new Map<RegionId, readonly Replica[]>();
+  for (const replica of replicas) groups.set(replica.regionId, groups.get(replica.regionId)?.concat(replica) ?? [replica]);
+  for (const [id, group] of groups) {
     const newest = group[0] as Replica;
     const isMember = (replica: Replica) => newest.peers.some((peer) => peer.id === ownPeer(replica)?.id);
     const members = overlapsAny(regions, newest) ? [] : group.filter(isMember).toSorted(rank);
