@@ -59,6 +59,7 @@ export const benchmark: Benchmark = {
         }),
       ),
       goals: { majority: { must: 0.9, aim: 1 } },
+      limits: { p99: { must: 1.3, aim: 1, times: "majority" } },
     });
     const seconds = 5 * scale;
     const transactions = { ...load, seconds, warmUpSeconds: 1, keysOfTxn: 1, isPessimistic: false };

@@ -3,16 +3,20 @@
  * process of the standard Go client starts every 200 ms and puts one key; the time ends with the first that succeeds.
  */
 import { join } from "node:path";
-import { type BenchContext, type Benchmark, type RegionCluster } from "@skein/cli";
+import { type BenchContext, type Benchmark, type NetworkKind, type RegionCluster, whyNoNamespaces } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";
 import { buildLoad, putOnce } from "./support/kvload.ts";
 import { startRegionStore } from "./support/region-store.ts";
 
-type Failure = (cluster: RegionCluster, store: string) => Promise<void>;
+interface Failure {
+  readonly network: NetworkKind;
+  readonly cause: (cluster: RegionCluster, store: string) => Promise<void>;
+}
 
 const failures: Readonly<Record<string, Failure>> = {
-  killed: (cluster, store) => cluster.find(store).kill("SIGKILL"),
-  frozen: (cluster, store) => cluster.find(store).kill("SIGSTOP"),
+  killed: { network: "loopback", cause: (cluster, store) => cluster.find(store).kill("SIGKILL") },
+  frozen: { network: "loopback", cause: (cluster, store) => cluster.find(store).kill("SIGSTOP") },
+  "cut off": { network: "namespaces", cause: (cluster, store) => cluster.network.partition([store]) },
 };
 const clientEveryMs = 200;
 /** Clients that pile up would slow the servers down. */
@@ -23,15 +27,19 @@ const settleMs = 11_000;
 
 export const benchmark: Benchmark = {
   name: "failover",
-  describe: "Time until a new client can write again after the leading store of three was killed or frozen.",
+  describe: "Time until a new client can write again after the leading store of three was killed, frozen or cut off.",
   async prepare({ world }) {
-    const missing = await buildLoad(world);
-    const contender = (name: string, failure: Failure, config: string) => ({
-      name,
-      isOurs: name === "skein",
-      ...(missing === null ? {} : { missing }),
-      run: (context: BenchContext) => measure(context, failure, config),
-    });
+    const noClient = await buildLoad(world);
+    const noCut = noClient ?? (await whyNoNamespaces(world));
+    const contender = (name: string, failure: Failure, config: string) => {
+      const missing = failure.network === "loopback" ? noClient : noCut;
+      return {
+        name,
+        isOurs: name === "skein",
+        ...(missing === null ? {} : { missing }),
+        run: (context: BenchContext) => measure(context, failure, config),
+      };
+    };
     return {
       facts: { stores: 3, replicas: 3 },
       cases: Object.entries(failures).map(([name, failure]) => ({
@@ -52,7 +60,7 @@ export const benchmark: Benchmark = {
 async function measure(context: BenchContext, failure: Failure, config: string): Promise<Record<string, number>> {
   const { world, signal } = context;
   await world.disk.remove(join(context.folder, "failover"), { recursive: true });
-  await using cluster = await startRegionStore(context, "failover", config);
+  await using cluster = await startRegionStore(context, "failover", config, failure.network);
   await world.clock.sleep(settleMs, signal);
   await using client = createKvClient(world, { endpoints: cluster.pdEndpoints });
   const region = await client.pd.getRegion(new Uint8Array(0));
@@ -60,7 +68,7 @@ async function measure(context: BenchContext, failure: Failure, config: string):
   const leader = cluster.stores.find(({ address }) => address === store?.address);
   if (leader === undefined) throw new Error("the region has no leader");
   const failedMs = world.clock.monotonicMs();
-  await failure(cluster, leader.name);
+  await failure.cause(cluster, leader.name);
   const servedMs = await firstPut(context, cluster.pdEndpoints);
   await leader.kill("SIGKILL");
   return { unavailable: (servedMs - failedMs) / 1000 };

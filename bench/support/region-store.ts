@@ -1,6 +1,6 @@
 /** Three tikv-servers of one pd-server, as processes with their defaults; alone, or beside three members of etcd. */
 import { join } from "node:path";
-import { type BenchContext, planTopology, type RegionCluster, startRegionCluster } from "@skein/cli";
+import { type BenchContext, type NetworkKind, planTopology, type RegionCluster, startRegionCluster } from "@skein/cli";
 import { type EtcdServer, whyNotEtcd } from "@skein/servers";
 import { startEtcdMembers } from "./etcd-members.ts";
 import { buildLoad } from "./kvload.ts";
@@ -10,12 +10,13 @@ export async function startRegionStore(
   { world, folder, signal }: BenchContext,
   name: string,
   storeConfig?: string,
+  network: NetworkKind = "loopback",
 ): Promise<RegionCluster> {
   const own = join(folder, name);
   await world.disk.makeFolder(own);
   const cluster = await startRegionCluster(world, own, {
     topology: planTopology({ pds: 1, stores: 3, labels: [] }),
-    network: "loopback",
+    network,
     ...(storeConfig === undefined ? {} : { storeConfig }),
   });
   try {

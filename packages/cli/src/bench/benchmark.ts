@@ -28,8 +28,8 @@ export interface BenchCase {
   readonly contenders: readonly Contender[];
   /** What must be reached against a peer, by its name: ours is to be this many times better. */
   readonly goals?: Readonly<Record<string, { readonly must: number; readonly aim?: number }>>;
-  /** Limits for our own figures that need no peer: `{ "rss peak": { unit: "MiB", must: 400 } }` */
-  readonly limits?: Readonly<Record<string, { readonly must: number; readonly aim?: number }>>;
+  /** Limits by metric, in its unit or as a multiple of a peer's figure: `{ "rss peak": { must: 400 }, p99: { must: 1.3, times: "etcd" } }` */
+  readonly limits?: Readonly<Record<string, { readonly must: number; readonly aim?: number; readonly times?: string }>>;
   /** Runs of each contender instead of the usual number, for what takes long and varies little. */
   readonly runsMax?: number;
 }

@@ -41,3 +41,11 @@ test("medians of even counts, and figures with three digits", () => {
   expect(median([4, 1, 3, 2])).toBe(2.5);
   expect([0.012345, 1.2345, 12.345, 123.45, 1234567].map(formatFigure)).toEqual(["0.0123", "1.23", "12.3", "123", "1 234 567"]);
 });
+
+test("a limit can be a multiple of a peer's figure", () => {
+  const { verdicts } = summarise({ name: "puts", metrics, limits: { "rss peak": { must: 1.3, times: "peer" } } }, [
+    { name: "skein", isOurs: true, runs: [{ "rss peak": 270 }] },
+    { name: "peer", isOurs: false, runs: [{ "rss peak": 200 }] },
+  ]);
+  expect(verdicts).toEqual([{ goal: "rss peak at most 1.3 × peer: 1.35 × peer", reached: false, aimReached: null }]);
+});

@@ -59,14 +59,16 @@ export function summarise(benchCase: Pick<BenchCase, "name" | "metrics" | "goals
       aimReached: aim === undefined ? null : ratio >= aim,
     });
   }
-  for (const [metric, { must, aim }] of Object.entries(benchCase.limits ?? {})) {
+  for (const [metric, { must, aim, times }] of Object.entries(benchCase.limits ?? {})) {
     const value = oursFigures[metric];
     const definition = benchCase.metrics.find(({ name }) => name === metric);
-    if (value === undefined || definition === undefined) continue;
-    const within = (limit: number) => (definition.better === "lower" ? value.median <= limit : value.median >= limit);
+    const base = times === undefined ? 1 : contenders.find(({ name }) => name === times)?.figures[metric]?.median;
+    if (value === undefined || definition === undefined || base === undefined) continue;
+    const [figure, unit] = [value.median / base, times === undefined ? definition.unit : `× ${times}`];
+    const within = (limit: number) => (definition.better === "lower" ? figure <= limit : figure >= limit);
     const word = definition.better === "lower" ? "at most" : "at least";
     verdicts.push({
-      goal: `${metric} ${word} ${must} ${definition.unit}: ${formatFigure(value.median)} ${definition.unit}`,
+      goal: `${metric} ${word} ${must} ${unit}: ${formatFigure(figure)} ${unit}`,
       reached: within(must),
       aimReached: aim === undefined ? null : within(aim),
     });
