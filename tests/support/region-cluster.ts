@@ -19,7 +19,9 @@ export async function openCluster(world: World, name: string, options: RegionClu
   stack.defer(() => rm(folder, { recursive: true, force: true }));
   const cluster = stack.use(await startRegionCluster(world, folder, options));
   await cluster.untilReady();
-  const client = stack.use(createKvClient(world, { endpoints: cluster.pdEndpoints }));
+  const client = stack.use(
+    createKvClient(world, { endpoints: cluster.pdEndpoints, ...(options.tls === undefined ? {} : { tls: options.tls }) }),
+  );
   const owned = stack.move();
   return { folder, cluster, client, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }

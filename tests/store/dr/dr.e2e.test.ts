@@ -1,15 +1,15 @@
 /** DR Auto-Sync with real processes, the commands of the manual, writers that never pause, and a link of 2 ms between the centres. */
 import { copyFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { isCodedError, nodeWorld } from "@skein/base";
-import { eastStores, twoCentresTopology, untilDrState, westStores, whyNoNamespaces, whyNoSlowLink } from "@skein/cli";
+import { nodeWorld } from "@skein/base";
+import { configure, eastStores, twoCentresTopology, untilDrState, westStores, whyNoNamespaces, whyNoSlowLink } from "@skein/cli";
 import type { DrStateFile, DrStatus } from "@skein/placement";
 import { checkoutFolder, serverErrors } from "@skein/servers";
 import { seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import { prepareClient, runClient } from "../../clients/stock-client.ts";
 import { openCluster } from "../../support/region-cluster.ts";
-import { Chains } from "./chains.ts";
+import { startWriters } from "./writers.ts";
 
 const world = nodeWorld();
 const patience = { timeout: 120_000, interval: 200 };
@@ -40,16 +40,7 @@ async function openCentres(pds: number, method: "file" | "commands") {
   );
   const link = stack.use(await cluster.network.slowLink({ roundTripMs: 2, folder }));
   await cluster.network.partition([...westStores, ...(pds === 3 ? ["pd-3"] : [])]);
-  const raw = client.raw({ patienceMs: 3000 });
-  const chains = new Chains(4, async (key) => {
-    try {
-      await raw.put(Buffer.from(key), Buffer.from(key));
-      return true;
-    } catch (error) {
-      if (isCodedError(error)) return false;
-      throw error;
-    }
-  });
+  const { chains, writesContinue, content } = startWriters(client);
   stack.defer(() => chains.stop());
   const pdCtl = async (line: string) => {
     const env = { PD_ADDR: `http://${cluster.pdEndpoints[0]}` };
@@ -77,17 +68,15 @@ async function openCentres(pds: number, method: "file" | "commands") {
     kill: (names: readonly string[]) => Promise.all(names.map((name) => cluster.find(name).kill("SIGKILL"))),
     start: (names: readonly string[]) => Promise.all(names.map((name) => cluster.find(name).start())),
     stateFile: async (name: string) => JSON.parse(await readFile(join(cluster.find(name).dataFolder, "DR_STATE"), "utf8")) as DrStateFile,
-    writesContinue: async () => {
-      const before = chains.acknowledged;
-      await expect.poll(() => chains.acknowledged, patience).toBeGreaterThan(before + 100);
-    },
-    /** Stops the writers and reads everything. */
-    content: async () => {
-      await chains.stop();
-      const pairs = await client.raw().scan({ start: Buffer.from("k"), end: Buffer.from("l"), limit: 10_000_000 });
-      const keys = new Set(pairs.map(({ key }) => Buffer.from(key).toString()));
-      return (key: string) => keys.has(key);
-    },
+    writesContinue,
+    content,
+    untilSilent: (which: "primary" | "dr", seconds: number) =>
+      expect
+        .poll(async () => {
+          const status = (await cluster.ask("/pd/api/v1/dr/status")) as DrStatus | null;
+          return status?.stores.every(({ centre, silent_seconds }) => centre !== which || silent_seconds > seconds);
+        }, patience)
+        .toBe(true),
     recoverInWest: async () => {
       const { stores } = JSON.parse(await pdCtl("dr status --json")) as DrStatus;
       const east = stores.filter(({ centre }) => centre === "primary").map(({ id }) => id);
@@ -149,16 +138,21 @@ test.each(inLongRun)("no acknowledged write is lost with the west, nor later wit
 
 test.each(inLongRun)("when the east is lost in async, the west has everything up to one moment", async () => {
   await using centres = await openCentres(1, "file");
-  const { link, chains, until, kill, writesContinue } = centres;
+  const { link, chains, pdCtl, until, kill, writesContinue } = centres;
   await writesContinue();
   const inSync = [...chains.lengths];
   await link.cut();
   await until("async");
   await writesContinue();
+  await expect.poll(async () => (await until("async")).recovery_point.entries, patience).toBeGreaterThan(50);
   await kill(eastStores);
   await chains.stop();
+  await centres.untilSilent("primary", 5);
   await link.restore();
-  await centres.recoverInWest();
+  expect(await pdCtl("dr promote west --yes")).toMatch(/Success![^]*INCOMPLETE\. west[^]*lacks at least \d\d+ entries, \d+ bytes/);
+  const manifest = JSON.parse(await pdCtl("unsafe remove-failed-stores history 1")) as { ranges: { dr_lag?: { entries: number } }[] };
+  const entries = manifest.ranges.reduce((sum, { dr_lag }) => sum + (dr_lag?.entries ?? 0), 0);
+  expect(manifest).toHaveProperty("dr_recovery_point.entries", entries);
   const has = await centres.content();
   expect(chains.missing(has, inSync)).toEqual([]);
   expect(chains.gaps(has)).toEqual([]);
@@ -202,4 +196,54 @@ test.each(inLongRun)("the standard Go client keeps its bank balanced through all
   await until("sync");
   const report = await bank;
   expect(report, report.text).toMatchObject({ code: 0, failed: [], passed: [expect.any(String)] });
+});
+
+/** Cuts the link and keeps the cluster in `async_wait`, which normally lasts under a second. */
+async function holdAsyncWait({ cluster, link, until, untilSilent, writesContinue }: Awaited<ReturnType<typeof openCentres>>) {
+  const setTimeoutTo = (time: string) => configure(cluster, "config/replication-mode", { "dr-auto-sync": { "wait-store-timeout": time } });
+  await setTimeoutTo("1h");
+  const spare = await cluster.addStore(new Map([["zone", "spare"]]));
+  await cluster.untilReady();
+  await until("sync");
+  await writesContinue();
+  await link.cut();
+  await untilSilent("dr", 20);
+  // The state lasts until this store confirms it or times out too.
+  await spare.kill("SIGSTOP");
+  await setTimeoutTo("20s");
+  await until("async_wait");
+  await setTimeoutTo("1h");
+  await spare.kill("SIGCONT");
+}
+
+test.each(inLongRun)("the west is lost in async_wait and again in async, and no acknowledged write with it", async () => {
+  await using centres = await openCentres(1, "file");
+  const { link, chains, pdCtl, until, kill, start, writesContinue } = centres;
+  await holdAsyncWait(centres);
+  await kill(westStores);
+  await until("async_wait");
+  for (const item of ["wait-recover-timeout 1h", "wait-store-timeout 10s"]) await pdCtl(`config set replication-mode dr-auto-sync ${item}`);
+  await writesContinue();
+  await link.restore();
+  await start(westStores);
+  await expect.poll(async () => (await until("async")).next, patience).toContain("after wait-recover-timeout");
+  await kill(westStores);
+  await writesContinue();
+  expect(await until("async")).toMatchObject({ acid_consistent: true });
+  await start(westStores);
+  await pdCtl("config set replication-mode dr-auto-sync wait-recover-timeout 0s");
+  await until("sync");
+  await writesContinue();
+  expect(chains.missing(await centres.content())).toEqual([]);
+});
+
+test.each(inLongRun)("the east is lost in async_wait, and no acknowledged write with it", async () => {
+  await using centres = await openCentres(1, "file");
+  await holdAsyncWait(centres);
+  await centres.kill(eastStores);
+  await centres.untilSilent("primary", 5);
+  await centres.link.restore();
+  expect(await centres.pdCtl("dr promote west --yes")).toMatch(/Success![^]*Last known state: async_wait[^]*Data: COMPLETE\./);
+  await centres.writesContinue();
+  expect(centres.chains.missing(await centres.content())).toEqual([]);
 });

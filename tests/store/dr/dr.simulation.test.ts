@@ -1,12 +1,14 @@
 /** Whenever time passes here, both centres are checked against the state that the placement driver reports. */
 
-import { seeds } from "@skein/sim";
+import { isLong, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import { containsKey } from "../../../packages/store/src/raftstore/core/region.ts";
 import { type Machine, rowOf } from "../../../packages/store/src/raftstore/testing/cluster.ts";
 import { type CentresOptions, contentOf, type SimulatedCentres, startCentres, timeoutMs, valueBytes } from "./simulated-centres.ts";
 import { recoveryRoute } from "./simulated-cluster.ts";
 
+/** The long run multiplies this by 20, in each of two tests. */
+const freshSeeds = isLong ? 50 : 8;
 const regionChanges = { split: 0.02, merge: 0.03, transfer: 0.1, member: 0.05 };
 
 async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: SimulatedCentres): Promise<void> {
@@ -30,34 +32,40 @@ async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: Sim
   }
 }
 
-test.each(seeds({ fixed: 4, fresh: 8 }))("D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i", async (seed) => {
-  const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
-  await storm(centres);
-  await centres.repair();
-  await centres.until("sync");
-  const before = centres.chains.acknowledged;
-  await centres.cluster.until("writes continue", () => centres.chains.acknowledged > before + 5);
-  await centres.until("sync");
-});
+test.each(seeds({ fixed: 4, fresh: freshSeeds }))(
+  "D1, D2, D3: the state is true throughout a storm, and returns to sync, seed %i",
+  async (seed) => {
+    const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+    await storm(centres);
+    await centres.repair();
+    await centres.until("sync");
+    const before = centres.chains.acknowledged;
+    await centres.cluster.until("writes continue", () => centres.chains.acknowledged > before + 5);
+    await centres.until("sync");
+  },
+);
 
-test.each(seeds({ fixed: 4, fresh: 8 }))("the west recovers what the state promised when the east is lost, seed %i", async (seed) => {
-  const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
-  const { cluster, chains, machinesIn } = centres;
-  await storm(centres);
-  const { state, acid_consistent } = await centres.status();
-  void chains.stop();
-  // The west loses power too, so only what it made durable counts.
-  for (const machine of cluster.machines) if (machine.store !== null) cluster.crash(machine);
-  await centres.repair(machinesIn("west"));
-  await centres.recover(machinesIn("east").map(({ storeId }) => storeId));
-  await cluster.until("the west leads all regions", () => cluster.cover() !== null);
-  const leaders = cluster.cover() ?? [];
-  const has = (key: string) =>
-    leaders.some(({ store, peer }) => containsKey(peer.region, rowOf(key)) && store.engine.get("default", rowOf(key)) !== null);
-  if (state === "sync" || state === "async_wait") expect(chains.missing(has)).toEqual([]);
-  if (acid_consistent) expect(chains.gaps(has)).toEqual([]);
-  await centres.until("sync_recover");
-});
+test.each(seeds({ fixed: 4, fresh: freshSeeds }))(
+  "the west recovers what the state promised when the east is lost, seed %i",
+  async (seed) => {
+    const centres = await startCentres({ seed, isLarge: seed % 4 === 0 });
+    const { cluster, chains, machinesIn } = centres;
+    await storm(centres);
+    const { state, acid_consistent } = await centres.status();
+    void chains.stop();
+    // The west loses power too, so only what it made durable counts.
+    for (const machine of cluster.machines) if (machine.store !== null) cluster.crash(machine);
+    await centres.repair(machinesIn("west"));
+    await centres.recover(machinesIn("east").map(({ storeId }) => storeId));
+    await cluster.until("the west leads all regions", () => cluster.cover() !== null);
+    const leaders = cluster.cover() ?? [];
+    const has = (key: string) =>
+      leaders.some(({ store, peer }) => containsKey(peer.region, rowOf(key)) && store.engine.get("default", rowOf(key)) !== null);
+    if (state === "sync" || state === "async_wait") expect(chains.missing(has)).toEqual([]);
+    if (acid_consistent) expect(chains.gaps(has)).toEqual([]);
+    await centres.until("sync_recover");
+  },
+);
 
 async function loseOneWestStore(options: CentresOptions): Promise<void> {
   const centres = await startCentres(options);

@@ -1,18 +1,39 @@
 /** Losing the primary centre with real processes: two of three pd-servers go with it, and the writers never pause. */
 import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
-import { Centres, configure, type NetworkKind, twoCentresTopology, untilDrState, whyNoNamespaces } from "@skein/cli";
+import {
+  Centres,
+  configure,
+  eastStores,
+  enableDrAutoSync,
+  type NetworkKind,
+  twoCentresTopology,
+  untilDrState,
+  westStores,
+  whyNoNamespaces,
+} from "@skein/cli";
 import { openMetastore, textOf } from "@skein/metastore";
 import { checkoutFolder, serverErrors } from "@skein/servers";
-import { seeds } from "@skein/sim";
+import { checkSnapshotIsolation, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
+import { prepareClient, runClient } from "../../clients/stock-client.ts";
 import { openCluster } from "../../support/region-cluster.ts";
+import { audit, bankSum, bytes, lostTransfers, prepareTransactions, splitPoints, workOnTransactions } from "../transactions.ts";
+import { startWriters } from "./writers.ts";
 
 const world = nodeWorld();
 const patience = { timeout: 120_000, interval: 50 };
 const slow = { timeout: 600_000 };
 const inLongRun = seeds({ fixed: 0, fresh: 0.05 });
+
+/** Returns the output, with the exit code in front. */
+const pdCtlWith = (env: Record<string, string>) => async (line: string) => {
+  const { code, stdout, stderr } = await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), line.split(" "), { env });
+  return `${code}: ${stdout}${stderr}`;
+};
 
 async function openCentres(pds: number, network: NetworkKind = "loopback") {
   await using stack = new AsyncDisposableStack();
@@ -27,13 +48,7 @@ async function openCentres(pds: number, network: NetworkKind = "loopback") {
     client,
     centres,
     west,
-    /** The output, with the exit code in front. */
-    pdCtl: async (line: string) => {
-      const { code, stdout, stderr } = await world.processes.run(join(checkoutFolder, "bin/pd-ctl"), line.split(" "), {
-        env: { PD_ADDR: west.address },
-      });
-      return `${code}: ${stdout}${stderr}`;
-    },
+    pdCtl: pdCtlWith({ PD_ADDR: west.address }),
     expectNoLoss: async () => {
       await centres.ledger.advance(10);
       expect(await centres.ledger.check()).toMatchObject({ missing: 0 });
@@ -158,4 +173,96 @@ test.each(inLongRun)("the drill passes", slow, async () => {
   const { code, stdout, stderr } = await world.processes.run(process.execPath, args);
   expect(stdout + stderr).toMatch(/primary east and DR centre west[^]* s {2}dr promote west[^]*Drill passed: 0 of \d{3,} /);
   expect(code).toBe(0);
+});
+
+test.each(inLongRun)("transactions stay atomic and isolated through a promotion", slow, async () => {
+  await using open = await openCentres(3);
+  const { cluster, client, centres, pdCtl } = open;
+  await client.split(splitPoints.map(bytes));
+  await prepareTransactions(client);
+  const transfers = async () => {
+    let count = 0;
+    for await (const _ of (await client.snapshot()).scan({ start: bytes("journal/"), end: bytes("journal0") })) count++;
+    return count;
+  };
+  const transfersContinue = async () => {
+    const before = await transfers();
+    await expect.poll(transfers, { ...patience, interval: 1000 }).toBeGreaterThan(before + 10);
+  };
+  const stop = new AbortController();
+  const working = workOnTransactions(world, cluster.pdEndpoints, world.random, 4, stop.signal);
+  try {
+    await transfersContinue();
+    await centres.kill("east");
+    expect(await pdCtl("dr promote west --yes")).toMatch(/^0: [^]*COMPLETE IF east stopped/);
+    await transfersContinue();
+  } finally {
+    stop.abort();
+  }
+  const history = await working;
+  expect(checkSnapshotIsolation(history.transactions)).toEqual([]);
+  expect(new Set([...history.sums, await audit(client)])).toEqual(new Set([bankSum]));
+  expect(history.skews).toEqual([]);
+  expect(await lostTransfers(client, history)).toEqual([]);
+});
+
+test.each(inLongRun)("the standard Go client keeps its bank balanced through a promotion", slow, async () => {
+  const program = await prepareClient(world, "go");
+  await using open = await openCentres(3);
+  const started = Promise.withResolvers<void>();
+  const bank = runClient(world, program, [open.cluster.pdEndpoints.join(), "bank", "90"], {
+    stamp: "promote",
+    onLine: (line) => line === "started" && started.resolve(),
+  });
+  await Promise.race([started.promise, bank]);
+  await open.centres.ledger.advance(20);
+  await open.centres.kill("east");
+  expect(await open.pdCtl("dr promote west --yes")).toMatch(/^0: /);
+  const report = await bank;
+  expect(report, report.text).toMatchObject({ code: 0, failed: [], passed: [expect.any(String)] });
+});
+
+test.each(inLongRun)("with TLS, a promotion in async reports what the west lacks, and east rejoins", slow, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = stack.adopt(await mkdtemp(join(tmpdir(), "skein-tls-")), (path) => rm(path, { recursive: true }));
+  const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];
+  const request = "req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=skein -addext subjectAltName=IP:127.0.0.1";
+  expect(await world.processes.run("openssl", [...request.split(" "), "-keyout", key, "-out", cert])).toMatchObject({ code: 0 });
+  const security = (ca: string) => `[security]\n${ca} = "${cert}"\ncert-path = "${cert}"\nkey-path = "${key}"\n`;
+  const { cluster, client } = stack.use(
+    await openCluster(world, "promote-tls", {
+      topology: twoCentresTopology(3),
+      network: "loopback",
+      pdConfig: security("cacert-path"),
+      storeConfig: security("ca-path"),
+      tls: { ca: await readFile(cert), cert: await readFile(cert), key: await readFile(key) },
+    }),
+  );
+  const west = cluster.find("pd-3");
+  const pdCtl = pdCtlWith({ PD_ADDR: `https://${west.address}`, CA_PATH: cert, CERT_PATH: cert, KEY_PATH: key });
+  const kill = (names: readonly string[]) => Promise.all(names.map((name) => cluster.find(name).kill("SIGKILL")));
+  const answer = (path: string) => expect.poll(() => cluster.ask(`/pd/api/v1/${path}`), { ...patience, interval: 500 });
+  await enableDrAutoSync(cluster, "10s");
+  await answer("regions/replicated?startKey=&endKey=").toBe("REPLICATED");
+  await untilDrState(world, cluster, "sync");
+  const { chains, writesContinue, content } = startWriters(client);
+  stack.defer(() => chains.stop());
+  await writesContinue();
+  const inSync = [...chains.lengths];
+
+  await configure(cluster, "config/replication-mode", { "dr-auto-sync": { "wait-recover-timeout": "1h" } });
+  await kill(westStores);
+  await untilDrState(world, cluster, "async");
+  for (const name of westStores) await cluster.find(name).start();
+  await answer("dr/status").toMatchObject({ next: expect.stringContaining("after wait-recover-timeout") });
+  await expect.poll(() => readFile(join(west.dataFolder, "DR_STATE"), "utf8"), patience).toMatch(/"entries":\d\d/);
+  await kill(["pd-1", "pd-2", ...eastStores]);
+  expect(await pdCtl("dr promote west --yes")).toMatch(/^0: [^]*Success![^]*INCOMPLETE\. west[^]*lacks at least \d\d+ entries/);
+  expect(await pdCtl("unsafe remove-failed-stores history 1")).toMatch(/"dr_recovery_point": {[^]*"dr_lag": {/);
+  await writesContinue();
+
+  for (const name of eastStores) await cluster.find(name).rebuild(west.address);
+  await answer("stores").toMatchObject({ stores: cluster.stores.map(() => ({ store: { state_name: "Up" } })) });
+  expect(await pdCtl("dr rejoin east --yes")).toContain("Success! The state is sync");
+  expect(chains.missing(await content(), inSync)).toEqual([]);
 });

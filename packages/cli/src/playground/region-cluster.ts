@@ -1,6 +1,6 @@
 /** pd-servers and tikv-servers as an operator starts them: real processes, each on its host of a playground's network. */
 import { join } from "node:path";
-import { type Child, causeText, freePort, isPortFree, type World } from "@skein/base";
+import { type Child, causeText, freePort, isPortFree, type TlsFiles, type World } from "@skein/base";
 import { checkoutFolder, isAnyRunningWith, logEnd } from "@skein/servers";
 import { type KeptAddresses, noAddresses } from "./core/saved.ts";
 import { labelText, type Topology } from "./core/topology.ts";
@@ -36,6 +36,8 @@ export interface RegionClusterOptions {
   readonly storeConfig?: string;
   /** Text of pd-server's configuration file. */
   readonly pdConfig?: string;
+  /** For calls to the pd-servers, when the configuration files switch TLS on. */
+  readonly tls?: TlsFiles;
   /** Overrides the data folders of these hosts, for example with a small test file system. */
   readonly dataFolders?: ReadonlyMap<string, string>;
   /** Extra environment variables for a process. */
@@ -132,7 +134,8 @@ class Cluster implements RegionCluster {
       const host = await this.network.addHost(name);
       plans.push({ name, host, client: await this.#address(name, host, 2379), peer: await this.#address(name, host, 2380) });
     }
-    const initial = plans.map(({ name, peer }) => `${name}=http://${peer}`).join(",");
+    const scheme = this.#options.tls === undefined ? "http" : "https";
+    const initial = plans.map(({ name, peer }) => `${name}=${scheme}://${peer}`).join(",");
     for (const { name, host, client, peer } of plans)
       this.pds.push(
         await this.#process(
@@ -144,14 +147,14 @@ class Cluster implements RegionCluster {
             "--data-dir",
             dataFolder,
             "--client-urls",
-            `http://${client}`,
+            `${scheme}://${client}`,
             "--advertise-client-urls",
-            `http://${client}`,
+            `${scheme}://${client}`,
             "--peer-urls",
-            `http://${peer}`,
+            `${scheme}://${peer}`,
             "--advertise-peer-urls",
-            `http://${peer}`,
-            ...(joinAddress === null ? ["--initial-cluster", initial] : ["--join", `http://${joinAddress}`]),
+            `${scheme}://${peer}`,
+            ...(joinAddress === null ? ["--initial-cluster", initial] : ["--join", `${scheme}://${joinAddress}`]),
             ...(pdConfig === undefined ? [] : ["--config", this.#file("pd.toml")]),
           ],
         ),
@@ -214,7 +217,7 @@ class Cluster implements RegionCluster {
   async ask(path: string, signal?: AbortSignal): Promise<unknown> {
     for (const { address, state } of this.pds) {
       if (state !== "runs") continue;
-      const answer = await httpCall(this.#world, address, "GET", path, "", signal).catch(() => null); // the next one may answer
+      const answer = await httpCall(this.#world, address, "GET", path, "", signal, this.#options.tls).catch(() => null); // the next one may answer
       if (answer?.status === 200) return JSON.parse(answer.text);
     }
     return null;
@@ -225,7 +228,7 @@ class Cluster implements RegionCluster {
     for (const { address, state } of this.pds) {
       if (state !== "runs") continue;
       try {
-        return await httpCall(this.#world, address, "POST", path, JSON.stringify(body));
+        return await httpCall(this.#world, address, "POST", path, JSON.stringify(body), undefined, this.#options.tls);
       } catch (error) {
         failure = error;
       }
@@ -381,12 +384,14 @@ export async function httpCall(
   path: string,
   body = "",
   signal?: AbortSignal,
+  tls?: TlsFiles,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const [host = "", port = ""] = address.split(":");
   const stream = await world.network.connect({
     host,
     port: Number(port),
     timeoutMs: askTimeoutMs,
+    ...(tls === undefined ? {} : { tls }),
     ...(signal === undefined ? {} : { signal }),
   });
   const giveUp = () => stream.destroy(new Error(`${address} does not answer`));
