@@ -16,7 +16,12 @@ const memory = (job: string) => panel("Memory", "bytes", { [instance]: `process_
 
 const migration = [
   panel("Replication lag", "s", { [subtask]: "dm_syncer_replication_lag_gauge" }),
-  panel("Task state", "short", { [subtask]: "dm_worker_task_state" }, "1 New, 2 Running, 3 Paused, 4 Stopped, 5 Finished"),
+  panel(
+    "Task state",
+    "short",
+    { [subtask]: "dm_worker_task_state" },
+    "1 New, 2 Running, 3 Paused, 4 Stopped, 5 Finished, 6–8 in transition",
+  ),
   panel("Rows per second", "short", { [`${subtask} {{unit}}`]: "rate(dm_worker_rows_total[1m])" }),
   panel("Time to catch up", "s", { [subtask]: "dm_syncer_remaining_time" }),
   panel("Binlog files behind", "short", {

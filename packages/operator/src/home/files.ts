@@ -19,8 +19,11 @@ export const listIfPresent = async (disk: Disk, folder: string): Promise<string[
 
 export const readText = async (disk: Disk, path: string): Promise<string> => decodeText(await disk.readFile(path), path);
 
-export const readIfPresent = async (disk: Disk, path: string): Promise<string | null> =>
-  (await exists(disk, path)) ? readText(disk, path) : null;
+export const readIfPresent = (disk: Disk, path: string): Promise<string | null> =>
+  readText(disk, path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT" || error.code === "ENOTDIR") return null;
+    throw error;
+  });
 
 /** Atomic, and creates the folder. */
 export async function writeText(disk: Disk, path: string, text: string, mode = 0o644): Promise<void> {
