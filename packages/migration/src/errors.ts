@@ -698,7 +698,7 @@ export const dmErrors = {
     "Please try again later.",
     { level: "low" },
   ),
-  v1Sources: master(38053, (problem: string) => `upgrade from v1.0: ${problem}`, "Please check the `v1-sources-path`."),
+  v1Sources: master(38053, (problem: string) => `upgrade from v1.0: ${problem}`, "See docs/operator/import.md."),
   taskCannotStart: master(
     38058,
     (task: string, reason: string) => `cannot start task ${task}: ${reason}`,

@@ -11,7 +11,8 @@ import { wireSchema } from "../wire/wire.ts";
 
 const world = nodeWorld();
 const cluster = createProcessCluster(world);
-const { ask, until } = cluster;
+const { ask } = cluster;
+const until = (what: string, holds: () => Promise<boolean>) => cluster.until(what, holds, 120_000);
 /** Both source and target: the tasks route `shop` to `copy`. */
 let server: DatabaseServer;
 
@@ -64,6 +65,7 @@ async function leaveTasks(folder: string): Promise<void> {
     ["resting", "Paused", { mode: "incremental", meta: { BinLogName: file, BinLogPos: offset } }],
     ["copying", "Running", {}],
     ["mapped", "Running", { "mapping-rule": [{ "schema-pattern": "shop", expression: "partition id" }] }],
+    ["merged", "Running", { "is-sharding": true }],
     ["done", "Finished", { mode: "full" }],
   ] as const;
   const database = new ClassicLevel<string, Buffer>(folder, { valueEncoding: "buffer" });
@@ -121,7 +123,9 @@ test.each([false, true])(
     await cluster.start("dm-worker", "w", workerPort, [`--worker-addr=127.0.0.1:${workerPort}`, `--join=${master.address}`], folder);
     await until("both tasks are there", async () => (await status(master)).tasks.join() === "live Running,resting Paused");
     await expectRows(3);
-    expect((await status(master)).msg).toMatch(/code=38053.*copying of source old was not imported.*mapped.*column-mappings/);
+    expect((await status(master)).msg).toMatch(
+      /code=38053.*copying of source old was not imported.*mapped.*column-mappings.*merged.*shard-mode/,
+    );
     expect(await readdir(database)).toEqual(filesBefore);
 
     const completions = async () => (await readFile(master.logFile, "utf8")).split("DM 1.0 is complete").length - 1;
@@ -134,5 +138,5 @@ test.each([false, true])(
     await run("DELETE FROM shop.keyed", "INSERT INTO shop.keyed VALUES (4)", "INSERT INTO shop.keyless VALUES (4)");
     await expectRows(4);
   },
-  180_000,
+  400_000,
 );

@@ -119,7 +119,7 @@ export class V1Import {
     );
     const failures = answers.filter(({ result }) => result !== true).map(({ msg }) => String(msg));
     if (answers.length - failures.length < (owner === undefined ? sourceCount : 1))
-      throw new Error([`waiting for ${owner === undefined ? `${sourceCount} workers` : `worker ${owner}`}`, ...failures].join(": "));
+      throw new Error([`waiting for ${owner === undefined ? "a worker for each source file" : `worker ${owner}`}`, ...failures].join(": "));
     return answers.flatMap(({ meta }) => Object.values((meta ?? {}) as Record<string, V1Subtask>));
   }
 

@@ -2,6 +2,7 @@
 import { join, resolve } from "node:path";
 import { causeText, type World } from "@skein/base";
 import type { Message } from "@skein/rpc";
+import { ClassicLevel } from "classic-level";
 import { wireSchema } from "../wire/wire.ts";
 
 export interface V1Subtask {
@@ -34,8 +35,6 @@ async function readSubtasks({ disk, random }: World, folder: string): Promise<V1
     await disk.makeFolder(copy, { mode: 0o700 });
     for (const name of names.filter((each) => !each.startsWith("LOG")))
       await disk.writeFileAtomic(join(copy, name), await disk.readFile(join(folder, name), { limitBytes: fileBytesMax }));
-    // A native module that a worker needs for nothing else.
-    const { ClassicLevel } = await import("classic-level");
     await using database = new ClassicLevel<string, Buffer>(copy, { createIfMissing: false, valueEncoding: "buffer" });
     await database.open();
     const values = await database.values(taskKeys).all();

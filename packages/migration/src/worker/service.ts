@@ -2,7 +2,6 @@
 import type { World } from "@skein/base";
 import type { Message, UnaryHandler } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
-import { operateV1Meta } from "../v1-import/worker-meta.ts";
 import type { CommonWorkerResponse, QueryStatusMessage } from "../wire/messages.ts";
 import type { SourceWorker } from "./source-worker.ts";
 import type { Subtask } from "./subtask.ts";
@@ -51,7 +50,8 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
         if (subtask.state.stage !== "Paused" && op !== "ListMigrateTargets") throw dmErrors.stageNotPaused([subtask.state.stage]);
         return syncControlOf(subtask).operateSchema(request as unknown as SchemaRequest);
       })) as never,
-    OperateV1Meta: (request) => operateV1Meta(options.world, request),
+    // Loaded on demand: it brings a native module that a worker needs for nothing else.
+    OperateV1Meta: async (request) => (await import("../v1-import/worker-meta.ts")).operateV1Meta(options.world, request),
     GetWorkerCfg: async () => ({ cfg: options.configToml }),
     CheckSubtasksCanUpdate: async (request) => {
       try {
