@@ -75,7 +75,7 @@ test("a user unit has no account, and an instance's limits override the global o
 test("Prometheus scrapes the cluster's members and gets only their rules", () => {
   const prometheus = {
     host: "a",
-    additional_args: ["--storage.tsdb.retention.time 7d"],
+    additional_args: ["--storage.tsdb.retention.time '7d'"],
     additional_scrape_conf: { relabel_configs: [{ action: "labeldrop" }] },
     external_alertmanagers: [{ host: "x" }],
   };
@@ -84,7 +84,7 @@ test("Prometheus scrapes the cluster's members and gets only their rules", () =>
     "bin/prometheus/pd.rules.yml": "env: ENV_LABELS_ENV",
     "bin/prometheus/dm_worker.rules.yml": "",
   });
-  expect(args.join(" ").match(/--storage.tsdb.retention.time.\w+/g)).toEqual(["--storage.tsdb.retention.time 7d"]);
+  expect(args.join(" ").match(/--storage.tsdb.retention.time.\w+/g)).toEqual(["--storage.tsdb.retention.time=7d"]);
   expect([readdirSync(`${deployDir}/conf`), read("conf/pd.rules.yml")]).toEqual([["pd.rules.yml", "prometheus.yml"], "env: prod"]);
   expect(parseYaml(read("conf/prometheus.yml"), "")).toMatchObject({
     alerting: { alertmanagers: [{ static_configs: [{ targets: ["x:9093"] }] }] },

@@ -77,7 +77,8 @@ export function textOf({ spec }: Instance, key: string): string | undefined {
 
 /** `--name=value` for each value that is set, then `overrides`. A flag in both appears once, as the programs require. */
 export function flags(values: Readonly<Record<string, string | number | true | undefined>>, overrides: readonly string[] = []): string[] {
-  const extra = overrides.flatMap((arg) => /^(--[\w.-]+) +(.*)$/.exec(arg)?.slice(1) ?? [arg]);
+  // Topologies hold flags as they would be typed in a shell: `--name value` and `--name="value"`.
+  const extra = overrides.map((arg) => arg.replace(/^(--[\w.-]+)(?:=| +)(["']?)(.*)\2$/, "$1=$3"));
   const overridden = new Set(extra.map((arg) => /^--(?:no-)?([\w.-]+)/.exec(arg)?.[1]));
   const own = Object.entries(values).filter(([name, value]) => value !== undefined && !overridden.has(name));
   return [...own.map(([name, value]) => (value === true ? `--${name}` : `--${name}=${value}`)), ...extra];
