@@ -1,6 +1,7 @@
 /**
  * What DR Auto-Sync costs and how fast it reacts. Two stores and the clients are in the east, two stores in the west, with a round
- * trip of 2 ms between them. Leaders stay in the east, the worst case for the comparison: a plain majority never waits for the link.
+ * trip of 2 ms between them. The usual rules let all three voters lead. Leaders that stay in the east are the worst case for the
+ * comparison, because a plain majority then never waits for the link.
  */
 import { join } from "node:path";
 import {
@@ -19,8 +20,8 @@ import {
   whyNoSlowLink,
 } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";
-import { buildLoad, runLoad } from "./support/kvload.ts";
-import { runTxnLoad } from "./support/txn-load.ts";
+import { buildLoad, loadKey, runLoad } from "./support/kvload.ts";
+import { runTxnLoad, txnKey } from "./support/txn-load.ts";
 
 const roundTripMs = 2;
 const timeoutS = 10;
@@ -29,7 +30,14 @@ const splitsAtOnce = 100;
 const load = { clients: 64, valueBytes: 256, keys: 10_000 };
 
 type Centres = Awaited<ReturnType<typeof startCentres>>;
+type Leaders = "in the east" | "on all voters";
 type Load = (endpoints: readonly string[]) => Promise<{ readonly perSecond: number; readonly p99us: number }>;
+
+interface ListedRegion {
+  readonly id: number;
+  readonly peers: readonly { readonly store_id: number; readonly role_name: string }[];
+  readonly leader?: { readonly store_id: number };
+}
 
 export const benchmark: Benchmark = {
   name: "dr",
@@ -45,14 +53,17 @@ export const benchmark: Benchmark = {
       ...(missing === null ? {} : { missing }),
       run: async () => (centres === null ? {} : await run(centres)),
     });
-    const beside = (name: string, missing: string | null, run: Load): BenchCase => ({
-      name,
+    let spread: Promise<void> | undefined;
+    const beside = (work: string, leaders: Leaders, missing: string | null, run: Load): BenchCase => ({
+      name: `${work}, 64 clients, leaders ${leaders}`,
       metrics: [
         { name: "requests", unit: "/s", better: "higher" },
         { name: "p99", unit: "ms", better: "lower" },
       ],
       contenders: (["sync", "majority"] as const).map((state) =>
-        contender(state, missing, async ({ cluster }) => {
+        contender(state, missing, async (started) => {
+          const { cluster } = started;
+          if (leaders === "on all voters") await (spread ??= spreadLeaders(context, started));
           await switchTo(context, cluster, state);
           const { perSecond, p99us } = await run(cluster.pdEndpoints);
           return { requests: perSecond, p99: p99us / 1000 };
@@ -63,13 +74,14 @@ export const benchmark: Benchmark = {
     });
     const seconds = 5 * scale;
     const transactions = { ...load, seconds, warmUpSeconds: 1, keysOfTxn: 1, isPessimistic: false };
+    const writes = (leaders: Leaders) => [
+      beside("puts", leaders, noGo, (endpoints) => runLoad(world, { ...load, seconds, endpoints, kind: "tikv", op: "put" }, signal)),
+      beside("transactions", leaders, noLink, (endpoints) => runTxnLoad(world, { ...transactions, endpoints }, signal, async () => {})),
+    ];
     return {
       facts: { "round trip, ms": roundTripMs, "wait-store-timeout, s": timeoutS, regions: Math.round(regionCount * scale), ...load },
       cases: [
-        beside("puts, 64 clients", noGo, (endpoints) => runLoad(world, { ...load, seconds, endpoints, kind: "tikv", op: "put" }, signal)),
-        beside("transactions, 64 clients", noLink, (endpoints) =>
-          runTxnLoad(world, { ...transactions, endpoints }, signal, async () => {}),
-        ),
+        ...writes("in the east"),
         {
           name: "pause of writes when the DR centre is lost",
           runsMax: 3,
@@ -77,6 +89,7 @@ export const benchmark: Benchmark = {
           contenders: [contender("skein", noLink, (started) => pause(context, started))],
           limits: { "beyond the timeout": { must: 2, aim: 1 } },
         },
+        ...writes("on all voters"),
         {
           name: "sync_recover to sync, nothing to copy",
           runsMax: 3,
@@ -114,6 +127,26 @@ async function startCentres({ world, folder: parent, signal }: BenchContext) {
   }
   const owned = stack.move();
   return { cluster, link, client, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}
+
+/** Each voter leads a third of the keys of each workload. */
+async function spreadLeaders({ world, signal }: BenchContext, { cluster, client }: Centres): Promise<void> {
+  await enableDrAutoSync(cluster, `${timeoutS}s`);
+  const thirds = [0, 1, 2].map((third) => Math.floor((load.keys * third) / 3));
+  await client.split(thirds.map(txnKey));
+  await client.split(thirds.map(loadKey), { isRaw: true });
+  for (let tries = 0; ; tries++) {
+    const { regions } = (await cluster.ask("/pd/api/v1/regions/key?key=", signal)) as { readonly regions: readonly ListedRegion[] };
+    const moves = regions.flatMap(({ id, peers, leader }, at) => {
+      const voters = peers.filter(({ role_name }) => role_name === "Voter").map(({ store_id }) => store_id);
+      const wanted = voters.sort((a, b) => a - b)[at % 3];
+      return leader?.store_id === wanted ? [] : [{ name: "transfer-leader", region_id: id, to_store_id: wanted }];
+    });
+    if (regions.length === 1 + 2 * thirds.length && moves.length === 0) return;
+    if (tries === 300) throw new Error(`the leaders did not move within a minute: ${JSON.stringify(regions)}`);
+    for (const move of moves) await cluster.post("/pd/api/v1/operators", move);
+    await world.clock.sleep(200, signal);
+  }
 }
 
 async function switchTo({ world, signal }: BenchContext, cluster: RegionCluster, state: "sync" | "majority"): Promise<void> {

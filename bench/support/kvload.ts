@@ -18,6 +18,9 @@ export interface LoadOptions {
 const cache = join(checkoutFolder, ".cache", "clients");
 const program = join(cache, "bin", "kvload");
 
+/** The keys that the program uses. */
+export const loadKey = (index: number) => Buffer.from(`load/${String(index).padStart(8, "0")}`);
+
 /** Null when it is built; else why it cannot be. */
 export async function buildLoad(world: World): Promise<string | null> {
   const installed = await findProgram(world, "go");
