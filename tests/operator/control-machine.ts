@@ -42,7 +42,7 @@ export async function startControlMachine(hostCount: number): Promise<ControlMac
   const { folder, world } = hosts;
   const home = join(folder, "tiup");
   const attempt: ControlMachine["attempt"] = async (line, { input = "", env, kill } = {}) => {
-    const child = world.processes.spawn(join(checkoutFolder, "bin/tiup"), splitWords(line), {
+    const child = world.processes.spawn(join(checkoutFolder, "bin/tiup"), splitWords(line) ?? [line], {
       cwd: folder,
       env: { TIUP_HOME: home, TIUP_MIRRORS: mirror.folder, ...env },
     });
