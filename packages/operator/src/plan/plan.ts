@@ -116,5 +116,5 @@ export function undoOf({ title, jobs, guard, tolerates, undoIsCleanup }: Stage):
 
 /** For `--force`: no guards, and failures on hosts are warnings. */
 export function forced(plan: Plan): Plan {
-  return plan.map(({ guard: _, ...stage }) => (stage.jobs.some((job) => job.target) ? { ...stage, tolerates: "failures" } : stage));
+  return plan.map(({ guard: _guard, ...stage }) => (stage.jobs.some((job) => job.target) ? { ...stage, tolerates: "failures" } : stage));
 }

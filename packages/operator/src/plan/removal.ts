@@ -25,7 +25,7 @@ export interface Removal {
 export function planDestroy(removal: Removal, retainsData: (instance: Instance) => boolean): Plan {
   const { topology } = removal.meta;
   const all = instancesOf(topology);
-  const remote = [...planStop(topology, all).map(({ tolerates: _, ...stage }) => stage), deleteStage(removal, all, retainsData)];
+  const remote = [...planStop(topology, all).map(({ tolerates: _tolerates, ...stage }) => stage), deleteStage(removal, all, retainsData)];
   return [
     ...(removal.isForced ? forced(remote) : remote),
     localStage("Forget the cluster", { kind: "forget-cluster" }),
@@ -62,7 +62,7 @@ export function planScaleIn(removal: Removal, leaving: readonly Instance[], inpu
     leaveStage(workers),
   ];
   return [
-    ...(removal.isForced ? departures.map(({ guard: _, ...stage }): Stage => ({ ...stage, tolerates: "failures" })) : departures),
+    ...(removal.isForced ? departures.map(({ guard: _guard, ...stage }): Stage => ({ ...stage, tolerates: "failures" })) : departures),
     ...planPrune(
       { ...removal, meta },
       leaving.filter((one) => !draining.includes(one)),

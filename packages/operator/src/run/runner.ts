@@ -20,7 +20,7 @@ const attemptCountMax = 3;
 const retryMs = 500;
 
 /** `save` gets the position before each stage begins, and when the walk stops early. */
-export function runPlan(runner: Runner, plan: Plan, from = beginning, save = async (_: Position) => {}): Promise<void> {
+export function runPlan(runner: Runner, plan: Plan, from = beginning, save = async (_position: Position) => {}): Promise<void> {
   return new Walk(runner, from, save).through(plan);
 }
 

@@ -22,7 +22,7 @@ export function metaOf(content: Record<string, unknown>): Meta {
 const packagesOf: PackagesOf = ({ role }) => [{ path: `/packages/${role}.tar.gz`, sizeBytes: 2 ** 20, version: "v2.0.0" }];
 const rendererOf = (meta: Meta) => createRenderer({ name: "sample", meta, inputs: noInputs });
 
-export function installationOf(meta: Meta, isAdded = (_: Instance) => true): Installation {
+export function installationOf(meta: Meta, isAdded = (_instance: Instance) => true): Installation {
   return {
     meta,
     added: withOwnExporters(meta.topology, instancesOf(meta.topology).filter(isAdded)),
