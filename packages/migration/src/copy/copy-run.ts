@@ -30,6 +30,8 @@ export interface CopyRun {
   /** Family of the source. */
   readonly flavor: "mysql" | "mariadb";
   readonly isJsonExact: boolean;
+  /** First columns that foreign keys refer to, by `referenceKey`. */
+  readonly referenced: Set<string>;
   readonly router: Router;
   readonly tables: readonly CopyTable[];
   /** Condition of the user on every table's rows; "" for none. */
@@ -110,4 +112,8 @@ export function sharing({ tables }: CopyRun, table: CopyTable): CopyTable[] {
 /** The values of columns that a route adds. */
 export function constantsOf(route: Route): ByteString[] {
   return route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`);
+}
+
+export function referenceKey(schema: string, table: string, column: string | null | undefined): string {
+  return JSON.stringify([schema, table, column]).toLowerCase();
 }

@@ -188,6 +188,7 @@ class CopyUnit implements Unit {
       target,
       store: createCopyStore(target, config, flavor),
       flavor,
+      referenced: new Set(),
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router: createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId }),
       tables: this.#tables,

@@ -6,7 +6,7 @@
 
 import { type Connection, comparePositions } from "@skein/mysql";
 import { readGrants } from "../check/source-facts.ts";
-import { type CopyRun, type CopyTable, move, sharing } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, referenceKey, sharing } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
@@ -47,6 +47,8 @@ export async function planSnapshots(
   const facts: (TableFacts & { readonly of: CopyTable; readonly isLocked: boolean })[] = [];
   for (const [table, source] of await readDefinitions(present, connection, signal)) {
     if (source === null) continue;
+    for (const key of source.definition.foreignKeys)
+      run.referenced.add(referenceKey(key.referencedSchema ?? table.schema, key.referencedTable, key.referencedColumns[0]));
     const isLocked = consistency !== "none" && ignoresSnapshots(source.definition);
     const own = factsOf(table, source, keysMatter);
     const isAlone = own.isAlone || (consistency === null && (await replayMayCollide(run, table, source, connection, signal)));

@@ -3,7 +3,7 @@ import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { type CopyRun, type CopyTable, move, saveRow, sharing } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import { createSchema, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
@@ -29,13 +29,17 @@ export async function makePlace(
 ): Promise<TargetTablePlace> {
   const schema = await sourceWork(() => readSchema(connection, table.schema, signal), signal);
   await createSchema(run.target, table.route.schema, schema, run.flavor, signal);
+  // A foreign key needs its parent's index from the start.
+  const isIndexReferenced = source.definition.indexes.some(
+    ({ kind, parts }) => kind === "index" && run.referenced.has(referenceKey(table.schema, table.table, parts[0]?.column)),
+  );
   return await prepareTargetTable(run.target, source, table.route, signal, {
     flavor: run.flavor,
     router: run.router,
     isJsonExact: run.isJsonExact,
     referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
     // Whoever shares the target table would wait for the index, and may be finished when it comes.
-    lateIndexes: sharing(run, table).length === 0,
+    lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced,
     // Said before it is done: whoever finds the table after a crash must know that it may be dropped when the source's has changed since.
     beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
   });
