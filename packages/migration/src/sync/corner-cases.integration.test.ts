@@ -75,6 +75,16 @@ const convert = "ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4";
 const twoRows = "CREATE TABLE t (k INT PRIMARY KEY, a DECIMAL(5,2)); INSERT INTO t VALUES (0, 1.55), (5, 1)";
 
 const withinMariadb: Record<string, History> = {
+  "a foreign key refers to an index that is not unique": {
+    copied: `CREATE TABLE z (id INT, code INT, KEY (code)); INSERT INTO z VALUES (1, 7), (2, 8);
+      CREATE TABLE a (code INT, FOREIGN KEY (code) REFERENCES z (code) ON DELETE CASCADE); INSERT INTO a VALUES (7), (8)`,
+    logged: "DELETE FROM z WHERE id = 1",
+  },
+  "a column looks like a key in the changed rows, but is none": {
+    copied: ["t", "v"].map((t) => `CREATE TABLE ${t} SELECT seq % 100 n, seq DIV 100 part FROM seq_0_to_299;`).join(""),
+    logged: `ALTER TABLE v ADD SYSTEM VERSIONING; DELETE FROM t WHERE part = 1; DELETE FROM v WHERE part = 1;
+      CREATE TABLE pause (a INT); UPDATE t SET part = 9 WHERE part = 0; UPDATE v SET part = 9 WHERE part = 0`,
+  },
   "a delete without foreign key checks cascades nothing": {
     copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1), ('b', 2)`,
     logged: "DELETE FROM p WHERE id = 2; SET foreign_key_checks = 0; DELETE FROM p",

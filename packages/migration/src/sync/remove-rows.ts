@@ -1,6 +1,6 @@
 /**
  * Removes many rows from a table without a key in a few scans. SQL cannot say "two copies of this row and one of that" in one
- * statement, so the target is asked first what a DELETE would hit. Nothing relies on a rollback, which MyISAM and Aria lack.
+ * statement, so the target is asked first what a DELETE would hit. Only InnoDB tables may rely on a rollback instead.
  */
 
 import { type ByteString, type ResultSet, withoutJsonMarks } from "@skein/mysql";
@@ -8,6 +8,7 @@ import {
   copiesIn,
   countQuery,
   deleteEach,
+  hasKeyLikeColumn,
   isWholeList,
   listCondition,
   type RemovalList,
@@ -21,6 +22,7 @@ import { StatementGroups } from "./core/statement-groups.ts";
 
 /** An open transaction of the target. */
 export interface RowSession {
+  readonly hasDeleteReturning: boolean;
   query(sql: ByteString): Promise<ResultSet>;
   execute(statements: readonly ByteString[]): Promise<void>;
 }
@@ -62,7 +64,10 @@ async function copiesParsedFromText(session: RowSession, list: RemovalList): Pro
 async function removeCopies(session: RowSession, list: RemovalList): Promise<void> {
   const { plan } = list;
   if (list.rows.length < listRowsMin) return await session.execute(deleteEach(list));
-  if (!plan.hasIndex && (await removeFirstMatches(session, list, roughCondition(list)))) return;
+  if (!plan.hasIndex) {
+    const remove = session.hasDeleteReturning && plan.scansInOrder && hasKeyLikeColumn(list) ? removeAndVerify : removeFirstMatches;
+    if (await remove(session, list, roughCondition(list))) return;
+  }
   const condition = listCondition(list);
   if (!plan.hasIndex && (await removeFirstMatches(session, list, condition))) return;
 
@@ -105,6 +110,18 @@ async function removeFirstMatches(session: RowSession, list: RemovalList, condit
   if (!isWholeList(list, rows)) return false;
   await session.execute([`DELETE FROM ${plan.target} ${firstMatches}`]);
   return true;
+}
+
+/** `removeFirstMatches` in one scan instead of two. A miss costs a rollback, so the condition should be likely to fit. */
+async function removeAndVerify(session: RowSession, list: RemovalList, condition: ByteString): Promise<boolean> {
+  const { plan } = list;
+  await session.execute(["SAVEPOINT removal"]);
+  const { rows } = await session.query(
+    `DELETE FROM ${plan.target} WHERE ${condition} LIMIT ${copiesIn(list)} RETURNING ${selectList(plan)}`,
+  );
+  if (isWholeList(list, rows)) return true;
+  await session.execute(["ROLLBACK TO SAVEPOINT removal"]);
+  return false;
 }
 
 async function restore(session: RowSession, { plan, rows, limits }: RemovalList): Promise<void> {

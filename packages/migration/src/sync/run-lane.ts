@@ -11,7 +11,7 @@ export async function runLane(target: Target, lane: Lane, checkpoint: readonly B
     return;
   }
   await target.transactionWith(async (connection) => {
-    const session = new OverlappingSession(connection, options.signal);
+    const session = new OverlappingSession(connection, options.signal, () => lane.parts.map(({ statements }) => statements));
     for (const part of lane.parts) {
       for (const list of part.removals) await removeRows(session, list);
       await session.execute(part === lane.parts.at(-1) ? [...part.statements, ...checkpoint] : part.statements);
@@ -20,20 +20,26 @@ export async function runLane(target: Target, lane: Lane, checkpoint: readonly B
   }, options);
 }
 
-/** `execute` returns once its statements are sent, so that the next ones are built while the target works. */
+/** Builds statements while the target works: `execute` returns once its own are sent, and `query` calls `buildAhead` as it waits. */
 class OverlappingSession implements RowSession {
   readonly #connection: Connection;
   readonly #signal: AbortSignal | undefined;
+  readonly #buildAhead: () => unknown;
+  readonly hasDeleteReturning: boolean;
   running: Promise<unknown> = Promise.resolve();
 
-  constructor(connection: Connection, signal: AbortSignal | undefined) {
+  constructor(connection: Connection, signal: AbortSignal | undefined, buildAhead: () => unknown) {
+    this.#buildAhead = buildAhead;
+    this.hasDeleteReturning = connection.flavor === "mariadb";
     this.#connection = connection;
     this.#signal = signal;
   }
 
   async query(sql: ByteString): Promise<ResultSet> {
     await this.running;
-    return await this.#connection.query(sql, this.#signal).catch(failIn([sql]));
+    const answer = this.#connection.query(sql, this.#signal).catch(failIn([sql]));
+    const [result] = await Promise.all([answer, Promise.resolve().then(this.#buildAhead)]);
+    return result;
   }
 
   async execute(statements: readonly ByteString[]): Promise<void> {

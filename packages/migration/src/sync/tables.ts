@@ -30,14 +30,7 @@ import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
-import {
-  firstStructure,
-  lacksCharset,
-  withFoundCharsets,
-  withIndexColumns,
-  withLoggedCharsets,
-  withSourceCharsets,
-} from "./core/first-structure.ts";
+import { firstStructure, lacksCharset, withFoundCharsets, withLoggedCharsets, withSourceCharsets } from "./core/first-structure.ts";
 import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
@@ -45,7 +38,7 @@ import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { commentVersion, hasJsonTable } from "./server-defaults.ts";
+import { hasJsonTable } from "./server-defaults.ts";
 
 /** Of the full copy: what was copied when. */
 export interface CopyWatermarks {
@@ -221,17 +214,13 @@ export class Tables {
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
     const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, jsonColumns);
     const exactJson = plan.columns.filter(({ isExactJson }) => isExactJson).map(({ sourceIndex }) => sourceIndex);
-    const logged =
-      map.columns.length > definition.columns.length
-        ? withIndexColumns(definition, commentVersion((await this.#options.source()).serverVersion))
-        : definition;
     return {
       schema,
       table,
       map,
       rows: {
         plan,
-        decoder: createRowDecoder(map, logged, exactJson),
+        decoder: createRowDecoder(map, definition, exactJson),
         periodEnd: periodEndOf(definition),
         filter: expressionFilter.isEmpty ? null : expressionFilter.forTable(definition),
         ignoresInsert: ignores("insert"),

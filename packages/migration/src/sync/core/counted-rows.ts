@@ -86,6 +86,12 @@ export function roughCondition({ plan, rows }: RemovalList): ByteString {
   return anyOf([plan.columns.reduce((best, column) => (variety(column) > variety(best) ? column : best))], all, []);
 }
 
+/** Whether a column has a different value in every row of a sample. */
+export function hasKeyLikeColumn({ plan, rows }: RemovalList): boolean {
+  const sample = rows.slice(0, sampleRows);
+  return plan.columns.some((column) => new Set(sample.map(({ row }) => valueOf(column, row))).size === sampleRows);
+}
+
 /** NULL equals nothing in an IN list, so the condition branches on each column that is NULL in only some of the rows. */
 function anyOf(columns: readonly PlanColumn[], rows: readonly Row[], notNull: readonly PlanColumn[]): ByteString {
   const conditions: ByteString[] = [];

@@ -88,17 +88,6 @@ export function withLoggedCharsets(definition: TableDefinition, map: TableMap): 
   return columns.every((column, at) => column === definition.columns[at]) ? definition : { ...definition, columns };
 }
 
-/** Early releases of MySQL 8.0 log a hidden column for each expression in an index, after all other columns. */
-export function withIndexColumns(definition: TableDefinition, sourceVersion: number): TableDefinition {
-  if (sourceVersion >= 80_019) return definition;
-  const hidden = definition.indexes
-    .flatMap(({ parts }) => parts)
-    .flatMap(({ expression }): ColumnDefinition[] =>
-      expression === undefined ? [] : [{ name: "", type: { name: "blob" }, nullable: true, generated: { expression, stored: false } }],
-    );
-  return { ...definition, columns: [...definition.columns, ...hidden] };
-}
-
 function sameName(charset: string | null | undefined): string {
   return charset === "utf8" ? "utf8mb3" : (charset ?? "binary");
 }

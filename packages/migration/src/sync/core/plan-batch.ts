@@ -24,7 +24,7 @@ export interface BatchLimits extends StatementLimits {
 }
 
 export interface Lane {
-  /** Made when they are asked for first: a batch as a whole would keep the process busy for long. */
+  /** Built on first use: a batch as a whole would keep the process busy for long. */
   readonly statements: readonly ByteString[];
   /** Rows of tables without a key, to be removed before the statements run. */
   readonly removals: readonly RemovalList[];
