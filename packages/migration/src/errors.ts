@@ -65,7 +65,7 @@ export const dmErrors = {
   databaseInvalidConnection: database(
     10003,
     () => "the database connection was lost",
-    "The outcome of the last transaction is not known. Please check the database connection, then `resume-task`.",
+    "The outcome of the last transaction is unknown. Please check the database connection, then `resume-task`.",
   ),
   databaseQuery: database(10005, (sql: string) => `query statement failed: ${sql}`),
   databaseExecute: database(10006, (sql: string) => `execute statement failed: ${sql}`),
@@ -290,7 +290,7 @@ export const dmErrors = {
   onlineDdlRule: config(
     20048,
     (kind: string, text: string, problem: string) => `invalid ${kind} \`${text}\`: ${problem}`,
-    "Please give a regular expression with exactly one group, such as `^_(.+)_(?:new|gho)$`.",
+    "Please use a regular expression with exactly one group, such as `^_(.+)_(?:new|gho)$`.",
     { level: "high" },
   ),
   onlineDdlMixed: config(
@@ -529,7 +529,7 @@ export const dmErrors = {
   onlineMetadata: syncUnit(
     36046,
     (schema: string, table: string) => `online ddl metadata for ghost temporary table \`${schema}\`.\`${table}\` not found`,
-    "Please use `binlog replace` to run the change on the real table: what the tool did before this task began is not known.",
+    "Please use `binlog replace` to run the change on the real table: the task did not see the start of the tool's run.",
   ),
   updateWhileSharding: syncUnit(
     36058,
@@ -546,7 +546,11 @@ export const dmErrors = {
     (sqls: readonly string[], problem: string) => `shard DDL ${list(sqls)} causes a schema conflict in optimistic mode: ${problem}`,
     "Please use `shard-ddl-lock` for details.",
   ),
-  operatorNotDdl: syncUnit(36064, () => "replace and inject accept only DDL statements", "Please give DDL statements with schema names."),
+  operatorNotDdl: syncUnit(
+    36064,
+    () => "replace and inject accept only DDL statements",
+    "Please use DDL statements with schema-qualified names.",
+  ),
   operatorMissing: syncUnit(
     36065,
     (position: string) => `no error operator is set at position ${position}`,
@@ -574,26 +578,26 @@ export const dmErrors = {
   otherSource: syncUnit(
     36102,
     (position: string, before: string, now: string) =>
-      `the checkpoint is at ${position} of server ${before}, and the source is server ${now} now, which has different binlog files`,
+      `the checkpoint is at ${position} of server ${before}, but the source is now server ${now}, which has different binlog files`,
     "Please point the source back to the previous server, or start the task from scratch. A task with `enable-gtid: true` resumes on any server that has its transactions.",
     { scope: "upstream" },
   ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,
-    "Please give the column in the target the type that it has in the source, then `resume-task`.",
+    "Please change the target column to the source's type, then `resume-task`.",
     { scope: "downstream" },
   ),
   stricterKey: syncUnit(
     36105,
     (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
-    "Please give the key in the target the columns, the lengths and the collations that it has in the source, then `resume-task`.",
+    "Please change the target key to match the source's columns, prefix lengths and collations, then `resume-task`.",
     { scope: "downstream" },
   ),
   charsetUnknown: syncUnit(
     36106,
     (column: string) => `cannot determine the character set in which column ${column} was logged`,
-    "Please set the table's structure with `binlog-schema update` (`--from-target` where both sides have the same), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
+    "Please set the table's structure with `binlog-schema update` (`--from-target` if both sides match), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
     { scope: "upstream" },
   ),
   transactionGone: syncUnit(
@@ -608,7 +612,7 @@ export const dmErrors = {
   grpcRequest: master(
     38008,
     () => "grpc request error",
-    "Please check that the dm-worker is up with `list-member`; a source whose worker is gone moves to a free one by itself.",
+    "Please check that the dm-worker is up with `list-member`; a source whose worker is gone moves to a free one automatically.",
   ),
   masterParseFlags: master(38010, (problem: string) => `invalid command line: ${problem}`, "Please see `dm-master --help`.", {
     level: "medium",
@@ -974,7 +978,7 @@ export const dmErrors = {
   }),
   dmctlConfig: dmctl(48003, (problem: string) => `invalid dmctl config: ${problem}`, "Please see `dmctl --help`."),
   openapiCommon: openapi(49001, (problem: string) => `the request failed: ${problem}`),
-  openapiTaskSource: openapi(49002, (source: string) => `data source '${source}' of the task is not known`, "Please create it first."),
+  openapiTaskSource: openapi(49002, (source: string) => `data source '${source}' of the task does not exist`, "Please create it first."),
   notSet: define({ code: 50000, class: "not-set", scope: "not-set", level: "high", message: (problem: string) => problem }),
 } as const;
 

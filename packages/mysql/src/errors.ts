@@ -35,7 +35,7 @@ export const binlogErrors = {
     class: "sync-unit",
     scope: "internal",
     level: "high",
-    message: (sql: string) => `only support ROW format binlog, unexpected DML statement found in query event: ${sql}`,
+    message: (sql: string) => `only ROW format binlogs are supported; unexpected DML statement found in query event: ${sql}`,
     workaround: "Please set `binlog_format=ROW` on the source for all sessions, and start again from a position after this statement.",
   }),
 };

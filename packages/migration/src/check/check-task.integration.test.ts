@@ -129,7 +129,7 @@ describe.each([
 
   test("schemas that the binlog leaves out fail", async () => {
     expect(await problemsOf(subtask({ blockAllowList: only("lost") }))).toContainEqual(
-      expect.stringContaining("fail binlog_do_db/binlog_ignore_db check: the binlog leaves out these schemas of the task: lost"),
+      expect.stringContaining("fail binlog_do_db/binlog_ignore_db check: the binlog excludes these schemas of the task: lost"),
     );
   });
 
@@ -187,7 +187,9 @@ describe.each([
 
   test("an online DDL that is under way fails", async () => {
     await server.sql("CREATE TABLE shop._ord_gho (id INT PRIMARY KEY)");
-    expect(await problemsOf(subtask())).toContainEqual("fail online ddl checker: your ddl is in pt/ghost online-ddl: `shop`.`_ord_gho`");
+    expect(await problemsOf(subtask())).toContainEqual(
+      "fail online ddl checker: a gh-ost or pt-online-schema-change run is in progress: `shop`.`_ord_gho`",
+    );
     expect((await problemsOf(subtask({ onlineDdl: false }))).join("\n")).not.toContain("online");
     await server.sql("DROP TABLE shop._ord_gho");
   });

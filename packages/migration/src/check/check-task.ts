@@ -224,7 +224,7 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
       "check that the source still has the start position",
       startTime === ""
         ? "Set `meta` to a position that the source has; `SHOW BINARY LOGS` lists its files."
-        : "Give a `--start-time` that the source's binlog reaches; `SHOW BINARY LOGS` lists its files.",
+        : "Choose a `--start-time` within the source's binlog; `SHOW BINARY LOGS` lists its files.",
       () => positionProblems(world, source, { meta, startTime }, signal),
     );
   }
@@ -242,7 +242,7 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
       "server_id",
       "mysql_server_id",
       "check that the source has a server_id",
-      "Set `server_id` at the source, different from all replicas'.",
+      "Set `server_id` at the source, to a value that no replica uses.",
       async () => (Number(await variable(connection, "server_id", signal)) === 0 ? warn("server_id is 0") : []),
     );
     add(
@@ -258,7 +258,7 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
     add(
       "binlog_format",
       "mysql_binlog_format",
-      "check that the binlog holds rows",
+      "check that the binlog is row-based",
       "Set `binlog_format = ROW` at the source.",
       async () => {
         const value = await variable(connection, "binlog_format", signal);
@@ -268,7 +268,7 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
     add(
       "binlog_row_image",
       "mysql_binlog_row_image",
-      "check that the binlog holds whole rows",
+      "check that the binlog has full row images",
       "Set `binlog_row_image = FULL` at the source.",
       async () => {
         const value = await variable(connection, "binlog_row_image", signal);
@@ -290,17 +290,20 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
     add(
       "online_ddl",
       "online ddl checker",
-      "check that no online DDL is under way",
+      "check that no online DDL is in progress",
       "Wait until gh-ost or pt-online-schema-change is done.",
-      () => (source.shadowTables.length === 0 ? [] : fail(`your ddl is in pt/ghost online-ddl: ${source.shadowTables.join(", ")}`)),
+      () =>
+        source.shadowTables.length === 0
+          ? []
+          : fail(`a gh-ost or pt-online-schema-change run is in progress: ${source.shadowTables.join(", ")}`),
     );
   }
   if (doesSync(subtask)) {
     add(
       "binlog_db",
       "binlog_do_db/binlog_ignore_db check",
-      "check that the binlog holds all schemas of the task",
-      "Take the schemas out of `binlog-ignore-db`, or into `binlog-do-db`, at the source.",
+      "check that the binlog includes all schemas of the task",
+      "On the source, remove the schemas from `binlog-ignore-db` or add them to `binlog-do-db`.",
       () => binlogSchemaProblems(source, signal),
     );
   }
@@ -370,7 +373,7 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
   const without = new Set(list("Binlog_Ignore_DB").map(fold));
   const schemas = [...new Set(tables.map(({ schema }) => schema))];
   const lost = schemas.filter((schema) => (only.size > 0 ? !only.has(fold(schema)) : without.has(fold(schema))));
-  return lost.length === 0 ? [] : fail(`the binlog leaves out these schemas of the task: ${lost.join(", ")}`);
+  return lost.length === 0 ? [] : fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
 }
 
 function structureItems(sources: readonly Source[], target: Connection, signal: AbortSignal): Item[] {
@@ -380,9 +383,9 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
     {
       item: "table_schema",
       name: "table structure compatibility check",
-      desc: "check that the tables fit the target",
+      desc: "check that the tables are compatible with the target",
       instruction:
-        "Tables without a primary key, or a unique key without NULL, replicate slowly and not exactly once: add one. Make structures that differ alike.",
+        "Add a primary key or a NOT NULL unique key where one is missing: such tables replicate more slowly. Fix any mismatched table definitions.",
       run: async () => {
         const problems: CheckProblem[] = [];
         const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
@@ -426,8 +429,8 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
     {
       item: "schema_of_shard_tables",
       name: "sharding table consistency",
-      desc: "check that tables that are merged are alike",
-      instruction: "Make the structures of the tables alike before the task starts.",
+      desc: "check that merged tables have the same structure",
+      instruction: "Give the tables the same structure before the task starts.",
       run: async () => {
         if (await hasCheckpoint(first.subtask, target, signal)) return [];
         return [...groups.values()].flatMap((tables) => shardProblems(tables, shardMode));
@@ -436,8 +439,8 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
     {
       item: "auto_increment_ID",
       name: "auto-increment conflict",
-      desc: "check that merged tables do not draw the same numbers",
-      instruction: "See to it that the numbers of the tables differ, or drop the auto-increment key at the target.",
+      desc: "check that merged tables do not generate the same AUTO_INCREMENT values",
+      instruction: "Make sure the tables use distinct values, or drop the auto-increment key at the target.",
       run: () => [...groups.values()].flatMap(autoIncrementProblems),
     },
   );

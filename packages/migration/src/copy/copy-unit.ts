@@ -104,7 +104,7 @@ class CopyUnit implements Unit {
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#wakeAll();
-    const timer = this.#world.clock.timer(graceMs, () => this.#kill.abort(new DOMException("the grace to stop is over", "AbortError")));
+    const timer = this.#world.clock.timer(graceMs, () => this.#kill.abort(new DOMException("the grace period has expired", "AbortError")));
     await this.#ended;
     timer.cancel();
   }
@@ -163,7 +163,7 @@ class CopyUnit implements Unit {
     if (retries === undefined || retries.count === 0 || rowsPerSecond > 0) return null;
     return {
       what: `the target: ${retries.last}`,
-      nextStep: "Nothing needs to be done while it is tried again; look at the target's process list when it lasts.",
+      nextStep: "The worker retries automatically. If this persists, check SHOW PROCESSLIST on the target.",
     };
   }
 

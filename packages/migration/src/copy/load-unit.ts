@@ -90,7 +90,7 @@ class LoadUnit implements Unit {
 
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
-    const timer = this.#world.clock.timer(graceMs, () => this.#cut.abort(new DOMException("the grace to stop is over", "AbortError")));
+    const timer = this.#world.clock.timer(graceMs, () => this.#cut.abort(new DOMException("the grace period has expired", "AbortError")));
     await this.#ended;
     timer.cancel();
   }
@@ -196,7 +196,8 @@ class LoadUnit implements Unit {
 
   async #metadata(folder: string, flavor: "mysql" | "mariadb"): Promise<DumpMetadata | null> {
     const path = `${folder}/metadata`;
-    if ((await this.#world.disk.stat(path)) === null) throw dmErrors.loadRun([], new Error(`${path} doesn't exist: the dump is not whole`));
+    if ((await this.#world.disk.stat(path)) === null)
+      throw dmErrors.loadRun([], new Error(`${path} doesn't exist: the dump is incomplete`));
     const text = Buffer.from(await this.#world.disk.readFile(path, { limitBytes: metadataBytesMax })).toString("utf8");
     let metadata: DumpMetadata | null;
     try {
@@ -295,10 +296,7 @@ class LoadUnit implements Unit {
         const sql = rewriteInsert(text, rewrite);
         if (sql === null) {
           if (isHarmless(text)) continue;
-          throw dmErrors.loadRun(
-            [],
-            new Error(`${file.name}: a statement before offset ${begin + endOffset} is no INSERT that can be loaded`),
-          );
+          throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
         }
         statements.push(sql);
         size += sql.length;

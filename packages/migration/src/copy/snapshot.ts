@@ -41,9 +41,7 @@ export async function openSnapshot(world: World, config: SubtaskConfig, options:
     if (prepared.size === 0 || !snapshot.isExact) return snapshot;
     await snapshot[Symbol.asyncDispose]();
     if (tries === preparedTriesMax) {
-      throw dmErrors.dumpRun([
-        "the source always has XA transactions that are prepared and not committed (XA RECOVER); pause them for a moment",
-      ]);
+      throw dmErrors.dumpRun(["the source constantly has prepared XA transactions (see XA RECOVER); pause them briefly"]);
     }
     await using connection = await openSource(world, config.from, signal);
     await whenCommitted(world, prepared, () => preparedByXa(connection, signal), signal);

@@ -89,7 +89,10 @@ async function lockedEndOfLog(connection: Connection, signal: AbortSignal): Prom
     await connection.execute("FLUSH TABLES WITH READ LOCK", signal);
   } catch (error) {
     if (!(error instanceof MysqlServerError)) throw error;
-    throw dmErrors.dumpRun(["the account needs PROCESS, or RELOAD, to tell which transactions the source has committed"], error);
+    throw dmErrors.dumpRun(
+      ["the account needs the PROCESS or RELOAD privilege to determine which transactions the source has committed"],
+      error,
+    );
   }
   try {
     return await endOfLog(connection, signal);
@@ -182,7 +185,7 @@ export async function readDefinition(
     if (error instanceof MysqlServerError && (error.errno === 1146 || error.errno === 1049)) return null;
     if (error instanceof MysqlServerError && unreadable.has(error.errno)) {
       throw dmErrors.dumpRun(
-        [`${schema}.${table} cannot be opened in the source: ${error.message}; repair or drop it, or leave it out by the block-allow-list`],
+        [`${schema}.${table} cannot be opened in the source: ${error.message}; repair or drop it, or exclude it with the block-allow-list`],
         error,
       );
     }

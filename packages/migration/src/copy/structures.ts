@@ -121,7 +121,7 @@ export async function prepareTargetTable(
     }
     found = await readTargetTable(target, route, signal);
   }
-  if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} is not in the target after it was made`));
+  if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} was created but is missing from the target`));
   const { definition } = source;
   const constants = route.extracted.map(({ column }) => column);
   const takesHistory = target.flavor === "mariadb" && commentVersion(target.serverVersion) >= historySince;

@@ -167,7 +167,7 @@ describe("one master, two workers", () => {
     for (const method of ["CheckTask", "StartTask"] as const)
       expect(await service[method]({ task: taskYaml(), startTime: "abc" })).toMatchObject({
         result: false,
-        msg: expect.stringMatching(/^error while parse start-time, .*"abc"$/),
+        msg: expect.stringMatching(/^cannot parse start-time: .*"abc"$/),
       });
     const alone = await service.StartTask({ task: taskYaml(), sources: ["src-9"] });
     expect(alone["sources"]).toEqual([{ result: false, msg: "source not found in task's config", source: "src-9", worker: "" }]);

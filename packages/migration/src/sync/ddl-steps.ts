@@ -22,7 +22,7 @@ interface StepRecord {
 export interface Step {
   /** In the target: all whose structure or name changes. */
   readonly tables: readonly PlaceName[];
-  /** Its rows change places with those of a partition: its structure does not tell. */
+  /** Its rows are exchanged with those of a partition: its structure does not tell. */
   readonly exchanged?: PlaceName;
   /** A second run does no harm: DROP, TRUNCATE, statements about schemas. */
   readonly isRepeatable: boolean;

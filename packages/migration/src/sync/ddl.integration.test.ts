@@ -279,9 +279,7 @@ describe.each([
       await synced(running, config);
       await target.sql("DELETE FROM s.a WHERE v = 'one'; INSERT INTO s.a VALUES ('one')"); // as after a change of it
       await source.sql("ALTER TABLE s.a ADD id INT AUTO_INCREMENT PRIMARY KEY");
-      expect(String((await running.ended).error)).toContain(
-        "the rows of s.a had no key, and may have got other numbers than in the source",
-      );
+      expect(String((await running.ended).error)).toContain("the rows of s.a had no key, and may be numbered differently from the source");
     } finally {
       await running.kill();
     }
@@ -350,7 +348,7 @@ describe.each([
       await synced(running, config);
       await target.sql("CREATE TABLE s.archive (id INT PRIMARY KEY)");
       await source.sql("RENAME TABLE s.a TO s.archive");
-      expect(String((await running.ended).error)).toContain("the target has a table named archive of its own");
+      expect(String((await running.ended).error)).toContain("the target already has a table named archive");
     } finally {
       await running.kill();
     }
@@ -368,7 +366,7 @@ describe.each([
         await synced(running, config);
         expect(await expectSameStructures(source, target, "s")).toBe(2);
         await source.sql("ALTER TABLE s.b ADD token CHAR(36) DEFAULT UUID()");
-        expect(String((await running.ended).error)).toContain("old rows get values from UUID(), which differ from the source's");
+        expect(String((await running.ended).error)).toContain("existing rows get values from UUID(), which differ from the source's");
       } finally {
         await running.kill();
       }
@@ -420,9 +418,7 @@ test("between families: character sets of schemas, fractions of seconds, and wha
     await source.sql(
       "CREATE TABLE s.n (id INT PRIMARY KEY, v VARCHAR(9)); INSERT INTO s.n VALUES (1, '12.5'); SET sql_mode = ''; ALTER TABLE s.n MODIFY v INT",
     );
-    expect(String((await running.ended).error)).toContain(
-      "texts of v that are not whole numbers would be converted differently than in the source",
-    );
+    expect(String((await running.ended).error)).toContain("non-integer strings in v would be converted differently than in the source");
     running = start(config);
     expect((await running.ended).error).toMatchObject({ code: 36061 });
   } finally {

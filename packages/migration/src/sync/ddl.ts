@@ -119,7 +119,7 @@ export class DdlHandler {
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
       case "ignore":
-        log.debug("a statement is skipped", { why: treatment.why, sql });
+        log.debug("skipping a statement", { why: treatment.why, sql });
         return nothingDone;
       case "refuse":
         if (isSystemSchema(event.schema) && !qualifiedTables(event.sql).some(({ schema, name }) => tables.isWanted(schema, name)))
@@ -170,34 +170,34 @@ export class DdlHandler {
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
     }
     if (event.errorCode !== 0 && outline.orReplace) {
-      log.info("the source dropped a table and failed to make it again", { sql, errorCode: event.errorCode });
+      log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
     }
     const way = this.#way(outline, names, event, sqlMode);
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
-      log.debug("temporary tables are renamed, which are private to their session", { sql });
+      log.debug("skipping the rename of temporary tables", { sql });
       return await this.#rebuilt.run([{ kind: "renameTables", pairs: real }], event, signal);
     }
     switch (way.kind) {
       case "nothing":
-        log.debug("a statement is skipped", { why: way.why, sql });
+        log.debug("skipping a statement", { why: way.why, sql });
         return nothingDone;
       case "refuse":
         throw dmErrors.ddlJob(
           [sql],
           new Error(
-            `${way.why}; make the table in the target what it is in the source and use \`binlog skip\`, or stop the task, empty the target's tables, and start it with --remove-meta`,
+            `${way.why}; make the target table match the source and use \`binlog skip\`, or stop the task, empty the target's tables, and start it with --remove-meta`,
           ),
         );
       case "leave": {
-        log.warn("tables leave what is migrated, and are dropped in the target", { sql });
+        log.warn("dropping tables that were renamed out of the task", { sql });
         const drop: DdlStatement = { kind: "dropTables", tables: way.names, ifExists: true };
         return await this.#rebuilt.run([drop], event, signal);
       }
       case "rebuilt":
-        log.debug("a statement is taken apart", { why: way.why, sql });
+        log.debug("rewriting a statement", { why: way.why, sql });
         if (this.#isLetPass(event, sqlMode)) await this.#refuseOwnValues(outline, names, signal);
         return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
       case "asWritten":
@@ -331,7 +331,7 @@ export class DdlHandler {
     tables.forget();
     if (outcome === "wasThere" && !outline.what.startsWith("drop ")) {
       // Other sources write to the same table, or it was made before: what is missing of the change is done part by part.
-      log.info("the target has some of the change already", { sql });
+      log.info("the target already has part of the change", { sql });
       const parts = await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
       const missing = await this.#readBack.missingColumns(names, signal);
       if (missing.length === 0) return parts;
@@ -370,7 +370,7 @@ export class DdlHandler {
     throw dmErrors.ddlJob(
       [`ALTER TABLE ${table.schema}.${table.name}`],
       new Error(
-        `old rows get values from ${own}, which differ from the source's; stop the task, empty the target's tables, and start it with --remove-meta, or copy the column's values by hand and use \`binlog skip\``,
+        `existing rows get values from ${own}, which differ from the source's; stop the task, empty the target's tables, and start it with --remove-meta, or copy the column's values by hand and use \`binlog skip\``,
       ),
     );
   }

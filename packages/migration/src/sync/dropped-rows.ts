@@ -33,7 +33,7 @@ export async function watchDroppedRows(
     throw dmErrors.ddlJob(
       [`ALTER IGNORE TABLE ${table.schema}.${table.name}`],
       new Error(
-        "the target kept other duplicates than the source; correct its rows by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta",
+        "the target kept different duplicates from the source; correct its rows by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta",
       ),
     );
   };

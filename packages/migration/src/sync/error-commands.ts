@@ -48,7 +48,7 @@ export function runOperatorCommand(
   if (binlogPos !== "") position = operatorPosition(binlogPos);
   else if (position === null) throw dmErrors.syncClosed([`source '${source.sourceId}' has no error`]);
   else if (!operators.isDdlError && op !== "Revert") {
-    throw dmErrors.syncClosed(["only support to handle ddl error currently; see the documentation of error handling for other errors"]);
+    throw dmErrors.syncClosed(["only DDL errors can be handled this way; for other errors, fix the cause and use `resume-task`"]);
   }
   switch (op) {
     case "Revert":

@@ -158,7 +158,7 @@ export class Progress {
     const retries = this.#target?.retries;
     if (retries !== undefined && retries.count > 0 && (this.#applier?.oldestPendingMs ?? null) !== null) {
       return {
-        what: `the target made a transaction wait: ${retries.last}`,
+        what: `a transaction is blocked in the target: ${retries.last}`,
         nextStep: "Look for long transactions in the target (SHOW PROCESSLIST).",
       };
     }

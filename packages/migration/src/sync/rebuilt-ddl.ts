@@ -199,7 +199,7 @@ export class RebuiltDdl {
 
     if (rename !== undefined && !(await this.#isThere(rename.from.schema ?? event.schema, rename.from.name, signal))) {
       // MariaDB logs the renames of temporary tables and of views like those of tables.
-      log.warn("neither side of the replication knows the table that is renamed", { sql: event.sql.slice(0, 500) });
+      log.warn("the renamed table exists in neither the source nor the target", { sql: event.sql.slice(0, 500) });
       return nothingDone;
     }
 
@@ -266,7 +266,7 @@ export class RebuiltDdl {
     ) {
       throw dmErrors.ddlJob(
         [event.sql.slice(0, 500)],
-        new Error(`the target has a table named ${rename.to.name} of its own; move it out of the way, and resume`),
+        new Error(`the target already has a table named ${rename.to.name}; rename or drop it, then resume`),
       );
     }
     await this.#checkNumbers(statement, before, names[0], signal);

@@ -65,7 +65,7 @@ export async function checkNumbers(
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} ${hadKey ? "are not stored in key order" : "had no key"}, and may have got other numbers than in the source; give each row its number by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} ${hadKey ? "are not stored in key order" : "had no key"}, and may be numbered differently from the source; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }

@@ -50,7 +50,7 @@ async function timePoint({ world, log, config, source, options }: StartPointFact
   const at = { connection: source, endpoint: endpointOf(config.from), serverId: config.serverId };
   const { position, isEarliest } = await positionAtTime(world, startTime, at, signal);
   if (isEarliest) {
-    log.warn("the start time is before the source's first binlog file; what is older is not replicated", {
+    log.warn("the start time is before the source's first binlog file; earlier changes are not replicated", {
       startTime,
       position: formatPosition(position),
     });

@@ -151,7 +151,7 @@ class Syncer implements SyncUnit {
   async stop(graceMs: number): Promise<void> {
     this.#isStopAsked = true;
     this.#reader?.stop();
-    const timer = this.#world.clock.timer(graceMs, () => this.#kill.abort(new DOMException("the time to stop is over", "AbortError")));
+    const timer = this.#world.clock.timer(graceMs, () => this.#kill.abort(new DOMException("the grace period has expired", "AbortError")));
     await this.#ended;
     timer.cancel();
   }
@@ -335,9 +335,9 @@ class Syncer implements SyncUnit {
       onReconnect: (error, from) => {
         this.#progress.blocker = {
           what: `the source's binlog connection was lost: ${error.message}`,
-          nextStep: "Nothing, if the source comes back; else check that it is up and reachable.",
+          nextStep: "The worker reconnects automatically. If this persists, check that the source is running and reachable.",
         };
-        this.#log.warn("the binlog stream is opened again", { from: formatPosition(from), error });
+        this.#log.warn("reopening the binlog stream", { from: formatPosition(from), error });
       },
     });
   }

@@ -148,6 +148,6 @@ function gtidSetOf(text: string, flavor: "mysql" | "mariadb"): GtidSet {
   try {
     return parseGtidSet(text, flavor);
   } catch (error) {
-    throw dmErrors.checkpointInvalid([`it has GTIDs that are none of a ${flavor} source: ${text.slice(0, 100)}`], error);
+    throw dmErrors.checkpointInvalid([`its GTIDs are not valid for a ${flavor} source: ${text.slice(0, 100)}`], error);
   }
 }

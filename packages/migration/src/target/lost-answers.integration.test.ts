@@ -96,7 +96,7 @@ describe.each([
     await expect(target.transaction(["INSERT INTO d.log VALUES (2)"], { wasApplied })).rejects.toMatchObject({
       code: 10003,
       class: "database",
-      workaround: expect.stringContaining("not known"),
+      workaround: expect.stringContaining("is unknown"),
     });
   });
 

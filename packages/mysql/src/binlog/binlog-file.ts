@@ -103,6 +103,6 @@ function checkMagic(bytes: Uint8Array): void {
   const head = Buffer.from(bytes).readUInt32LE(0);
   if (head === magic) return;
   throw new MalformedBinlogError(
-    head === encryptedMagic ? "the binlog file is encrypted: read it through its server" : "the file does not begin like a binlog",
+    head === encryptedMagic ? "the binlog file is encrypted: read it through its server" : "the file has no binlog header",
   );
 }

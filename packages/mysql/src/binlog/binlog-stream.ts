@@ -158,7 +158,7 @@ class Progress {
     }
     if (event.kind === "gtid" && event.gtid !== this.#gtid) {
       throw new MalformedBinlogError(
-        `after connecting again the source continues with transaction ${event.gtid}, in the middle of ${this.#gtid}`,
+        `after reconnecting, the source continues with transaction ${event.gtid}, in the middle of ${this.#gtid}`,
       );
     }
     this.#toSkip--;
@@ -254,7 +254,7 @@ function watchSilence(world: World, connection: SocketConnection, answer: DumpAn
       heardMs = nowMs;
     } else if (nowMs - heardMs > silentMsMax) {
       connection.socket.destroy(
-        new MysqlConnectionError("ETIMEDOUT", connection.endpoint, `the source said nothing for ${Math.round(nowMs - heardMs)} ms`),
+        new MysqlConnectionError("ETIMEDOUT", connection.endpoint, `the source sent nothing for ${Math.round(nowMs - heardMs)} ms`),
       );
       return;
     }

@@ -137,7 +137,7 @@ export class EventSplitter {
   #sizeOf(bytes: Buffer, at: number): number {
     const size = bytes.readUInt32LE(at + 9);
     if (size < headerBytes || size > this.#eventBytesMax) {
-      throw new MalformedBinlogError(`an event that says ${size} bytes; ${headerBytes} to ${this.#eventBytesMax} are possible`);
+      throw new MalformedBinlogError(`an event declares ${size} bytes; ${headerBytes} to ${this.#eventBytesMax} are possible`);
     }
     return size;
   }

@@ -102,7 +102,7 @@ export class ServerSocket {
   }
 
   destroy(reason?: Error): void {
-    this.fail(reason ?? new MysqlConnectionError("DESTROYED", this.#endpoint, "the connection was closed by this side"));
+    this.fail(reason ?? new MysqlConnectionError("DESTROYED", this.#endpoint, "the client closed the connection"));
   }
 
   /** COM_QUIT, then waits for the server to hang up, at most a second. */
@@ -134,7 +134,7 @@ export class ServerSocket {
       this.#answers[0]?.answer.onChunkEnd?.();
     } catch (error) {
       this.fail(
-        new MysqlConnectionError("PROTOCOL", this.#endpoint, `the server broke the protocol: ${(error as Error).message}`, {
+        new MysqlConnectionError("PROTOCOL", this.#endpoint, `protocol error from the server: ${(error as Error).message}`, {
           cause: error,
         }),
       );
@@ -147,7 +147,7 @@ export class ServerSocket {
     if (current === undefined) {
       if (this.#failure !== undefined || this.#closing) return;
       // Unasked: servers do this only to say why they hang up.
-      if (!isErr) throw new Error("a packet came that nothing had asked for");
+      if (!isErr) throw new Error("received an unexpected packet");
       const { errno, message } = parseErr(bytes, start, end);
       this.fail(new MysqlConnectionError("CLOSED", this.#endpoint, `the server closed the connection: error ${errno}: ${message}`));
       return;

@@ -30,7 +30,7 @@ export function gtidSetUnion(set: GtidSet, other: GtidSet): GtidSet {
   if (set.isEmpty) return other;
   if (set.flavor === "mysql" && other.flavor === "mysql") return set.union(other);
   if (set.flavor === "mariadb" && other.flavor === "mariadb") return set.union(other);
-  throw new RangeError("GTID sets of MySQL and MariaDB do not mix");
+  throw new RangeError("MySQL and MariaDB GTID sets cannot be combined");
 }
 
 export function gtidSetSubtract(set: GtidSet, other: GtidSet): GtidSet {

@@ -178,7 +178,7 @@ export function decodeMysqlGtidSet(bytes: Uint8Array): MysqlGtidSet {
     if (tagged) {
       const tag = Buffer.from(reader.bytes(reader.u8() >> 1)).toString("latin1");
       if (tag !== "") {
-        if (!tagForm.test(tag)) throw new RangeError("a GTID set has a tag of an unknown form");
+        if (!tagForm.test(tag)) throw new RangeError("a GTID set has a tag in an unknown format");
         source = `${uuid}:${tag}`;
       }
     }

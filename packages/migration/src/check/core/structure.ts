@@ -26,7 +26,7 @@ export function tableProblems(table: TableDefinition, charsets: ReadonlySet<stri
     if (charset !== "" && !isKnown(charset)) {
       problems.push({
         severity: "warn",
-        short_error: `table ${quoted(table)} has columns of charset ${charset}, which the target does not know`,
+        short_error: `table ${quoted(table)} has columns of charset ${charset}, which the target does not support`,
       });
     }
   }
@@ -56,7 +56,7 @@ export function targetProblems(
       : [
           {
             severity: "fail",
-            short_error: `table ${name} must exist with the columns that are extracted: ${extracted.join(", ")}`,
+            short_error: `table ${name} must exist with the extracted columns: ${extracted.join(", ")}`,
           },
         ];
   }

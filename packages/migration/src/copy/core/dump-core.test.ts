@@ -41,7 +41,7 @@ test("statements are the same wherever the stream is cut", () => {
   }
   const broken = new SqlSplitter({ statementBytesMax: 1000 });
   broken.feed(Buffer.from("INSERT INTO a VALUES ('x"));
-  expect(() => broken.end()).toThrow("inside of a statement");
+  expect(() => broken.end()).toThrow("in the middle of a statement");
   expect(() => new SqlSplitter({ statementBytesMax: 10 }).feed(Buffer.from("x".repeat(100)))).toThrow("larger than 10");
 });
 

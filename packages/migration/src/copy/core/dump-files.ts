@@ -98,7 +98,7 @@ export function parseMetadata(text: string, flavor: "mysql" | "mariadb"): DumpMe
     blocks.push({ file, offset, gtidSet });
     titles.push(title);
   }
-  if (blocks.length === 0 && !text.includes("dump at:")) throw new RangeError("neither a time nor a location is in it");
+  if (blocks.length === 0 && !text.includes("dump at:")) throw new RangeError("it contains neither a time nor a binlog position");
   const [position, second] = blocks;
   if (position === undefined) return null;
   return { position, after: second !== undefined && (titles[1] as string).includes("AFTER CONNECTION POOL") ? second : null };

@@ -68,7 +68,7 @@ export function parseExtraArguments(text: string): DumperArguments {
       case "--consistency": {
         const given = value();
         if (!["none", "flush", "lock", "snapshot", "auto"].includes(given))
-          throw new RangeError(`extra-args: --consistency: ${given} is not known`);
+          throw new RangeError(`extra-args: --consistency: unknown value ${given}`);
         result.consistency = given as Consistency;
         break;
       }
@@ -119,9 +119,9 @@ export function parseExtraArguments(text: string): DumperArguments {
       case "--cert":
       case "--key":
       case "--snapshot":
-        throw new RangeError(`extra-args: ${name} is not taken here: the source's own configuration says how to connect`);
+        throw new RangeError(`extra-args: ${name} is not allowed: connection settings belong in the source's configuration`);
       default:
-        throw new RangeError(`extra-args: ${word} is not known`);
+        throw new RangeError(`extra-args: unknown option ${word}`);
     }
   }
   return result;

@@ -54,8 +54,8 @@ export class SqlSplitter {
   end(): { readonly statement: Buffer; readonly endOffset: number }[] {
     const found = this.feed(Buffer.from("\n\n"));
     const rest = this.#pending.toString("latin1").trim();
-    if (this.#quote !== 0 || this.#comment === "block") throw new RangeError("the file ends inside of a statement");
-    if (rest !== "" && !rest.startsWith("--")) throw new RangeError("the file's last statement has no end");
+    if (this.#quote !== 0 || this.#comment === "block") throw new RangeError("the file ends in the middle of a statement");
+    if (rest !== "" && !rest.startsWith("--")) throw new RangeError("the file's last statement is not terminated");
     return found;
   }
 }

@@ -29,7 +29,7 @@ export type DdlWay =
 
 export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
   const { names, isWanted, isToolTable, isCopied } = facts;
-  if (names.some(isToolTable)) return { kind: "rebuilt", why: "it belongs to a run of an online schema change" };
+  if (names.some(isToolTable)) return { kind: "rebuilt", why: "it is part of an online schema change" };
   if (names.length > 0) {
     const unwanted = names.filter((name) => !isWanted(name));
     if (unwanted.length === names.length) return { kind: "nothing", why: "its tables are not migrated" };
@@ -38,11 +38,11 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
     if (names.some(isCopied)) return { kind: "rebuilt", why: "the copy of some of its tables began after it" };
   }
   if (!facts.isSameFamily) return { kind: "rebuilt", why: "the target is of another family" };
-  if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may leave out a part of it" };
-  if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "its steps can be told apart, the whole cannot" };
+  if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may exclude part of it" };
+  if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "only its single steps can be retried safely" };
   const like = outline.names.find(({ role }) => role === "like");
   if (like !== undefined && !isWanted({ schema: like.schema ?? facts.defaultSchema, name: like.name }))
-    return { kind: "rebuilt", why: "the table that it is made like is not migrated" };
+    return { kind: "rebuilt", why: "the table after LIKE is not migrated" };
   return { kind: "asWritten" };
 }
 
@@ -54,7 +54,7 @@ function acrossTheBorder(outline: StatementOutline, { names, isWanted, defaultSc
   const renamed = outline.names.filter(({ role }) => role === "subject" || role === "newName").map(placeOf);
   if (outline.names.some(({ role }) => role === "exchanged")) {
     const [stranger] = names.filter((name) => !isWanted(name));
-    return { kind: "refuse", why: `rows change places with ${shown(stranger as PlaceName)}, which is not migrated` };
+    return { kind: "refuse", why: `rows are exchanged with ${shown(stranger as PlaceName)}, which is not migrated` };
   }
   const leaving: PlaceName[] = [];
   for (let at = 0; at + 1 < renamed.length; at += 2) {
@@ -65,5 +65,7 @@ function acrossTheBorder(outline: StatementOutline, { names, isWanted, defaultSc
     }
   }
   // A row of renames of which some stay inside is taken apart, so that each table takes its own way.
-  return leaving.length * 2 === renamed.length ? { kind: "leave", names: leaving } : { kind: "rebuilt", why: "some of its tables leave" };
+  return leaving.length * 2 === renamed.length
+    ? { kind: "leave", names: leaving }
+    : { kind: "rebuilt", why: "some of its tables are renamed out of the task" };
 }

@@ -23,7 +23,7 @@ export function familyDifference(change: AlterTable["changes"][number], table: T
   if (/char$|text$/.test(old.type.name) && column.type.name.endsWith("int")) {
     return {
       condition: `${nameLiteral(old.name)} NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
-      problem: `texts of ${old.name} that are not whole numbers would be converted differently than in the source`,
+      problem: `non-integer strings in ${old.name} would be converted differently than in the source`,
     };
   }
   if (/int$|^(?:decimal|float|double|year|bit)$/.test(old.type.name) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {

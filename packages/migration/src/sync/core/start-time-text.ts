@@ -10,7 +10,7 @@ export interface StartTime {
 const form = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:(Z)|([+-]\d\d):?(\d\d))?$/;
 
 export const startTimeForms =
-  "error while parse start-time, expected in the format like '2006-01-02 15:04:05' or '2006-01-02T15:04:05', with an optional zone 'Z' or '+08:00'";
+  "cannot parse start-time: expected a format like '2006-01-02 15:04:05' or '2006-01-02T15:04:05', with an optional zone 'Z' or '+08:00'";
 
 /** `YYYY-MM-DD hh:mm:ss` or with `T`, then nothing, `Z`, `±hh:mm` or `±hhmm`. Null: another form, or no time of the calendar. */
 export function parseStartTime(text: string): StartTime | null {

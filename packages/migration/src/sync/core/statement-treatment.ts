@@ -29,11 +29,11 @@ const followed = new Set([
   "drop sequence",
 ]);
 
-const session = "it concerns its session alone";
+const session = "it affects only its own session";
 const accounts = "accounts and privileges are managed separately in the target";
 const programs = "triggers and routines have done their work in the source: their changes come as rows";
 const noChange = "it changes no structure and no row";
-const server = "it concerns the source's server";
+const server = "it affects only the source server";
 
 /** By what the statement is, or by its first word. */
 const ignored: Readonly<Record<string, string>> = {

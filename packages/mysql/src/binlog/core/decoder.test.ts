@@ -107,7 +107,7 @@ describe("statements that were logged as text are seen and explained", () => {
 
 describe("what cannot be", () => {
   test.each([
-    ["a size that is not the event's", Buffer.concat([event(eventType.xid, xid, 31), Buffer.from([0])]), /says 27 bytes and has 28/],
+    ["a size that is not the event's", Buffer.concat([event(eventType.xid, xid, 31), Buffer.from([0])]), /declares 27 bytes but has 28/],
     ["less than a header", Buffer.alloc(7), /event of 7 bytes/],
     ["a type from the future", event(99, Buffer.alloc(4), 27), /type 99/],
     [

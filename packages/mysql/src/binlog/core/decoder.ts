@@ -158,7 +158,7 @@ export class BinlogDecoder {
   decodeInner(bytes: Buffer): BinlogEvent {
     return this.#guarded(() => {
       const event = this.#decode(bytes, false);
-      if (event.kind === "payload") throw new MalformedBinlogError("a compressed transaction inside of one");
+      if (event.kind === "payload") throw new MalformedBinlogError("a nested compressed transaction");
       return event;
     });
   }
@@ -179,7 +179,7 @@ export class BinlogDecoder {
     if (bytes.length < headerBytes) throw new MalformedBinlogError(`an event of ${bytes.length} bytes`);
     const type = bytes[4] as number;
     const sizeBytes = bytes.readUInt32LE(9);
-    if (sizeBytes !== bytes.length) throw new MalformedBinlogError(`an event that says ${sizeBytes} bytes and has ${bytes.length}`);
+    if (sizeBytes !== bytes.length) throw new MalformedBinlogError(`an event declares ${sizeBytes} bytes but has ${bytes.length}`);
     const flags = bytes.readUInt16LE(17);
     let end = bytes.length;
     if (type === eventType.format) this.#readFormat(bytes);
@@ -359,7 +359,7 @@ export class BinlogDecoder {
       case eventType.viewChange:
         return { kind: "other", type, ...this.#facts(context, false) };
       default:
-        if ((context.flags & ignorableFlag) === 0) throw new MalformedBinlogError(`an event of type ${type}, which is not known`);
+        if ((context.flags & ignorableFlag) === 0) throw new MalformedBinlogError(`unknown event type ${type}`);
         return { kind: "other", type, ...this.#facts(context, false) };
     }
   }
@@ -385,12 +385,12 @@ export class BinlogDecoder {
       type >= eventType.writeRowsCompressedV2
     ) {
       const extra = reader.u16();
-      if (extra < 2) throw new MalformedBinlogError("a rows event of an unknown form");
+      if (extra < 2) throw new MalformedBinlogError("a rows event in an unknown format");
       reader.skip(extra - 2);
     }
     if (tableId === dummyTableId) return { kind: "other", type, ...this.#facts(context, false) };
     const table = this.#tables.get(tableId)?.map;
-    if (table === undefined) throw new MalformedBinlogError(`rows of table number ${tableId}, of which the log said nothing before`);
+    if (table === undefined) throw new MalformedBinlogError(`rows of table number ${tableId} without a preceding table map`);
     const count = readLength(reader) ?? 0;
     if (count !== table.columns.length) {
       throw new MalformedBinlogError(`rows of ${count} columns for ${table.schema}.${table.table}, which has ${table.columns.length}`);
@@ -420,12 +420,12 @@ export class BinlogDecoder {
     const head = bytes[0] ?? 0;
     const width = head & 7;
     if ((head & 0xf0) !== 0x80 || width < 1 || width > 4 || bytes.length < 1 + width) {
-      throw new MalformedBinlogError("a compressed event of an unknown form");
+      throw new MalformedBinlogError("a compressed event in an unknown format");
     }
     const length = bytes.readUIntBE(1, width);
     if (length > this.#eventBytesMax) throw new MalformedBinlogError(`an event of ${length} bytes, the limit is ${this.#eventBytesMax}`);
     const plain = this.#unpack(bytes.subarray(1 + width), length);
-    if (plain.length !== length) throw new MalformedBinlogError("a compressed event of another length than it says");
+    if (plain.length !== length) throw new MalformedBinlogError("a compressed event does not match its declared length");
     return plain;
   }
 
@@ -605,7 +605,7 @@ function parsePayload(body: Buffer, bytesMax: number): Payload {
   }
   if (compression !== 0 && compression !== 255) throw new MalformedBinlogError(`a transaction compressed by method ${compression}`);
   const data = body.subarray(reader.offset);
-  if (size !== null && size !== data.length) throw new MalformedBinlogError("a compressed transaction of another size than it says");
+  if (size !== null && size !== data.length) throw new MalformedBinlogError("a compressed transaction does not match its declared size");
   if (data.length > bytesMax) throw new MalformedBinlogError(`an event of ${data.length} bytes, the limit is ${bytesMax}`);
   return { kind: "payload", compression: compression === 0 ? "zstd" : "none", data, uncompressedBytes };
 }

@@ -236,7 +236,7 @@ export function parseJsonPath(path: ByteString): JsonPathStep[] {
     if (path[at] === "[") {
       const close = path.indexOf("]", at);
       const index = path.slice(at + 1, close);
-      if (close === -1 || !/^\d{1,10}$/.test(index)) throw new MalformedBinlogError("a JSON path has an index of an unknown form");
+      if (close === -1 || !/^\d{1,10}$/.test(index)) throw new MalformedBinlogError("a JSON path has an index in an unknown format");
       steps.push({ index: Number(index) });
       at = close + 1;
     } else if (path[at] === "." && path[at + 1] === '"') {
@@ -250,7 +250,7 @@ export function parseJsonPath(path: ByteString): JsonPathStep[] {
       while (close < path.length && path[close] !== "." && path[close] !== "[") close++;
       steps.push({ key: path.slice(at + 1, close) });
       at = close;
-    } else throw new MalformedBinlogError("a JSON path of an unknown form");
+    } else throw new MalformedBinlogError("a JSON path in an unknown format");
   }
   return steps;
 }
@@ -259,7 +259,7 @@ function unquoted(text: ByteString): ByteString {
   try {
     return JSON.parse(text) as string;
   } catch (error) {
-    throw new MalformedBinlogError("a JSON path has a key of an unknown form", { cause: error });
+    throw new MalformedBinlogError("a JSON path has a key in an unknown format", { cause: error });
   }
 }
 

@@ -489,11 +489,11 @@ function decompressedColumn(bytes: Buffer, tools: BinlogTools): ByteString {
   if (head === 0) return bytes.toString("latin1", 1);
   const width = head & 7;
   if (head >> 4 !== 8 || width === 0 || width > 4 || bytes.length < 1 + width)
-    throw new MalformedBinlogError("a compressed value of an unknown form");
+    throw new MalformedBinlogError("a compressed value in an unknown format");
   const length = bytes.readUIntBE(1, width);
   const data = bytes.subarray(1 + width);
   const plain = (head & 8) !== 0 ? tools.rawDeflate(data, length) : tools.zlib(data, length);
-  if (plain.length !== length) throw new MalformedBinlogError("a compressed value of another length than it says");
+  if (plain.length !== length) throw new MalformedBinlogError("a compressed value does not match its declared length");
   return plain.toString("latin1");
 }
 
@@ -542,7 +542,7 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
       // The log does not say how many digits these have, so only a definition can tell that there are some.
       if ((definition?.type.decimals ?? 0) > 0) {
         throw new MalformedBinlogError(
-          `column ${definition?.name} keeps times in the format of before MariaDB 10.1, with fractions: run ALTER TABLE … FORCE on the source with mysql56_temporal_format=ON`,
+          `column ${definition?.name} stores fractional seconds in the format used before MariaDB 10.1: run ALTER TABLE … FORCE on the source with mysql56_temporal_format=ON`,
         );
       }
       return make(
@@ -602,7 +602,7 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     case columnType.null:
       return make(step.null);
     default:
-      throw new MalformedBinlogError(`a column of type number ${column.type}, which is not known`);
+      throw new MalformedBinlogError(`unknown column type ${column.type}`);
   }
 }
 

@@ -29,7 +29,7 @@ export const ddlErrors = {
     scope: "downstream",
     level: "high",
     message: (dialect: string, what: string) => `the target (${dialect}) has no equivalent of ${what}`,
-    workaround: "Create the table in the target yourself in a form that fits, or leave it out with the block-allow-list.",
+    workaround: "Create a compatible table in the target, or exclude it with the block-allow-list.",
   }),
 };
 

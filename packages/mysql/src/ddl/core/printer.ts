@@ -100,7 +100,7 @@ class Printer {
   #if(flag: boolean | undefined, text: string): string {
     if (flag !== true) return "";
     if (this.#conditional) return `${text} `;
-    this.#note(`${text} is left out: MySQL has no such form here`);
+    this.#note(`${text} is omitted: MySQL does not support it here`);
     return "";
   }
 

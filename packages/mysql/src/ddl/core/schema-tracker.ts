@@ -234,7 +234,7 @@ class Tracker implements SchemaTracker {
 
   #resolve(table: TableName, session: SessionFacts): { readonly schema: string; readonly name: string } {
     const schema = table.schema ?? session.defaultSchema;
-    if (schema === undefined || schema === "") return refuse(`no schema is chosen for table ${table.name}`);
+    if (schema === undefined || schema === "") return refuse(`no schema is selected for table ${table.name}`);
     return { schema: this.#stored(schema), name: this.#stored(table.name) };
   }
 
@@ -395,7 +395,7 @@ class Tracker implements SchemaTracker {
 
   #alterDatabase(given: string | undefined, options: DatabaseOptions, session: SessionFacts): readonly TrackedChange[] {
     const name = given ?? session.defaultSchema;
-    if (name === undefined) return refuse("ALTER DATABASE without a name, and no schema is chosen");
+    if (name === undefined) return refuse("ALTER DATABASE without a name, and no schema is selected");
     // The session's collation is that of the schema it is in, which need not be this one.
     const tracked = this.#schemaFor(this.#stored(name));
     const parent = options.charset === "default" ? serverSchema(this.#options, name) : tracked.definition;

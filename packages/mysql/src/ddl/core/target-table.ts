@@ -199,7 +199,7 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
   const checks = statement.checks.map((check): CheckSpec => {
     const { name, ...unnamed } = check;
     if (name === undefined || !/^CONSTRAINT_\d+$/.test(name)) return check;
-    note(`check ${name} gets a name of the target's own`);
+    note(`check ${name} is named by the target`);
     return unnamed;
   });
   const { periods: _, ...rest } = statement;
