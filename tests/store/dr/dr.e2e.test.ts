@@ -50,9 +50,10 @@ async function openCentres(pds: number, method: "file" | "commands") {
 
   await copyFile(join(checkoutFolder, "packages/placement/src/rules/testing/rule.json"), join(folder, "rule.json"));
   await pdCtl('config placement-rules rule-bundle load --out="default.json"');
-  expect(await pdCtl('config placement-rules rule-bundle save --in="rule.json"')).toContain("successfully");
+  // A command fails if it meets an election, and all of these can be repeated.
+  await expect.poll(() => pdCtl('config placement-rules rule-bundle save --in="rule.json"'), patience).toContain("successfully");
   for (const item of [...(method === "commands" ? modeByCommands : []), "wait-store-timeout 5s"])
-    expect(await pdCtl(`config set replication-mode dr-auto-sync ${item}`)).toContain("Success!");
+    await expect.poll(() => pdCtl(`config set replication-mode dr-auto-sync ${item}`), patience).toContain("Success!");
   // The replicas have moved when the east alone has a majority of every region.
   const westLoss = async () => (await until("sync")).failures.find(({ of }) => of === "centre west")?.writes;
   await expect.poll(westLoss, patience).toMatch(/^wait/);

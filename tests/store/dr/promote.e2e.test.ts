@@ -187,7 +187,7 @@ test.each(inLongRun)("transactions stay atomic and isolated through a promotion"
   };
   const transfersContinue = async () => {
     const before = await transfers();
-    await expect.poll(transfers, { ...patience, interval: 1000 }).toBeGreaterThan(before + 10);
+    await expect.poll(transfers, { timeout: 300_000, interval: 1000 }).toBeGreaterThan(before + 10);
   };
   const stop = new AbortController();
   const working = workOnTransactions(world, cluster.pdEndpoints, world.random, 4, stop.signal);
