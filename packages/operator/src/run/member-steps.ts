@@ -117,8 +117,18 @@ export class MemberSteps {
     });
   }
 
-  dropRecords(step: RegistryStep): Promise<void> {
-    return step.kind === "drop-member" ? this.#dm.removeMember(step.type, step.name) : this.#pd.removeTombstones();
+  async dropRecords(step: RegistryStep): Promise<void> {
+    if (step.kind === "drop-member") return this.#dm.removeMember(step.type, step.name);
+    try {
+      await this.#pd.removeTombstones();
+    } catch (error) {
+      const listed = (await this.#pd.stores()).filter(({ state, regionCount }) => state === "Tombstone" && regionCount > 0);
+      if (listed.length === 0) throw error;
+      this.#options.warn(
+        `Warning: regions still list replicas on ${listed.map(({ address }) => address).join(", ")}, so the tombstone records stay. ` +
+          "Run prune again once those replicas have been replaced, which may need a scale-out.",
+      );
+    }
   }
 
   async #whyNoMajority(peers: readonly Instance[]): Promise<string | null> {
