@@ -15,15 +15,15 @@ import { subtask } from "../packages/migration/src/copy/testing/fixture.ts";
 
 const self = fileURLToPath(import.meta.url);
 const threads = 4;
-/** As `bin/run` starts the worker. */
-const launchArguments = ["--max-semi-space-size=8", "--heap-growing-percent=100"];
-const compileCache = fileURLToPath(new URL("../.cache/compile", import.meta.url));
+const root = fileURLToPath(new URL("..", import.meta.url));
+/** Starts Node with the same settings as a real worker. */
+const launch = ["-c", '. "$root/bin/node.sh" && exec_node "$@"', "sh"];
 const tables = 4;
 
 export const benchmark: Benchmark = {
   name: "copy",
   describe:
-    "A full copy of 4 tables like sysbench's (4 M rows) and a wide one, 4 threads, beside mydumper + myloader and mysqldump | mysql.",
+    "A full copy of 4 sysbench-style tables (4 M rows) and a wide one, 4 threads, compared with mydumper + myloader and mysqldump | mysql.",
   async prepare(context) {
     const { world, scale } = context;
     const settings = { "innodb-buffer-pool-size": "256M", "innodb-flush-log-at-trx-commit": "1" };
@@ -64,7 +64,7 @@ export const benchmark: Benchmark = {
         },
       ];
       return {
-        facts: { rows, scale, threads, server: source.version, "the target alone inserts, rows/s (ceiling)": ceiling },
+        facts: { rows, scale, threads, server: source.version, "insert rate of the target alone, rows/s (ceiling)": ceiling },
         cases: [
           {
             name: "full copy",
@@ -144,7 +144,7 @@ async function serverAlone(target: DatabaseServer, context: BenchContext): Promi
   return Math.round((names.length * rows) / seconds);
 }
 
-/** From an empty target; every row must have come. */
+/** Starts from an empty target and checks that every row arrived. */
 async function measure(
   { world }: BenchContext,
   source: DatabaseServer,
@@ -168,7 +168,7 @@ async function measure(
     const [count] = await target.sql(`SELECT COUNT(*) AS n FROM bench.${name}`);
     copied += Number(count?.["n"]);
   }
-  if (copied !== rows) throw new Error(`${copied} rows came of ${rows}`);
+  if (copied !== rows) throw new Error(`${copied} of ${rows} rows were copied`);
   return { wall: seconds, rows: rows / seconds, cpu, ...(rssMiB === null ? {} : { "rss peak": rssMiB }) };
 }
 
@@ -186,11 +186,11 @@ async function ours({ world, signal }: BenchContext, source: DatabaseServer, tar
   const servers = JSON.stringify(
     [source, target].map(({ host, port, user, password, family }) => ({ host, port, user, password, family })),
   );
-  const result = await world.processes.run(process.execPath, [...launchArguments, ...profileArguments(), self, "ours"], {
+  const result = await world.processes.run("sh", [...launch, ...profileArguments(), self, "ours"], {
     signal,
-    env: { SKEIN_BENCH_SERVERS: servers, NODE_COMPILE_CACHE: compileCache },
+    env: { SKEIN_BENCH_SERVERS: servers, root, node: process.execPath },
   });
-  if (result.code !== 0) throw new Error(`the copy ended with ${result.code}: ${result.stderr.slice(-1000)}`);
+  if (result.code !== 0) throw new Error(`the copy exited with code ${result.code}: ${result.stderr.slice(-1000)}`);
   return Number(result.stdout);
 }
 
@@ -201,7 +201,7 @@ function profileArguments(): string[] {
 async function mydumper({ world, folder, signal }: BenchContext, source: DatabaseServer, target: DatabaseServer): Promise<null> {
   const output = `${folder}/dump`;
   await world.disk.remove(output, { recursive: true });
-  // Neither program takes a password from the environment, and arguments are for all eyes.
+  // Neither program takes a password from the environment, and arguments are visible to every user.
   const [from, to] = [`${folder}/mydumper.cnf`, `${folder}/myloader.cnf`];
   for (const [file, { host, port, user, password }] of [
     [from, source],
@@ -231,7 +231,7 @@ async function peer(
   signal: AbortSignal,
 ): Promise<null> {
   const result = await world.processes.run("bash", ["-c", script, ...args], { signal, env: { PW: source.password, PW2: target.password } });
-  if (result.code !== 0) throw new Error(`the peer ended with ${result.code}: ${result.stderr.slice(-1000)}`);
+  if (result.code !== 0) throw new Error(`the peer exited with code ${result.code}: ${result.stderr.slice(-1000)}`);
   return null;
 }
 
