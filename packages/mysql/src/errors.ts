@@ -18,7 +18,7 @@ export const binlogErrors = {
     scope: "internal",
     level: "high",
     message: (file: string) => `parse relay log file ${file}`,
-    workaround: "Please check the file with `mysqlbinlog`; a damaged one is pulled again after `purge-relay`.",
+    workaround: "Please check the file with `mysqlbinlog`. If it is damaged, copy it from the source again.",
   }),
   /** The row images in the log and the tracked structure of the table do not have the same columns. */
   columnCount: define({
