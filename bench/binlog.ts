@@ -2,7 +2,7 @@
  * A binlog file into decoded rows, beside MariaDB's own reader printing the same file.
  *
  * Both are processes of their own that read the file from the page cache, start included. Ours checks every checksum and makes
- * every value of every row; the peer checks none unless told, and prints the rows as text to /dev/null. `node bench/binlog.ts FILE`
+ * every value of every row; the peer checks none by default, and prints the rows as text to /dev/null. `node bench/binlog.ts FILE`
  * decodes a file and prints how many rows it has.
  */
 import { join } from "node:path";
@@ -17,7 +17,7 @@ const self = fileURLToPath(import.meta.url);
 
 export const benchmark: Benchmark = {
   name: "binlog",
-  describe: "A binlog file of 1.6 M row changes into values, beside mariadb-binlog -v.",
+  describe: "Decoding a binlog file with 1.6 M row changes, compared with mariadb-binlog -v.",
   async prepare(context) {
     const { world, folder } = context;
     const file = join(folder, "mysql-bin.000001");
@@ -31,7 +31,7 @@ export const benchmark: Benchmark = {
         "row changes": rows,
         "file, MB": Math.round(sizeBytes / 1e6),
         server: server.version,
-        "its bytes read and summed, MB/s (ceiling)": ceiling,
+        "reading the file without decoding, MB/s (ceiling)": ceiling,
       },
       cases: [
         {
@@ -101,7 +101,7 @@ async function fill(server: DatabaseServer, context: BenchContext): Promise<numb
 async function largestLog(server: DatabaseServer, { world }: BenchContext): Promise<string> {
   const [log] = await server.sql("SHOW BINARY LOGS");
   const file = join(server.dataFolder, log?.["Log_name"] ?? "");
-  if ((await world.disk.stat(file)) === null) throw new Error(`the server's log is not where it should be: ${file}`);
+  if ((await world.disk.stat(file)) === null) throw new Error(`the server's binlog is missing: ${file}`);
   return file;
 }
 
@@ -120,7 +120,7 @@ async function timed(
       : await world.processes.run(command[0] as string, command.slice(1), { signal });
   const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
   if (result.code !== 0 || (says !== undefined && result.stdout.trim() !== says)) {
-    throw new Error(`${command.join(" ")} ended with ${result.code}: ${result.stdout.slice(-200)} ${result.stderr.slice(-500)}`);
+    throw new Error(`${command.join(" ")} exited with code ${result.code}: ${result.stdout.slice(-200)} ${result.stderr.slice(-500)}`);
   }
   return { rows: rows / seconds, file: sizeBytes / 1e6 / seconds };
 }

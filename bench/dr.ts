@@ -41,7 +41,7 @@ interface ListedRegion {
 
 export const benchmark: Benchmark = {
   name: "dr",
-  describe: "Writes in sync beside plain majorities, the pause when the DR centre is lost, and the return to sync.",
+  describe: "Writes in sync compared with plain majorities, the pause when the DR centre is lost, and the return to sync.",
   async prepare(context) {
     const { world, scale, signal } = context;
     const noLink = (await whyNoNamespaces(world)) ?? (await whyNoSlowLink(world));

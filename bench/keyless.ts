@@ -21,7 +21,7 @@ interface Change {
 
 export const benchmark: Benchmark = {
   name: "keyless",
-  describe: "INSERT, UPDATE and DELETE of 65,536 rows in a table without a key, beside a table with a primary key.",
+  describe: "INSERT, UPDATE and DELETE of 65,536 rows in a table without a key, compared with a table with a primary key.",
   async prepare({ world, folder, scale }) {
     await using starting = new AsyncDisposableStack();
     const source = starting.use(await startMariadb(world, { dataFolder: join(folder, "source") }));

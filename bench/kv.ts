@@ -16,7 +16,7 @@ const seconds = 5;
 
 export const benchmark: Benchmark = {
   name: "kv",
-  describe: "Durable replicated puts and linearizable gets, three replicas, beside etcd with three members.",
+  describe: "Durable replicated puts and linearizable gets, three replicas, compared with etcd with three members.",
   async prepare(context) {
     const { world, scale } = context;
     const both = await startBesideEtcd(context);
@@ -37,7 +37,7 @@ export const benchmark: Benchmark = {
     const p50 = { name: "p50", unit: "ms", better: "lower" as const };
     const p99 = { name: "p99", unit: "ms", better: "lower" as const };
     return {
-      facts: { replicas: 3, valueBytes, keys, "seconds of a run": seconds * scale, etcd: both.etcd.length === 0 ? "-" : "3 members" },
+      facts: { replicas: 3, valueBytes, keys, "seconds per run": seconds * scale, etcd: both.etcd.length === 0 ? "-" : "3 members" },
       cases: [
         {
           name: "durable puts, 64 clients",

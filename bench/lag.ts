@@ -24,7 +24,7 @@ const drainTimeoutMs = 120_000;
 
 export const benchmark: Benchmark = {
   name: "lag",
-  describe: "Steady lag at 60 % of the source's maximum write rate, beside MariaDB's replica with 4 parallel threads.",
+  describe: "Steady lag at 60 % of the source's maximum write rate, compared with MariaDB's replica with 4 parallel threads.",
   async prepare(context) {
     const { world, folder, scale, signal } = context;
     const rows = Math.max(1000, Math.round(rowsPerTable * scale));
@@ -54,10 +54,10 @@ export const benchmark: Benchmark = {
       return {
         facts: {
           server: source.version,
-          "rows of the source": rows * sysbenchTables,
-          "the source alone writes at most, txn/s (ceiling)": Math.round(maximum.transactionsPerSecond),
-          "rate of the runs, txn/s": rate,
-          "seconds of a run": seconds,
+          "source rows": rows * sysbenchTables,
+          "write rate of the source alone, txn/s (ceiling)": Math.round(maximum.transactionsPerSecond),
+          "applied load, txn/s": rate,
+          "seconds per run": seconds,
           "connections / threads": applyThreads,
         },
         cases: [

@@ -84,7 +84,7 @@ async function prepareOn(context: BenchContext, source: DatabaseServer, target: 
       server: source.version,
       "table, MB": Math.round(bytes / 1e6),
       "transaction in the log, MB": Math.round(logBytes / 1e6),
-      "the server alone writes the table, MB/s (ceiling)": Math.round(bytes / 1e6 / fillSeconds),
+      "write rate of the server alone, MB/s (ceiling)": Math.round(bytes / 1e6 / fillSeconds),
     },
     cases: [
       {

@@ -26,7 +26,7 @@ const limits: NonNullable<BenchCase["limits"]> = {
 
 export const benchmark: Benchmark = {
   name: "operator",
-  describe: "Seconds for each tiup dm command on 9 instances on 3 systemd hosts, beside TiUP's recorded times; needs root.",
+  describe: "Seconds for each tiup dm command on 9 instances on 3 systemd hosts, compared with TiUP's recorded times; needs root.",
   async prepare(context) {
     await using opening = new AsyncDisposableStack();
     let hosts: TestHosts;

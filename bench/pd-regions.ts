@@ -22,13 +22,13 @@ const refused = 'pd_scheduler_region_heartbeat{status="err"}';
 export const benchmark: Benchmark = {
   name: "pd-regions",
   describe:
-    "Region heartbeats, memory and restart of a placement driver with 100 000 and a million regions, beside upstream PD's recorded figures.",
+    "Region heartbeats, memory and restart of a placement driver with 100 000 and a million regions, compared with upstream PD's recorded figures.",
   async prepare(context) {
     return {
       facts: {
         stores,
         replicas,
-        "bytes of a key": keyBytes,
+        "bytes per key": keyBytes,
         "PD, 100 000 regions": "44 600/s new, 51 100 – 62 200/s later, 920 MB, restart 4.5 s",
       },
       cases: [caseOf(100_000, 250), caseOf(1_000_000, 1200)],
@@ -59,7 +59,7 @@ function caseOf(regionCount: number, rssMaxMib: number): BenchCase {
 
 async function run(context: BenchContext, regionCount: number): Promise<Record<string, number>> {
   const folder = `${context.folder}/${regionCount}`;
-  // Each run begins without what the one before told: its regions would be older than those.
+  // Each run starts empty, or its heartbeats would be stale next to those of the previous run.
   await context.world.disk.remove(folder, { recursive: true });
   await context.world.disk.makeFolder(folder);
   const own = { ...context, folder };

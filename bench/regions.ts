@@ -30,7 +30,7 @@ export const benchmark: Benchmark = {
         stores: 3,
         replicas: 3,
         regions: Math.round(regionCount * context.scale),
-        "log of the restart, MB": (putBytes * context.scale) / 1e6,
+        "log size at restart, MB": (putBytes * context.scale) / 1e6,
       },
       cases: [
         {
@@ -76,7 +76,7 @@ async function idle(context: BenchContext): Promise<Record<string, number>> {
     const keys = Array.from({ length: Math.min(splitsAtOnce, count - from) }, (_, index) => keyOf(from + index));
     await client.split(keys, { isRaw: true });
   }
-  context.say(`${count} regions were made in ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`);
+  context.say(`${count} regions created in ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`);
   // One store leads all of them at first: with the defaults moving leaders alone would take minutes.
   await setLeaderMoves(cluster, { limit: 64, batch: 10 });
   await untilRest(context, cluster, count);
@@ -135,7 +135,7 @@ async function untilRest(context: BenchContext, cluster: RegionCluster, count: n
     );
     steady = operators?.length === 0 && (stats?.count ?? 0) >= count && used > least * 0.9 ? steady + 1 : 0;
     if (steady === 3) return;
-    if (seconds > 420) throw new Error("the cluster did not come to rest within 7 minutes");
+    if (seconds > 420) throw new Error("the cluster did not become idle within 7 minutes");
     least = Math.min(least, used);
   }
 }
@@ -179,7 +179,7 @@ async function timeRestart(context: BenchContext, cluster: RegionCluster, client
   const stores = (await cluster.ask("/pd/api/v1/stores")) as { stores: { store: { id: number; address: string } }[] };
   const leads = stores.stores.find(({ store }) => store.id === leader)?.store.address;
   const [killed, stopped] = cluster.stores.filter(({ address }) => address !== leads);
-  if (killed === undefined || stopped === undefined) throw new Error("two stores that do not lead were not found");
+  if (killed === undefined || stopped === undefined) throw new Error("fewer than two stores are followers");
   await killed.kill("SIGKILL");
   await stopped.kill("SIGSTOP");
   const startedMs = world.clock.monotonicMs();

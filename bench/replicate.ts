@@ -26,7 +26,7 @@ const workloads = [
 
 export const benchmark: Benchmark = {
   name: "replicate",
-  describe: "Catch-up with backlogs of 200k sysbench transactions, beside MariaDB's replica with 4 parallel threads.",
+  describe: "Catch-up with backlogs of 200k sysbench transactions, compared with MariaDB's replica with 4 parallel threads.",
   async prepare(context) {
     const { world, folder, scale } = context;
     const rows = Math.round(rowsPerTable * scale);
@@ -57,7 +57,7 @@ export const benchmark: Benchmark = {
           "run",
         ]);
         backlogs.set(schema, { from, to: await positionOf(world, source) });
-        rates[`the source alone writes ${script}, txn/s`] = Math.round(written.transactionsPerSecond);
+        rates[`${script} on the source alone, txn/s`] = Math.round(written.transactionsPerSecond);
       }
       const cases: BenchCase[] = workloads.map(({ name, schema, must, aim }) => {
         const backlog = backlogs.get(schema) as Backlog;

@@ -28,7 +28,7 @@ type Measured = Record<string, number>;
 
 export const benchmark: Benchmark = {
   name: "tso",
-  describe: "Timestamps a second over one stream, over 100 streams and for one caller, beside upstream PD's recorded figures.",
+  describe: "Timestamps per second over one stream, over 100 streams and for one caller, compared with upstream PD's recorded figures.",
   async prepare(context) {
     const driver = await startPlacementDriver(context);
     const one = (
@@ -77,7 +77,7 @@ async function measured(
   const tookMs = world.clock.monotonicMs() - startedMs;
   signal.throwIfAborted();
   const given = (await driver.metric("pd_tso_given_total")) - givenBefore;
-  if (given !== count) throw new Error(`${count} timestamps were taken, and the driver says that it gave ${given}`);
+  if (given !== count) throw new Error(`${count} timestamps were received, but the placement driver reports ${given}`);
   return figures((count / tookMs) * 1000, latencies);
 }
 

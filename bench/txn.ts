@@ -35,7 +35,7 @@ const metrics = [
 
 export const benchmark: Benchmark = {
   name: "txn",
-  describe: "Transactions over our own client on three stores: one key beside etcd's compare and put, ten keys, 10 000 keys.",
+  describe: "Transactions of 1, 10 and 10 000 keys on three stores; single keys are compared with etcd's compare-and-put.",
   async prepare(context) {
     const { world, scale } = context;
     const both = await startBesideEtcd(context);
@@ -71,7 +71,7 @@ export const benchmark: Benchmark = {
           valueBytes,
           keys,
           clients,
-          "seconds of a run": seconds * scale,
+          "seconds per run": seconds * scale,
           etcd: etcd.length === 0 ? "-" : "3 members",
         },
         cases: [

@@ -63,6 +63,6 @@ export async function putOnce(world: World, endpoints: readonly string[], signal
 
 async function run(world: World, args: readonly string[], signal: AbortSignal): Promise<string> {
   const { code, stdout, stderr } = await world.processes.run(program, args, { signal });
-  if (code !== 0) throw new Error(`kvload ended with ${code}: ${stderr.slice(-2000)}`);
+  if (code !== 0) throw new Error(`kvload exited with code ${code}: ${stderr.slice(-2000)}`);
   return stdout;
 }

@@ -54,7 +54,7 @@ export async function startMigration(context: BenchContext, source: DatabaseServ
         await cluster.dmctl(["start-task", taskFile], signal);
       },
       stage: async () => {
-        if (!worker.isRunning) throw await failed("the worker has ended");
+        if (!worker.isRunning) throw await failed("the worker has exited");
         const answer = await cluster.ask(["query-status", task], signal);
         const subtask = answer?.sources?.[0]?.subTaskStatus?.[0];
         if (subtask?.stage === "Paused") throw await failed(`the task is paused: ${JSON.stringify(subtask.result)}`);

@@ -1,4 +1,4 @@
-/** What a target and MariaDB's own replica are in the benchmarks: the same server settings, whoever writes into it. */
+/** Skein's target and MariaDB's own replica, with identical server settings. */
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import type { BenchContext } from "@skein/cli";
@@ -16,7 +16,7 @@ export const durableSettings = {
 
 export async function copyDataFolder(world: World, from: string, to: string): Promise<void> {
   const { code, stderr } = await world.processes.run("cp", ["-a", "--reflink=auto", from, to]);
-  if (code !== 0) throw new Error(`cp ended with ${code}: ${stderr}`);
+  if (code !== 0) throw new Error(`cp exited with code ${code}: ${stderr}`);
 }
 
 /** Runs on a target that starts as a copy of the data folder of a stopped server, and that is gone afterwards. */

@@ -1,4 +1,4 @@
-/** Sysbench against a server. Its options go through a file that only its owner can read: arguments are for all eyes. */
+/** Sysbench against a server. Its options go through a file that only its owner can read: arguments are visible to every user. */
 import { join } from "node:path";
 import type { BenchContext } from "@skein/cli";
 import type { DatabaseServer } from "@skein/servers";
@@ -32,6 +32,6 @@ export async function sysbench(
   ];
   await world.disk.writeFileAtomic(optionFile, `${options.join("\n")}\n`, { mode: 0o600 });
   const { code, stdout, stderr } = await world.processes.run("sysbench", [`--config-file=${optionFile}`, ...args], { signal });
-  if (code !== 0) throw new Error(`sysbench ${args.join(" ")} ended with ${code}: ${stdout.slice(-500)} ${stderr.slice(-500)}`);
+  if (code !== 0) throw new Error(`sysbench ${args.join(" ")} exited with code ${code}: ${stdout.slice(-500)} ${stderr.slice(-500)}`);
   return { transactionsPerSecond: Number(/transactions:\s+\d+\s+\(([\d.]+) per sec/.exec(stdout)?.[1] ?? 0) };
 }

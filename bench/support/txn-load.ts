@@ -1,6 +1,6 @@
 /**
- * A load of transactions over our own client, in a process of its own so that the processor time of client and stores can be told
- * apart. Prints what it did as one line of JSON.
+ * A transaction workload for Skein's client. It runs in its own process so that client and store CPU time can be measured
+ * separately. Prints its results as one line of JSON.
  *
  * Each of the clients under way writes keys of its own, so that no transaction waits for another or repeats: what is measured is
  * the path, not the luck of conflicts.
@@ -52,8 +52,8 @@ export async function runTxnLoad(
       if (text.endsWith("}\n")) await phase(false);
     }
     const { code } = await child.exited;
-    if (!text.startsWith("begin\n")) throw new Error("no transaction began after the warming up");
-    if (code !== 0) throw new Error(`the load of transactions ended with ${code}`);
+    if (!text.startsWith("begin\n")) throw new Error("no transaction began after the warm-up");
+    if (code !== 0) throw new Error(`the transaction workload exited with code ${code}`);
     return JSON.parse(text.slice("begin\n".length)) as TxnLoadResult;
   } finally {
     signal.removeEventListener("abort", stop);

@@ -33,8 +33,7 @@ export const benchCommand: Command = {
         for (const name of names) io.out(`${name.padEnd(12)} ${(await loadBenchmark(name)).describe}`);
         return 0;
       };
-    if (wanted !== "all" && !names.includes(wanted))
-      throw new UsageError(`no benchmark is called ${wanted}; there are ${names.join(", ")}`);
+    if (wanted !== "all" && !names.includes(wanted)) throw new UsageError(`unknown benchmark: ${wanted}; choose from: ${names.join(", ")}`);
     const chosen = wanted === "all" ? names : [wanted];
     const options = { runs, scale, caseText: values.case ?? "" };
     if (values.against !== undefined) {
@@ -65,7 +64,7 @@ async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Be
     const startedMs = world.clock.nowMs();
     await using prepared = await benchmark.prepare(bench);
     for (const [name, value] of Object.entries(prepared.facts)) io.out(`${name}: ${value}`);
-    if (options.scale !== 1) io.out(`scale ${options.scale}: a quick look, not figures to quote`);
+    if (options.scale !== 1) io.out(`scale ${options.scale}: these figures are not comparable with the published ones`);
     const summaries: CaseSummary[] = [];
     const allRuns: Record<string, readonly ContenderRuns[]> = {};
     for (const planned of prepared.cases.filter(({ name }) => name.includes(options.caseText))) {
@@ -80,7 +79,7 @@ async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Be
       for (const line of renderCase(summary, benchCase.metrics)) io.out(line);
     }
     const result = { scale: options.scale, hardware, facts: prepared.facts, cases: summaries, runs: allRuns };
-    io.out(`kept in ${await saveResult(world, checkoutFolder, benchmark.name, startedMs, result)}`);
+    io.out(`saved to ${await saveResult(world, checkoutFolder, benchmark.name, startedMs, result)}`);
     return summaries.flatMap(({ verdicts }) => verdicts).filter(({ reached }) => !reached).length;
   } finally {
     await world.disk.remove(folder, { recursive: true });

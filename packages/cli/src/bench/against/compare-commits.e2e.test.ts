@@ -59,7 +59,7 @@ test("each side runs its own code in turn, and only figures of the same unit are
     "time [ms] | 60 | 20 | 3.00 ×",
     "size [MiB] | - | 2",
     "size [KiB] | 2 048 | -",
-    expect.stringMatching(/^kept in bench\/results\/sort-against-OLD-/),
+    expect.stringMatching(/^saved to bench\/results\/sort-against-OLD-/),
   ]);
 });
 

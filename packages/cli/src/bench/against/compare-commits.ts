@@ -70,7 +70,7 @@ export async function compareCommits(context: CommandContext, baseline: Baseline
       if (ours.runs.length === 0) io.out(`no case has ${JSON.stringify(options.caseText)} in its name`);
       for (const line of renderComparison(ours, theirs)) io.out(line);
       const result = { scale: options.scale, hardware, runs: ours.runs, against: { commit, runs: theirs.runs } };
-      io.out(`kept in ${await saveResult(world, checkout, `${name}-against-${commit}`, startedMs, result)}`);
+      io.out(`saved to ${await saveResult(world, checkout, `${name}-against-${commit}`, startedMs, result)}`);
     }
   } finally {
     await world.disk.remove(scratch, { recursive: true });

@@ -28,7 +28,7 @@ test("medians, ratios and goals, whichever way is better", () => {
   ]);
   expect(renderCase(summary, metrics)).toEqual([
     "── four tables",
-    "               wall time [s]   rss peak [MiB]   ours is better by",
+    "               wall time [s]   rss peak [MiB]   Skein's advantage",
     "skein (ours)   12 (10 – 30)    260",
     "peer           18              -                1.50 ×",
     "absent         not run: not installed",

@@ -104,7 +104,7 @@ export function formatFigure(value: number): string {
 }
 
 export function renderCase(summary: CaseSummary, metrics: readonly Metric[]): string[] {
-  const header = ["", ...metrics.map(titleOf), "ours is better by"];
+  const header = ["", ...metrics.map(titleOf), "Skein's advantage"];
   const rows = summary.contenders.map((contender) =>
     contender.missing === undefined
       ? [
