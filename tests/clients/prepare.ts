@@ -1,6 +1,6 @@
 /**
  * Builds the stock clients into the cache: `node tests/clients/prepare.ts`. `./skein test` runs it beside the other suites, as the head
- * of a process group; when its standard input ends, which it does with whoever started it, the group ends with its compilers.
+ * of a process group; when its parent exits and standard input closes, the whole group is stopped, compilers included.
  */
 import { nodeWorld } from "@skein/base";
 import { clientNames, prepareClient } from "./stock-client.ts";

@@ -116,7 +116,7 @@ async function build(
   if (code !== 0) throw new Error(`${what} could not be built:\n${stdout}${stderr}`);
 }
 
-/** Makes what a file asks for, unless that was done before for the same text: one that was interrupted is begun anew. */
+/** Builds once per content of the file. An interrupted build starts over. */
 async function once(world: World, what: string, file: string, make: () => Promise<void>): Promise<void> {
   const done = inCache(`${what}.done`);
   const wanted = await world.disk.readFile(file);

@@ -120,7 +120,7 @@ describe("connections", () => {
     }
   });
 
-  test("T3: members tell the cluster, its leader, and addresses that answer", async () => {
+  test("T3: members report the cluster, its leader, and addresses that answer", async () => {
     const answer = await toPd.request(pd.GetMembers, {});
     expect(answer.header?.cluster_id).not.toBe(0n);
     expect(answer.leader).not.toBeNull();
@@ -162,7 +162,7 @@ describe("connections", () => {
 });
 
 describe("answers about keys", () => {
-  test("T6: an absent key is said to be absent; a key with an empty value is there", async () => {
+  test("T6: an absent key is reported as absent; a key with an empty value is there", async () => {
     const context = await atRaw("t6");
     expect((await toStore.request(kv.RawPut, { context, key: bytes("t6-empty"), value: bytes(""), for_cas: true })).error).toBe("");
     const raw = (key: string) => toStore.request(kv.RawGet, { context, key: bytes(key) });
@@ -410,7 +410,7 @@ describe("requests", () => {
     await toStore.request(kv.KvBatchRollback, { context, keys: [bytes("t15-late")], start_version: start });
   });
 
-  test("T16: who waited for a lock whose holder commits is answered with the conflict, and gets the lock with a newer timestamp", async () => {
+  test("T16: a client that waited for a lock whose holder commits is answered with the conflict, and gets the lock with a newer timestamp", async () => {
     const context = await at("t16");
     const lock = (start: bigint, forUpdate: bigint, waitMs: number) =>
       toStore.request(kv.KvPessimisticLock, {

@@ -27,7 +27,7 @@ test("every package.json and tsconfig.json matches the layer table", () => {
   expect(wrong).toEqual([]);
 });
 
-describe("the rules bite", () => {
+describe("the rules reject violations", () => {
   const cases: readonly [string, string, string][] = [
     ["packages/base/src/x.ts", 'import { a } from "@skein/rpc";', "base may not import rpc"],
     ["packages/mysql/src/x.ts", 'export { a } from "@skein/metastore";', "mysql may not import metastore"],

@@ -46,7 +46,7 @@ async function makeShop(schema: string, rows: number): Promise<void> {
     );
 }
 
-/** Work that goes on until it is told to stop; every transaction is committed. */
+/** A workload that runs until it is stopped; every transaction is committed. */
 function startWork(schema: string, seed: number): { committed(): number; finish(): Promise<void> } & AsyncDisposable {
   const random = seededRandom(seed, "work");
   let committed = 0;
@@ -128,7 +128,7 @@ const firstError = (subtask: SubtaskAnswer) => {
   if (error === undefined) throw new Error("no error");
   return error;
 };
-/** Work goes on for some more transactions: "a while" that is counted, not timed. */
+/** Waits for a number of further transactions, so that the test does not depend on timing. */
 async function moreWork(cluster: MigrationCluster, work: { committed(): number }, transactions: number): Promise<void> {
   const until = work.committed() + transactions;
   await cluster.eventually("the source works", async () => work.committed() >= until);

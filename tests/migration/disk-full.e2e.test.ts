@@ -1,6 +1,6 @@
 /**
  * The target's disk fills up, on a file system of its own that a ballast file makes small: while rows are copied, and while changes
- * are followed. The task tells the server's error and what to do, loses nothing, and goes on when there is room again.
+ * are replicated. The task reports the server's error and a remedy, loses nothing, and resumes when there is room again.
  */
 import { mkdtemp, rm, statfs, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -65,7 +65,7 @@ function taskText(name: string, sourceId: string, schema: string): string {
 }
 
 describe("names and values that look like SQL", () => {
-  test("are copied, changed and routed as they are, and nothing else comes to be or goes", async () => {
+  test("are copied, changed and routed verbatim, and nothing else is created or dropped", async () => {
     await target.sql("CREATE DATABASE victim; CREATE TABLE victim.t (id INT PRIMARY KEY); INSERT INTO victim.t VALUES (1), (2)");
     await source.sql("CREATE DATABASE victim; CREATE TABLE victim.t (id INT PRIMARY KEY); INSERT INTO victim.t VALUES (7)");
     await using writer = await openSql(source);
@@ -165,7 +165,7 @@ describe("odd names of tasks and sources", () => {
   );
 });
 
-describe("files that want to fill memory", () => {
+describe("files designed to exhaust memory", () => {
   const bomb = ["a: &a [x, x, x, x, x, x, x, x, x, x]"];
   for (const [i, name] of "bcdefghijk".split("").entries()) {
     const last = "abcdefghijk"[i];
@@ -188,7 +188,7 @@ describe("files that want to fill memory", () => {
   });
 });
 
-describe("peers that do not speak what the ports speak", () => {
+describe("peers that speak the wrong protocol", () => {
   const residentBytes = async ({ child }: Process) => (await memoryOf(world, child.pid ?? 0)).nowMib * 1024 * 1024;
   /** Who neither reads nor throws us out: the ports' own limit is a minute. */
   const say = (process: Process, parts: readonly (string | Uint8Array)[]) => sayRaw(world, process.address, parts, 3_000);
@@ -214,7 +214,7 @@ describe("peers that do not speak what the ports speak", () => {
     "names of the prototype": ["GET /api/v1/tasks/__proto__/constructor HTTP/1.1\r\nhost: x\r\n\r\n"],
   };
 
-  test("the processes live, stay small, and answer the next one who asks", async () => {
+  test("the processes survive, use little memory, and answer the next request", async () => {
     const processes = [...cluster.masters, ...cluster.workers];
     const before = await Promise.all(processes.map(residentBytes));
     const ends: string[] = [];

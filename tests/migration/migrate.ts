@@ -20,7 +20,7 @@ export interface MigrationRun {
   readonly tablesPerSchema?: number;
   readonly initialRowsMax?: number;
   readonly ddl?: boolean;
-  /** Done to the cluster while the work goes on, at moments that the seed chooses; `step` counts from 0. */
+  /** A fault injected while the workload runs, at moments that the seed chooses; `step` counts from 0. */
   readonly harm?: (cluster: MigrationCluster, random: Random, step: number) => Promise<void>;
   readonly harmSteps?: number;
   /** Added to task.yaml. */

@@ -71,7 +71,7 @@ async function peerIdsOn(store: RegionProcess): Promise<Set<number>> {
   return new Set((await regionsNow()).flatMap(({ peers = [] }) => peers.filter((peer) => peer.store_id === id).map((peer) => peer.id)));
 }
 
-/** All stores serve, all regions have three whole replicas; of those that a store had before, some were made anew. */
+/** All stores serve, all regions have three whole replicas; some of the given store's replicas have been replaced. */
 async function untilHealed(made?: { readonly store: RegionProcess; readonly before: ReadonlySet<number> }): Promise<void> {
   const isWhole = ({ peers, leader, pending_peers, down_peers }: RegionAnswer) =>
     peers?.length === 3 && (leader?.store_id ?? 0) > 0 && (pending_peers ?? []).length === 0 && (down_peers ?? []).length === 0;

@@ -13,7 +13,7 @@ const world = nodeWorld();
 const value = Buffer.alloc(8 * 1024, "v");
 const key = (number: number) => Buffer.from(`full/${String(number).padStart(6, "0")}`);
 
-test("one of three disks is full: writes go on; all are full: writes are refused, what was acknowledged stays, room heals", async () => {
+test("one full disk of three: writes continue; all full: writes are refused, no data is lost, freeing space recovers", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-disks-"));
   const names = ["store-1", "store-2", "store-3"];
   try {

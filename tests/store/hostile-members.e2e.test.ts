@@ -65,7 +65,7 @@ test("there are three ports of each placement driver, and two of a store", () =>
   expect(allPorts().length).toBeGreaterThanOrEqual(3 * 3 + 2);
 });
 
-test("bytes that no port speaks, on every port, beside connections that stay", async () => {
+test("garbage on every port, alongside open connections", async () => {
   const random = seededRandom(9);
   const held: Duplex[] = [];
   for (const address of allPorts())

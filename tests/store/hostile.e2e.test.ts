@@ -106,7 +106,7 @@ const say = (address: string, parts: readonly (string | Uint8Array)[]) => sayRaw
 
 const odd = oddBytes(random);
 
-describe("bytes that no port speaks", () => {
+describe("garbage input", () => {
   test("on all ports at once, with idle and slow connections beside them", async () => {
     const status = cluster.stores.map(({ statusAddress }) => statusAddress);
     const places = [
@@ -133,7 +133,7 @@ describe("bytes that no port speaks", () => {
     for (const stream of held) stream.destroy();
   }, 120_000);
 
-  test("one who asks for much and reads none of it", async () => {
+  test("a client that requests a lot and reads nothing", async () => {
     const held: Duplex[] = [];
     for (let i = 0; i < 30; i++) {
       const stream = await connect(pd.address);
@@ -203,7 +203,7 @@ const etcdPaths = [
   "Maintenance/Status",
 ].map((each) => `/etcdserverpb.${each}`);
 
-describe("messages that are none", () => {
+describe("malformed messages", () => {
   /** Bodies of one message, each not what any method takes. */
   const bad: Readonly<Record<string, Uint8Array>> = {
     noise: frame(random.bytes(500)),
@@ -216,7 +216,7 @@ describe("messages that are none", () => {
     "messages in messages": frame(nested(5_000)),
   };
 
-  test("to each method of each service: an answer or a status, no silence, no end", async () => {
+  test("every method returns a response or a status, and neither hangs nor crashes", async () => {
     const pdPaths = [
       ...Object.values(pdpb.pd.methods).map(({ path }) => path),
       ...etcdPaths,
@@ -256,7 +256,7 @@ describe("messages that are none", () => {
     expect(quiet).toEqual([]);
   }, 120_000);
 
-  test("a gigabyte of zeros that came as a megabyte", async () => {
+  test("a gigabyte of zeros compressed to a megabyte", async () => {
     const bomb = gzipSync(Buffer.alloc(256 * mib));
     for (const [address, path] of [
       [pd.address, "/pdpb.PD/GetMembers"],
@@ -314,7 +314,7 @@ describe("a placement driver's services", () => {
   const header = () => ({ cluster_id: clusterId });
   const max = Number.MAX_SAFE_INTEGER;
 
-  test("what is for another cluster, or cannot be, is refused; the oracle, ids and regions stay as they are", async () => {
+  test("invalid requests and those for another cluster are refused; timestamps, ids and regions are unchanged", async () => {
     const before = await client.timestamp();
     const region = {
       id: 77,
@@ -403,7 +403,7 @@ describe("a placement driver's services", () => {
     }
   }, 120_000);
 
-  test("regions' heartbeats that cannot be are refused, each by an answer of its own", async () => {
+  test("each invalid region heartbeat gets its own error", async () => {
     const peer = { id: 1_000_001, store_id: storeId };
     const epoch = { conf_ver: 1, version: 1 };
     const wild: Input<pdpb.RegionHeartbeatRequest>[] = [
@@ -443,7 +443,7 @@ describe("a placement driver's services", () => {
     expect((await client.pd.getRegion(row(1)))?.meta.id).not.toBe(7_000);
   }, 120_000);
 
-  test("timestamps: counts of none and of all, requests that nobody reads", async () => {
+  test("timestamps: zero and maximum counts, and unread responses", async () => {
     const before = await client.timestamp();
     for (const count of [0, 0xffff_ffff, 300_000]) {
       const { promise, resolve } = Promise.withResolvers<unknown>();
@@ -464,7 +464,7 @@ describe("a placement driver's services", () => {
     expect(Number(((await client.timestamp()) - before) >> 18n)).toBeLessThan(60_000);
   }, 120_000);
 
-  test("points of garbage collection: services that hold it back for ever may come, and go; its names are no paths", async () => {
+  test("service safe points: permanent ones can be added and removed; names are not treated as paths", async () => {
     const safe = await client.pd.gcSafePoint();
     for (const [service, TTL, safe_point] of [
       ["../../x", 100, 0n],
@@ -534,7 +534,7 @@ describe("a placement driver's HTTP", () => {
 
   /** The same reader reads them for all: two routes will do. */
   const readerBombs = ["brackets without end", "brackets, deep", "objects, deep", "a long key", "a great number", "no text"];
-  /** Members that they do not know are passed over, and without those that they know they do little or nothing: as in the field. */
+  /** As upstream, these routes ignore unknown fields, and do little or nothing without the known ones. */
   const mayTake =
     /^(config\/rules|config\/rules\/batch|config\/rule_group|config\/placement-rule\/x|config\/replication-mode|regions\/scatter|regions\/accelerate-schedule|members\/name\/pd-1)$/;
 
@@ -645,7 +645,7 @@ describe("a store's services", () => {
     expect(bad).toEqual([]);
   }, 120_000);
 
-  test("empty requests, and ones full of the largest numbers, never meet a mistake of the program", async () => {
+  test("empty requests and maximum values never cause an internal error", async () => {
     const context = await contextAt(Buffer.from("evil"));
     const wild = {
       context,

@@ -20,7 +20,7 @@ interface HotStore {
   readonly statistics: readonly Peer[];
 }
 
-test("pd-ctl hot read names the region that is read hard, and no other", { timeout: 120_000 }, async () => {
+test("pd-ctl hot read lists only the heavily read region", { timeout: 120_000 }, async () => {
   await using opened = await openCluster(world, "hot-reads", {
     topology: planTopology({ pds: 1, stores: 3, labels: [] }),
     network: "loopback",

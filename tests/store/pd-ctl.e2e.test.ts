@@ -1,6 +1,6 @@
 /**
  * What an operator types, against real processes: three placement drivers, of which one that follows is asked, and four stores. Each
- * command's effect is looked up in what the stores themselves tell, not in the command's answer.
+ * command's effect is checked against what the stores report, not the command's output.
  */
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
@@ -42,7 +42,7 @@ async function until<T>(what: string, ask: () => Promise<T>, isIt: (value: T) =>
   throw new Error(`${what} never came about; last: ${JSON.stringify(last)}`);
 }
 
-test("operators, schedulers and what is hot, by pd-ctl through a placement driver that follows", { timeout: 240_000 }, async () => {
+test("pd-ctl manages operators, schedulers and hot regions through a follower", { timeout: 240_000 }, async () => {
   await using opened = await openCluster(world, "pd-ctl", {
     topology: planTopology({ pds: 3, stores: 4, labels: [] }),
     network: "loopback",

@@ -1,6 +1,6 @@
 /**
  * A playground of three placement drivers as a user starts it: its leader is killed, cut off, frozen from a second terminal while
- * clients read and write. Stores go on at once; what needs a timestamp waits for the next leader, and nothing is lost.
+ * clients read and write. Stores keep serving; what needs a timestamp waits for the next leader, and nothing is lost.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -22,7 +22,7 @@ const ctl = async (...words: readonly string[]) => {
   return { code, text: stdout + stderr };
 };
 
-/** Until the table tells it: it can only be asked. */
+/** Polls the status table until it matches. */
 async function untilStatus(child: Child, pattern: RegExp): Promise<string> {
   let last = "";
   for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; ) {
@@ -63,7 +63,9 @@ class Series {
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-test("three placement drivers: stores and clients go on when the leader is killed, cut off or frozen", { timeout: 300_000 }, async () => {
+test("three placement drivers: stores and clients keep working when the leader is killed, cut off or frozen", {
+  timeout: 300_000,
+}, async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-pds-"));
   try {
     const child = world.processes.spawn(process.execPath, [main, "playground", "--pd", "3", "--name", name], { env: { TMPDIR: folder } });
@@ -107,7 +109,7 @@ test("three placement drivers: stores and clients go on when the leader is kille
 
       if ((await whyNoNamespaces(world)) === null) {
         const cut = await leader();
-        // a store on the leader's side: it can hear of no other one
+        // a store on the leader's side: it cannot reach the new leader
         expect((await ctl("partition", cut, "store-4")).text).toBe(`${cut}, store-4 are cut off\n`);
         await untilStatus(child, another(cut));
         await transactions.advance(20);

@@ -1,6 +1,6 @@
 /**
- * Loaded into a server before all else: its wall clock is off by the milliseconds that a file tells, as if somebody had set it.
- * What the process measures time with, and its timers, go on as they did, as with a real clock that is set.
+ * Preloaded into a server: shifts its wall clock by the milliseconds in a file, as if somebody had set it.
+ * The monotonic clock and timers are unaffected, as when a real clock is set.
  */
 import { readFileSync, watchFile } from "node:fs";
 

@@ -9,7 +9,7 @@ export interface TransactionHistory {
   readonly sums: number[];
   /** Per group: what snapshots saw of its keys, which are written once each. */
   readonly forks: Map<number, Map<string, string | null>[]>;
-  /** Pairs that were both 0, although whoever takes one to 0 has locked both. */
+  /** Pairs that were both 0, although a transaction that sets one to 0 has locked both. */
   readonly skews: string[];
   /** Transfers that were acknowledged, by journal key. */
   readonly transfers: Set<string>;

@@ -13,7 +13,7 @@ const world = nodeWorld();
 const rounds = isLong ? 8 : 1;
 /**
  * A lease of 5 s, counted from the leader's last word, and what a busy machine adds. With the leases of etcd alone, which a new leader
- * of etcd starts anew with its election time on top, it was 8 to 17 s.
+ * of etcd restarts with its election time on top, it was 8 to 17 s.
  */
 const gapMsMax = 8_000;
 
@@ -76,7 +76,7 @@ async function heal(cluster: RegionCluster, leader: RegionProcess): Promise<void
   await leader.kill("SIGCONT");
 }
 
-test("timestamps come again within seconds, and grow", { timeout: 60_000 + rounds * 4 * 60_000 }, async () => {
+test("timestamps resume within seconds and keep increasing", { timeout: 60_000 + rounds * 4 * 60_000 }, async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-gap-"));
   try {
     await using cluster = await startRegionCluster(world, folder, {

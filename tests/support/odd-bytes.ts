@@ -8,7 +8,7 @@ const mib = 1024 * 1024;
 export const http = (line: string, body: string | Uint8Array = "", length = body.length) =>
   [`${line} HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: ${length}\r\n\r\n`, body] as const;
 
-/** Parts of one connection each, by what they are: a port of any kind ends it, or answers, and goes on. */
+/** Malformed input, one connection per entry. Every port must answer or close the connection, and keep serving. */
 export function oddBytes(random: Random): Readonly<Record<string, readonly (string | Uint8Array)[]>> {
   return {
     "random bytes": [random.bytes(64 * 1024)],

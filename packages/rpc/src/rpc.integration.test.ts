@@ -90,13 +90,13 @@ describe("one port", () => {
     expect(Buffer.concat(parts).toString()).toContain("400 Bad Request");
   });
 
-  test("cuts a connection that says nothing", async () => {
+  test("closes a silent connection", async () => {
     const { port } = await serve({ limits: { idleMs: 50 } });
     const socket = connect(port, "127.0.0.1");
     await new Promise((resolve) => socket.once("close", resolve));
   });
 
-  test("cuts a body that does not come", async () => {
+  test("times out a body that never arrives", async () => {
     const { port } = await serve({ limits: { requestMs: 100 } });
     const socket = connect(port, "127.0.0.1");
     socket.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nabc");
@@ -112,7 +112,7 @@ describe("one port", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("cuts a connection that asks on and on without waiting for answers; a few requests ahead are answered in order", async () => {
+  test("closes a connection that pipelines without limit; a few pipelined requests are answered in order", async () => {
     let asked = 0;
     const { port } = await serve({
       http: (request, response) => {
@@ -251,7 +251,7 @@ describe("a third kind of connection, recognised by its prefix", () => {
     await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}/`).catch(() => null))?.status).toBe(200);
   });
 
-  test("does not hold up the server's end, and ends with it", async () => {
+  test("closes with the server and does not delay its shutdown", async () => {
     const server = await serve({ prefixed });
     const peer = dial(server.port);
     peer.write(Buffer.concat([prefix, Buffer.from("text")]));
@@ -415,7 +415,7 @@ describe("calls", () => {
     expect(heard).toEqual(["ONE", "TWO"]);
   });
 
-  test("whoever waits for room in a stream is notified when there is some", async () => {
+  test("a blocked sender is notified when the stream has room", async () => {
     const [writers, each] = [3, 20];
     const { port } = await serve({
       services: [
@@ -438,7 +438,7 @@ describe("calls", () => {
     expect(heard).toBe(writers * each);
   });
 
-  test("that run are finished before a server with grace closes", async () => {
+  test("in progress finish before a graceful shutdown", async () => {
     let finish = () => {};
     const running = Promise.withResolvers<void>();
     const server = await createServer(world, {

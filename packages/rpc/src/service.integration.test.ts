@@ -209,7 +209,7 @@ describe("a stream", () => {
     expect(await second.over).toMatchObject({ status: "aborted", text: "no more" });
   });
 
-  test("is cut for both when either goes", async () => {
+  test("closes on both sides when either disconnects", async () => {
     let onGone = () => {};
     const gone = new Promise<void>((resolve) => {
       onGone = resolve;
@@ -253,7 +253,7 @@ describe("a stream", () => {
   });
 });
 
-describe("what is not well-behaved", () => {
+describe("misbehaving clients", () => {
   test("pings each few milliseconds are answered and lead to nothing else", async () => {
     const server = await serve({ Say: (ask) => ask });
     const session = connectHttp2(`http://127.0.0.1:${server.port}`);
@@ -310,7 +310,7 @@ describe("what is not well-behaved", () => {
     expect(await clientOf(server).request(echo.methods.Say, { text: "still" })).toMatchObject({ text: "still" });
   });
 
-  test("who reads no answers is not read either", async () => {
+  test("the server stops reading from a client that reads no responses", async () => {
     let handled = 0;
     const server = await serve({
       Talk: (call) => ({
@@ -410,7 +410,7 @@ describe("what is not well-behaved", () => {
       expect(await again.status).toBe("0");
     });
 
-    test("messages whose end does not come are refused when there is no room, and leave none behind", async () => {
+    test("incomplete messages are refused when the budget is exhausted, and do not leak it", async () => {
       const received = new ByteBudget(8 * mib);
       const server = await serve({ Talk: () => ({ message: () => {} }), Say: (ask) => ask }, { received });
       const calls = Array.from({ length: 20 }, () => call(server.port, {}, "/test.Echo/Talk"));
@@ -511,7 +511,7 @@ describe("what is not well-behaved", () => {
     });
   });
 
-  test("bytes that are no HTTP/2 after its preface cut only their connection", async () => {
+  test("garbage after the HTTP/2 preface closes only that connection", async () => {
     const server = await serve({ Say: (ask) => ask });
     const socket = connect(server.port, "127.0.0.1");
     socket.on("error", () => {});

@@ -5,7 +5,7 @@ export const isLong = factor > 1;
 
 /**
  * Seeds of a test. The default run always uses the same ones, so that its result depends on the code alone. The long run multiplies
- * `fresh`, which may be a fraction for slow tests, and draws those seeds anew each time. `SKEIN_SEED=123` runs just that one.
+ * `fresh`, which may be a fraction for slow tests, and draws new seeds each time. `SKEIN_SEED=123` runs just that one.
  * Put the seed into the test's name: `test.each(seeds({ fixed: 20, fresh: 5 }))("…, seed %i", …)`.
  */
 export function seeds(counts: { readonly fixed: number; readonly fresh?: number }): number[] {

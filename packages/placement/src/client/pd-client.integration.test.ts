@@ -48,7 +48,7 @@ const region = (id: number, startKey: string, endKey: string): RegionMeta => ({
 const two = [region(10, "", "m"), region(20, "m", "")].map((meta) => ({ meta, leader: meta.peers[0] ?? null }));
 
 describe("timestamps", () => {
-  test("callers of one turn share a request, and none is given twice", async () => {
+  test("callers in the same tick share a request, and no timestamp is issued twice", async () => {
     const { pd, client } = await start();
     const first = await client.tso();
     const given = await Promise.all(Array.from({ length: 1000 }, () => client.tso()));
@@ -74,7 +74,7 @@ describe("timestamps", () => {
     }
   });
 
-  test("a driver that hangs is left", async () => {
+  test("the client moves on from a driver that hangs", async () => {
     let isHung = false;
     let asked = 0;
     const one = await createServer(world, {
@@ -104,7 +104,7 @@ describe("timestamps", () => {
     expect(asked).toBe(3);
   });
 
-  test("a driver that answers something else is no reason to crash", async () => {
+  test("an unexpected response does not crash the client", async () => {
     const bad = await createServer(world, {
       host: "127.0.0.1",
       port: 0,
@@ -151,7 +151,7 @@ describe("the leader", () => {
     await expect(client.allocId()).rejects.toMatchObject({ code: pdClientErrors.unavailable.code });
   });
 
-  test("a timestamp is given up with who was asked, and for how long", async () => {
+  test("a timestamp timeout names the members tried and the time spent", async () => {
     const pd = await startMemoryPd(world, {});
     await pd[Symbol.asyncDispose]();
     // Its waits are a hundredth of what they are.
@@ -227,7 +227,7 @@ test("safe points never go down", async () => {
   expect(await client.getOperator(10)).toBeNull();
 });
 
-test("heartbeats of regions go to whoever leads, and actions come back", async () => {
+test("region heartbeats go to the current leader, and actions come back", async () => {
   const { pd, client } = await start({ members: 2 });
   const actions: pdpb.RegionHeartbeatResponse[] = [];
   let onConnected = () => {};

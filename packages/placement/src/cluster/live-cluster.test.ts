@@ -77,7 +77,7 @@ describe("regions", () => {
     expect([last("a"), last("c")]).toEqual([null, null]);
   });
 
-  test("of the regions that were, so many are remembered", () => {
+  test("the history of replaced regions is bounded", () => {
     const cluster = new LiveCluster(() => 0);
     const name = (number: number) => String(number).padStart(5, "0");
     cluster.heartbeat(region(1, "", ""));
@@ -97,7 +97,7 @@ describe("regions", () => {
       expect(() => cluster.heartbeat(region(1, "a", "b", old))).toThrow(pdErrors.regionStale.message("", "").slice(0, 15));
   });
 
-  test("a region that was made anew at epoch 1/1 replaces newer ones, but not with the whole range", () => {
+  test("a region recreated at epoch 1/1 replaces newer ones, unless it covers the whole range", () => {
     const cluster = new LiveCluster(() => 0);
     cluster.heartbeat(region(1, "a", "z", { version: 9 }));
     expect(() => cluster.heartbeat(region(2, "", ""))).toThrow("stale");
@@ -105,7 +105,7 @@ describe("regions", () => {
     expect(ranges(cluster)).toEqual(["2:a-z"]);
   });
 
-  test("what a store's regions add up to follows leaders, sizes and pending peers", () => {
+  test("per-store totals track leaders, sizes and pending peers", () => {
     const cluster = new LiveCluster(() => 0);
     for (const id of [1, 2, 3]) cluster.putStore(storeMeta(id));
     cluster.heartbeat(region(1, "", "m", { size: 10 }));
@@ -141,7 +141,7 @@ describe("regions", () => {
     expect(() => cluster.heartbeat(region(1, "", "", { stores: [1, 1] }))).toThrow("two peers");
   });
 
-  test("neighbours are those without a hole between", () => {
+  test("regions with a gap between them are not neighbours", () => {
     const cluster = new LiveCluster(() => 0);
     cluster.heartbeat(region(1, "a", "b"));
     cluster.heartbeat(region(2, "b", "c"));

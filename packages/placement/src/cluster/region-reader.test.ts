@@ -35,7 +35,7 @@ test("regions are read as they were written: ids, keys of any bytes, roles, witn
   expect(read).toEqual(regions);
 });
 
-test("fields of later versions are ignored; a role of theirs is refused, and so is what is cut", () => {
+test("unknown fields are ignored; unknown roles and truncated records are refused", () => {
   const reader = new RegionReader();
   const read = (bytes: Uint8Array) => {
     reader.set(bytes);

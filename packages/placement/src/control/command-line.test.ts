@@ -12,7 +12,7 @@ describe("lines", () => {
     expect(line.flags.get("force")).toBe("true");
   });
 
-  test("lists gather, -- ends the flags", () => {
+  test("list flags accumulate, -- ends the flags", () => {
     const line = parseLine(rootCommand, ["store", "--state=Up,Offline", "--state", "Tombstone", "--", "-1"]);
     expect(line.flags.get("state")).toEqual(["Up", "Offline", "Tombstone"]);
     expect(line.args).toEqual(["-1"]);

@@ -33,7 +33,7 @@ const start = async () => {
   return sim;
 };
 
-test("lines of the last prompts can be gone back to, also when one ended with exit", async () => {
+test("history survives between sessions, also after exit", async () => {
   const sim = await start();
   expect(await sim.complete(type(sim, ["tso 1", "", "tso 1", "tso 2", "exit"]))).toEqual({ code: 0, earlier: [], told: "" });
   expect((await sim.complete(type(sim, ["nosuch"]))).earlier).toEqual(["tso 1", "tso 2", "exit"]);
@@ -52,7 +52,7 @@ test("the oldest are forgotten", async () => {
   expect([earlier.length, earlier[0]]).toEqual([linesMax, "tso 10"]);
 });
 
-test("lines of a script are not kept; a home that is not there is reported, and costs nothing else", async () => {
+test("script lines are not saved; a missing home folder only causes a warning", async () => {
   const sim = await start();
   await sim.complete(type(sim, ["tso 1"], "/op", false));
   expect((await sim.complete(type(sim, []))).earlier).toEqual([]);

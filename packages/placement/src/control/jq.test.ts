@@ -13,7 +13,7 @@ const regions = {
 
 const lines = (expression: string) => runJq(expression, goJson(regions));
 
-describe("expressions that runbooks have", () => {
+describe("expressions used in runbooks", () => {
   test.each([
     [".count", "3"],
     ["empty", ""],

@@ -7,7 +7,7 @@ const world = nodeWorld();
 const program = fileURLToPath(new URL("../../../../bin/pd-ctl", import.meta.url));
 const run = (args: readonly string[], input = "") => world.processes.run(program, args, { input, env: { PD_ADDR: "" } });
 
-test("a wrong line ends with 1, what no server answers with 0", async () => {
+test("a usage error exits with 1, an unreachable server with 0", async () => {
   expect(await run(["nosuch"])).toMatchObject({ code: 1, stdout: 'unknown command "nosuch" for "pd-ctl"\n' });
   expect(await run(["stroe"])).toMatchObject({ code: 1, stdout: 'unknown command "stroe" for "pd-ctl"\nDid you mean "store"?\n' });
   const silent = await run(["-u", "127.0.0.1:1", "member"]);
@@ -38,7 +38,7 @@ test("a certificate that is not there is reported, not thrown", async () => {
   expect(answer.stdout).toContain("/nonexistent/ca.pem");
 });
 
-test("a reader that has seen enough is no failure", async () => {
+test("a closed output pipe is not an error", async () => {
   const piped = await world.processes.run("/bin/sh", ["-c", `"${program}" completion bash | head -1`]);
   expect(piped).toMatchObject({ code: 0, stderr: "" });
   expect(piped.stdout).toBe("# bash completion for pd-ctl                               -*- shell-script -*-\n");

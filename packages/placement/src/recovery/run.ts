@@ -1,5 +1,5 @@
 /**
- * One recovery, from its record to its end. Each round is journaled before any store hears of it.
+ * One recovery, from its record to its end. Each round is journaled before it is sent to any store.
  *
  *   collect ─▶ bury the failed stores ─▶ (plan ─▶ journal ─▶ stores act and report)* ─▶ finished
  *        timeout, abort, a failed store's heartbeat ─▶ exit force leader ─▶ failed

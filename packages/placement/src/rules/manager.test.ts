@@ -106,7 +106,7 @@ test("a fresh cluster gets the default rule, durable", async () => {
   );
 });
 
-test("records that cannot be read or stand under a wrong key are mended; the rest is kept", async () => {
+test("unreadable or misplaced records are repaired; the rest is kept", async () => {
   const good = record({ group_id: "pd", id: "a", role: "voter", count: 3 });
   const { names, data } = await start({
     "rules/zz": "not json",
@@ -119,7 +119,7 @@ test("records that cannot be read or stand under a wrong key are mended; the res
   expect([...data.keys()].sort((a, b) => (a < b ? -1 : 1))).toEqual(["rule_group/g", `rules/${hex("pd")}-${hex("a")}`]);
 });
 
-test("kept rules that leave keys without one are joined by the default rule", async () => {
+test("the default rule is added when stored rules leave keys uncovered", async () => {
   const { names } = await start({
     [`rules/${hex("pd")}-${hex("a")}`]: record({ group_id: "pd", id: "a", role: "voter", count: 3, start_key: "61" }),
   });
@@ -173,7 +173,7 @@ test("more changes than one transaction takes are saved all or not at all, whene
   expect(seen).toEqual(new Set([false, true]));
 });
 
-test("a large save that was cut short is brought to its end before the next change", async () => {
+test("an interrupted large save is completed before the next change", async () => {
   const own = (await start({}, null, 1000)).writes();
   // Three parts, the mark, the first records: then it is cut.
   const cut = await start({}, null, own + 5);
@@ -204,7 +204,7 @@ test("a default rule that says something else is not overwritten", async () => {
   await expect(replicate({ maxReplicas: 5 })).rejects.toThrow("do not consistent with replication config");
 });
 
-test("rules are off, and on again as they were; not off while a store for columns is there", async () => {
+test("disabling and enabling rules preserves them; a columnar store prevents disabling", async () => {
   const { manager, names, replicate } = await start({});
   const rule = { ...emptyRule, groupId: "pd", id: "x", role: "voter", count: 1 };
   await manager.change((before, facts) => setRule(before, rule, facts));
@@ -216,7 +216,7 @@ test("rules are off, and on again as they were; not off while a store for column
   await expect(other.replicate({ enablePlacementRules: false })).rejects.toThrow("cannot disable placement rules with TiFlash nodes");
 });
 
-test("when the lead is lost nothing is known any more", async () => {
+test("losing leadership clears the state", async () => {
   const { manager, names, stop } = await start({});
   stop.abort();
   expect(names()).toBeNull();

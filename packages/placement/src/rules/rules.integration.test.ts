@@ -190,7 +190,7 @@ describe("the two-centre document", () => {
     expect((await answer.text()).trim()).toBe('"Update rules and groups successfully."');
   });
 
-  test("why a region is as it is, and what a dry run reports, changing nothing", async () => {
+  test("--why and --dry-run explain placement without changing it", async () => {
     const why = await control(["region", "100", "--why"]);
     expect(why.out).toContain("pd/zone-west-2: 1 learner with zone in [west]: 0 of 1");
     const before = await control(["config", "placement-rules", "show"]);

@@ -62,7 +62,7 @@ test("grant-hot-region brings hot regions to its stores and their leads to one, 
   expect(state.schedulers.get("grant-hot-region-scheduler")?.config).toEqual(config);
 });
 
-test("shuffle-hot-region moves leads of hot regions on and on, within its limit, and those alone", async () => {
+test("shuffle-hot-region keeps moving the leaders of hot regions only, within its limit", async () => {
   const { sim, state, ids } = await start(4, 3);
   for (const name of ["balance-hot-region-scheduler", "balance-region-scheduler", "balance-leader-scheduler"])
     pauseScheduler(state, name, 100_000);
@@ -76,7 +76,7 @@ test("shuffle-hot-region moves leads of hot regions on and on, within its limit,
   expect([leaderOf(cold), storesOf(cold)]).toEqual(before);
 });
 
-test("leaders leave a store that says it stops, stay away, and come back when it says so no more; a new leader keeps the eviction", async () => {
+test("leaders leave a stopping store until it recovers; a new PD leader keeps the eviction", async () => {
   const { sim, state } = await start(3, 40);
   await sim.complete(addScheduler(state, evictStoppingStoreScheduler));
   model.setStats(2, { isStopping: true });

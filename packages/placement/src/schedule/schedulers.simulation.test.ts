@@ -83,7 +83,7 @@ test("shuffle-region moves for ever and never breaks a region", async () => {
     expect(meta.peers.filter((peer) => peer.role === "voter").length).toBeGreaterThanOrEqual(3);
 });
 
-test("random-merge makes neighbours one", async () => {
+test("random-merge merges neighbours", async () => {
   const { sim, state } = await start(3, 12);
   await sim.complete(addScheduler(state, randomMergeScheduler));
   await sim.run({ until: () => model.regions.size <= 3, timeMaxMs: 600_000 });
@@ -118,7 +118,7 @@ test("regions are split at keys that are asked for", async () => {
   expect(model.regions.size).toBe(5);
 });
 
-test("a person's operators run while scheduling is halted, and count against no limit", async () => {
+test("manual operators run while scheduling is halted, and count against no limit", async () => {
   const { sim, state } = await start(4, 3, {
     schedule: { storeLimit: { "4": { addPeer: 0.001, removePeer: 0.001 } }, haltScheduling: true },
   });

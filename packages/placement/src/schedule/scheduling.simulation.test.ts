@@ -183,7 +183,7 @@ test("regions that nobody has measured are balanced by their count", async () =>
   expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(2);
 });
 
-test("halted, nothing moves", async () => {
+test("nothing moves while scheduling is halted", async () => {
   const sim = new Simulation({ seed: 4 });
   model = await startModel(sim, { schedule: { storeLimit: unlimited, haltScheduling: true } });
   for (const id of [1, 2, 3, 4]) model.addStore(id);

@@ -366,7 +366,7 @@ function patrol(state: State, context: ScheduleContext): void {
   const intervalMs = Math.max(1, context.schedule.patrolRegionIntervalMs);
   const sinceMs = internal.lastPatrolMs === 0 ? turnMs : nowMs - internal.lastPatrolMs;
   internal.lastPatrolMs = nowMs;
-  // A pass over many regions takes a while; over few it is not begun again at once.
+  // A pass over many regions takes a while; with few regions, the next pass is delayed.
   const passMs = Math.max(1000, context.view.regionCount / 2);
   if (internal.isPassDone) {
     if (nowMs - internal.passStartedMs < passMs) return;

@@ -2,7 +2,7 @@
  * How the parts of the placement driver (rules, schedulers, replication mode …) plug in.
  *
  *   lead won, cluster bootstrapped ─▶ component.start(services, signal) for each, in order ─▶ requests are answered
- *   lead lost                     ─▶ the signal aborts, components are forgotten; a later lead starts them anew
+ *   lead lost                     ─▶ the signal aborts, components are forgotten; the next term starts new ones
  */
 import type { Input } from "@skein/rpc";
 import type { RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { HttpRefusal } from "./http-routes.ts";
 import { goJson, parseGoJson, syntaxError } from "./json.ts";
 
-test("numbers of 64 bits are written whole, and read whole", () => {
+test("64-bit numbers round-trip exactly", () => {
   expect(goJson({ id: 18_446_744_073_709_551_615n, none: undefined, empty: [] })).toBe(
     '{\n  "id": 18446744073709551615,\n  "empty": []\n}\n',
   );
@@ -31,7 +31,7 @@ test.each([
   expect(syntaxError(text)).toEqual({ message, offset });
 });
 
-test("a million brackets are refused, and hold nobody up", () => {
+test("a million brackets are refused without blocking", () => {
   expect(() => parseGoJson(new TextEncoder().encode("[".repeat(1_000_000)))).toThrow();
 });
 

@@ -1,12 +1,12 @@
 /**
- * Who leads: the key `/pd/<cluster id>/leader` under a lease. It is taken by the first that finds it missing; whoever holds it writes,
+ * Leadership is the leased key `/pd/<cluster id>/leader`. The first member to find it missing takes it. Only its holder writes,
  * and every write compares the key's create revision.
  *
  *   missing ──(create if absent)──▶ led ──(deleted, lease over, session closed, silent)──▶ missing
  *
- * The leader writes the key again each third of the lease's time, and leads for that time after it *began* the last write that was
- * taken. So whoever has seen nothing of it for that long, counted from when it *saw* the last write, may delete the key, if that is
- * still the last one. The store's own lease would do, but a new leader of etcd's members starts all leases anew, and adds its election
+ * The leader rewrites the key three times per lease, and leads for one lease after it *began* the last write that was
+ * accepted. A member that sees no write for that long, counted from when it *saw* the last write, may delete the key, if that is
+ * still the last one. The store's own lease would do, but a new etcd leader restarts all leases, and adds its election
  * time to them: after the death of a host that led both, 8 to 13 s went by without timestamps.
  *
  * `leader_next` names the member that a leader hands over to: until it is gone (it has a lease, too), others let it go first.

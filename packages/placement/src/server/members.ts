@@ -37,7 +37,7 @@ export class Members {
     this.selfId = selfId;
   }
 
-  /** Finds this member's id, and tells the others about it. */
+  /** Finds this member's id and announces it to the others. */
   static async open(options: MembersOptions): Promise<Members> {
     const { self, cluster, store, clusterId } = options;
     const listed = cluster === null ? [] : await cluster.members();

@@ -153,7 +153,7 @@ describe("resource groups", () => {
   const { methods } = resourceManager;
   const settings = (fill: number) => ({ r_u: { settings: { fill_rate: fill, burst_limit: fill } } });
 
-  test("there is one for all, and others are added, changed, deleted", async () => {
+  test("a default group exists, and others can be added, changed and deleted", async () => {
     const first = await rpc.request(methods.GetResourceGroup, { resource_group_name: "default" });
     expect(first.group).toMatchObject({
       name: "default",

@@ -33,7 +33,7 @@ test("without a storage the answer says how to name one; a wrong one is reported
   expect([wrong.status, wrong.text]).toEqual([500, expect.stringContaining("it is not an http:// address")]);
 });
 
-test("question, body, status and answer go through", async () => {
+test("query, body, status and response are forwarded", async () => {
   const { port } = storage.address() as AddressInfo;
   await pd.http("POST", "/config", JSON.stringify({ "pd-server.metric-storage": `http://127.0.0.1:${port}/prometheus/` }));
   const answer = await pd.http("GET", "/metric/query_range?query=up%7Ba%3D%22b%22%7D&step=15");

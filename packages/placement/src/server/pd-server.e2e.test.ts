@@ -152,7 +152,7 @@ function watchGrowth(client: PdClient): Growth {
   };
 }
 
-test("alone: killed again and again, it keeps cluster, regions and stores, and what it gives only grows", async () => {
+test("a single member keeps cluster, regions and stores across repeated kills, and what it issues only increases", async () => {
   folder = await mkdtemp(join(tmpdir(), "skein-pd-"));
   const [place] = await addresses(1);
   const member = start(place as NonNullable<typeof place>, []);
@@ -219,7 +219,7 @@ describe("three members on etcd", () => {
     expect((await client.getStores()).map(({ id }) => id)).toEqual([1]);
   }, 120_000);
 
-  test("members that are ended at the same moment end within two seconds, though nobody is left to take the lead", async () => {
+  test("members stopped together exit within two seconds, although none can take over", async () => {
     const all = await startThree();
     await leaderOf(all);
     for (const member of all) member.child.kill("SIGTERM");

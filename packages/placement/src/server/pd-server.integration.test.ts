@@ -56,7 +56,7 @@ afterAll(async () => {
 const { methods } = pdpb.pd;
 
 describe("before the cluster is bootstrapped", () => {
-  test("routes of the cluster answer so, others do", async () => {
+  test("cluster routes report it, other routes work", async () => {
     expect(await pd.http("GET", "/test/x")).toEqual({
       status: 500,
       type: "application/json; charset=UTF-8",
@@ -164,7 +164,7 @@ describe("stores", () => {
     expect(services?.cluster.store(3)?.stats?.capacity).toBe(1000);
   });
 
-  test("a store that was buried is refused", async () => {
+  test("a tombstone store is refused", async () => {
     await services?.stores.remove(3, true);
     await services?.stores.bury(3, false);
     await expect(client.storeHeartbeat({ stats: { store_id: 3 } })).rejects.toThrow("STORE_TOMBSTONE");
@@ -369,7 +369,7 @@ describe("configuration", () => {
     expect(JSON.parse((await pd.http("GET", "/config")).text)).toMatchObject({ lease: 5, schedule: { "patrol-region-interval": "10ms" } });
   });
 
-  test("bodies that are no JSON", async () => {
+  test("bodies that are not JSON", async () => {
     expect(JSON.parse((await pd.http("POST", "/config/replicate", "{bad")).text)).toEqual({
       code: "input",
       msg: "invalid character 'b' looking for beginning of object key string",
@@ -390,7 +390,7 @@ describe("configuration", () => {
 });
 
 describe("HTTP", () => {
-  test("numbers of 64 bits are whole, parameters may be any bytes", async () => {
+  test("64-bit numbers are exact, parameters may be any bytes", async () => {
     const id = String(await client.clusterId());
     expect((await pd.http("GET", "/cluster")).text).toBe(`{\n  "id": ${id},\n  "max_peer_count": 3\n}\n`);
     expect(await pd.http("GET", "/test/a%2Fb%ff")).toEqual({
@@ -400,7 +400,7 @@ describe("HTTP", () => {
     });
   });
 
-  test("bodies count with all else that has come, until they are answered", async () => {
+  test("bodies count towards the shared request budget until they are answered", async () => {
     const room = receivedBytes.bytesMax * 1.25;
     for (let taken = 0; taken < room; taken += 65_536) receivedBytes.take(65_536);
     expect(await pd.http("POST", "/config", "{}")).toMatchObject({ status: 503 });

@@ -31,7 +31,7 @@ test("regions come back in the order of ids, without those that were deleted, an
   await storage.load(() => expect.fail("it is empty"), never);
 });
 
-test("others have their turn while many are read, and can end it", async () => {
+test("a long load yields to other tasks and can be aborted", async () => {
   const count = 20_000;
   for (let id = 1; id <= count; id++) storage.save(region(id));
   let turns = 0;

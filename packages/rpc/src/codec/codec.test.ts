@@ -78,7 +78,7 @@ const all: fc.Arbitrary<All> = fc.record({
   q: fc.array(data),
 });
 
-test("what was encoded comes back", () => {
+test("messages round-trip", () => {
   fc.assert(
     fc.property(all, (value) => {
       // Minus zero is a zero, and zeros are not sent.
@@ -87,7 +87,7 @@ test("what was encoded comes back", () => {
   );
 });
 
-test("another implementation reads it, and is read", () => {
+test("interoperates with another implementation in both directions", () => {
   fc.assert(
     fc.property(all, (value) => {
       const theirs = reference.decode(All.encode(value));
@@ -135,7 +135,7 @@ test("an element of a list may be empty", () => {
   });
 });
 
-test("numbers of lists are taken one by one, too", () => {
+test("unpacked repeated numbers are accepted too", () => {
   expect(All.decode(Uint8Array.of(12 << 3, 5, 12 << 3, 6)).l).toEqual([5, 6]);
 });
 

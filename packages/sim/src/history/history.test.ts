@@ -148,13 +148,13 @@ function madeHistory(seed: number, flaw: "none" | "stale read"): KeyOperation[] 
   return history;
 }
 
-describe("linearizability of made histories", () => {
+describe("linearizability of generated histories", () => {
   test.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i: a right store passes, a store that reads a wrong value does not", (seed) => {
     expect(checkRegisters(madeHistory(seed, "none")).map(describeKeyVerdict)).toEqual([]);
     expect(checkRegisters(madeHistory(seed, "stale read")).length).toBe(1);
   });
 
-  test("the memory bites: 60 concurrent writes and a read of each are decided quickly", () => {
+  test("memoisation: 60 concurrent writes and a read of each are decided quickly", () => {
     const history = Array.from({ length: 60 }, (_, i) => operation(i, `put ${i}`, 0, 100));
     for (let i = 0; i < 12; i++) history.push(operation(100 + i, `get ${i}`, 10 + i * 2, 11 + i * 2));
     expect(checkRegisters(history)).toEqual([]);

@@ -46,7 +46,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     return { bench, client };
   };
 
-  test("timestamps are given once, and grow for all clients together", async () => {
+  test("timestamps are unique and increase across all clients", async () => {
     const { bench, client } = await bootstrapped();
     await using _ = bench;
     const other = bench.newClient();
@@ -62,7 +62,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     expect([new Set(many).size, many.every((ts) => ts > last)]).toEqual([400, true]);
   });
 
-  test("a cluster is bootstrapped once, by whoever is first; ids are given once", async () => {
+  test("only the first bootstrap succeeds; ids are unique", async () => {
     await using bench = await open();
     const [one, two] = [bench.newClient(), bench.newClient()];
     expect(await one.isBootstrapped()).toBe(false);
@@ -110,7 +110,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     heartbeats.close();
   });
 
-  test("stores are known by their number; safe points never fall", async () => {
+  test("stores are found by id; safe points never decrease", async () => {
     const { bench, client } = await bootstrapped();
     await using _ = bench;
     await client.putStore({ ...store, id: 2, address: "127.0.0.1:20161", peerAddress: "127.0.0.1:20161" });

@@ -1,4 +1,4 @@
-/** A placement driver for tests of its clients: several ports, one of which leads; state in memory; regions from whoever has them. */
+/** A placement driver for tests of its clients: several ports, one of which leads; state in memory; regions from the caller. */
 import type { World } from "@skein/base";
 import { createServer, type Input, implement, RpcError, type RpcServer, type StreamCall } from "@skein/rpc";
 import type { Peer, RegionMeta, StoreMeta } from "../../core/model.ts";

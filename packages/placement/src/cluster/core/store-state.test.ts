@@ -29,7 +29,7 @@ describe("put", () => {
     );
     expect(putStore([meta(3, { address: "a", state: "tombstone" })], meta(5, { address: "a" }), rules).id).toBe(5);
   });
-  test("one that runs reports how old its folder is; what an operator has set since stays", () => {
+  test("a running store reports its folder's age; an operator's later settings are kept", () => {
     const before = meta(1, { folderAge: 4, labels: [{ key: "zone", value: "west" }] });
     const same = putStore([before], meta(1, { folderAge: 5 }), rules);
     expect(same).toEqual({ ...before, folderAge: 5 });
@@ -78,7 +78,7 @@ describe("leaving and coming back", () => {
     expect(() => buryStore(three, 1, true, 1_000_000)).toThrow("The store 1 is not offline nor disconnected");
     expect(buryStore(three, 1, true, 1_020_001)).toMatchObject({ state: "tombstone" });
   });
-  test("what the look every ten seconds does", () => {
+  test("the ten-second store check", () => {
     const facts = { nowMs: 200_000, regionCount: 500, preparingMaxMs: 1e9, storeCount: 3, wholeSizeMib: 15_000 };
     const preparing = meta(1, { nodeState: "preparing" });
     expect(dueChange(storeView(preparing), facts)).toBeNull();

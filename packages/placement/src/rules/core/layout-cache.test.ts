@@ -31,7 +31,7 @@ test("a layout counts for all regions that have it, until rules, labels or state
   expect(cache.has(down, sign("1* 2 3", down))).toBe(false);
 });
 
-test("a region that is not well is looked at by itself", () => {
+test("an unhealthy region is checked individually", () => {
   const context = checkerContext(rules(), stores("a"));
   expect(new LayoutCache().signature(context, regionView("1* 2 3!"))).toBeNull();
   expect(new LayoutCache().signature(context, regionView("1* 2 3?"))).toBeNull();

@@ -38,7 +38,7 @@ describe("patterns", () => {
     expect(() => compilePattern(pattern)).toThrow(message);
   });
 
-  test("a pattern that makes others try for ever is answered at once", () => {
+  test("a pattern that would backtrack catastrophically is matched at once", () => {
     expect(compilePattern("^(a+)+$")(`${"a".repeat(2000)}b`)).toBe(false);
   });
 

@@ -37,7 +37,7 @@ function rule(id: string, index: number, start: string, end: string, labels: Rec
 const set = (...rules: LabelRule[]) => buildLabelSet(new Map(rules.map((each) => [each.id, each])));
 
 describe("labels of key ranges", () => {
-  test("a rule means regions that lie in its range as a whole; the later one in order wins", () => {
+  test("a rule applies to regions entirely within its range; the later rule wins", () => {
     const labels = set(rule("b", 1, "10", "30", { schedule: "deny" }), rule("a", 2, "20", "30", { schedule: "allow", x: "1" }));
     expect(labelOf(labels, bytes("10"), bytes("20"), "schedule", 0)).toBe("deny");
     expect(labelOf(labels, bytes("20"), bytes("25"), "schedule", 0)).toBe("allow");
@@ -47,7 +47,7 @@ describe("labels of key ranges", () => {
     expect(sortedLabelRules(labels).map(({ id }) => id)).toEqual(["b", "a"]);
   });
 
-  test("a label with a ttl ends", () => {
+  test("a label with a ttl expires", () => {
     const labels = set(rule("a", 0, "", "", { schedule: "deny" }, "1h"));
     expect(labelOf(labels, bytes(""), bytes(""), "schedule", 3_609_999)).toBe("deny");
     expect(labelOf(labels, bytes(""), bytes(""), "schedule", 3_610_000)).toBe("");

@@ -26,7 +26,7 @@ test("a value of a wrong type is named with its line, its rule and what to write
   expect(problemIn("{}")).toMatch(/^json: cannot unmarshal object into Go value/);
 });
 
-test("keys that are none are found everywhere; those that are nearly one are slips", () => {
+test("unknown keys are found at every level; near matches count as typos", () => {
   const rule = {
     group_id: "pd",
     id: "a",

@@ -18,7 +18,7 @@ test("both halves of a merge have one kind and one time, that of the half that w
   expect(operatorTimeMs(source)).toBe(2 * 900 * 6000);
 });
 
-test("the operator of a region that was merged away is gone at the next look, not when its next push is due", () => {
+test("the operator of a merged region is removed at the next check, before its next push is due", () => {
   let regions = [left, right];
   const controller = createOperatorController({
     view: () => viewOf(stores, regions),

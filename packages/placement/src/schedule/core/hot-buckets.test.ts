@@ -51,7 +51,7 @@ test("degrees follow the reports, pass on to what overlaps, and older borders ar
   expect(buckets.hot(0)).toEqual([]);
 });
 
-test("borders out of order are no report", () => {
+test("a report with unsorted boundaries is ignored", () => {
   const buckets = createHotBuckets();
   report(buckets, 1, 1, ["b", "a"], [0]);
   report(buckets, 1, 1, ["b"], []);

@@ -8,7 +8,7 @@ const writing = (id: number, bytes: number, words: readonly string[] = ["1*", "2
   bytesWritten: bytes * 60,
 });
 
-test("a peer is hot after so many reports running, and forgotten after so many below", () => {
+test("a peer becomes hot after consecutive high reports, and is forgotten after enough low ones", () => {
   const cache = createHotCache(() => limits);
   for (let round = 1; round <= 3; round++) {
     expect(cache.isHot(1, 3)).toBe(false);

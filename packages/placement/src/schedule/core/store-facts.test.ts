@@ -28,7 +28,7 @@ describe("scores", () => {
   });
 });
 
-test("low space is no matter for a new cluster with 8 GiB free", () => {
+test("low space is ignored in a new cluster with 8 GiB free", () => {
   expect(isLowSpace(storeOf(1, { stats: disk(100, 10), regionCount: 99 }), 0.8)).toBe(false);
   expect(isLowSpace(storeOf(1, { stats: disk(100, 10), regionCount: 100 }), 0.8)).toBe(true);
   expect(isLowSpace(storeOf(1, { stats: disk(0, 0) }), 0.8)).toBe(false);
@@ -43,7 +43,7 @@ test.each([
   expect(shownState(storeOf(1, { meta: { lastHeartbeatMs: nowMs - silent } }), nowMs, 1_800_000)).toBe(state);
 });
 
-test("places are compared label by label; what one lacks is equal", () => {
+test("locations are compared label by label; a missing label counts as equal", () => {
   const names = ["zone", "rack", "host"];
   expect(compareLocation(labelled(1, "z1", "r1", "h1"), labelled(2, "Z1", "r2", "h1"), names)).toBe(1);
   expect(compareLocation(labelled(1, "z1", "r1"), labelled(2, "z1", "r1", "h1"), names)).toBe(-1);

@@ -3,7 +3,7 @@ import { nowMs, storeOf, viewOf } from "../testing/plain-view.ts";
 import type { ScheduleContext } from "./context.ts";
 import { whyStore } from "./why.ts";
 
-test("a store that is lost is only to be deleted at once where enough others are left", () => {
+test("deleting a lost store at once is advised only if enough others remain", () => {
   const next = (others: number) => {
     const lost = storeOf(1, { meta: { lastHeartbeatMs: nowMs - 3_600_000 } });
     const stores = [lost, ...Array.from({ length: others }, (_, index) => storeOf(index + 2))];

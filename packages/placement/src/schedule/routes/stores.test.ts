@@ -26,7 +26,7 @@ const filled = (id: number, regionSize: number, offline = false) =>
   storeOf(id, { regionSize, ...(offline ? { meta: { state: "offline" } } : {}) });
 const ago = (seconds: number, sizeMib: number): Change => ({ sinceMs: nowMs - seconds * 1000, sizeMib });
 
-test("a new store is as far as it has of what lets it serve: nine tenths of its share", () => {
+test("a new store's progress is measured against nine tenths of its share", () => {
   const stores = [filled(1, 4500), filled(2, 4500), filled(3, 1000)];
   const arrivals = [[3, ago(100, 0)]] as const;
   // A third of 10 000 MiB, of that nine tenths: 3000.
@@ -41,7 +41,7 @@ test("a new store is as far as it has of what lets it serve: nine tenths of its 
   expect(ask("action=removing", stores, { arrivals })).toMatch(/no progress found for the action: removing/);
 });
 
-test("a store that empties is as far as it has given away; of several the sum counts", () => {
+test("a draining store's progress is what it has moved away, summed if there are several", () => {
   const stores = [filled(1, 1000), filled(2, 250, true), filled(3, 500, true)];
   const removals = [
     [2, ago(10, 1000)],

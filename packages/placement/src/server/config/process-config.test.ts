@@ -48,7 +48,7 @@ pause-region-split = true
   expect(config.undefinedItems).toEqual(["replication-mode.dr-auto-sync.wait-sync-timeout"]);
 });
 
-test("modes: every spelling is one, what is none is refused", () => {
+test("modes: every spelling is accepted, unknown modes are refused", () => {
   const mode = (text: string) => run([], `[replication-mode]\nreplication-mode = "${text}"`).dynamic.replicationMode.mode;
   expect(["DR_AUTO_SYNC", "dr-auto-sync", "Majority"].map(mode)).toEqual(["dr-auto-sync", "dr-auto-sync", "majority"]);
   expect(() => mode("bogus")).toThrow("is none of majority, dr-auto-sync");
@@ -166,7 +166,7 @@ max-replicas = 0
     });
   });
 
-  test("old names that say the opposite", () => {
+  test("deprecated names with inverted meaning", () => {
     const { schedule } = run([], "[schedule]\ndisable-make-up-replica = true\ndisable-remove-down-replica = false").dynamic;
     expect([schedule.enableMakeUpReplica, schedule.enableRemoveDownReplica, schedule.enableRemoveExtraReplica]).toEqual([
       false,

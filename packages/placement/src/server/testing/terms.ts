@@ -1,6 +1,6 @@
 /**
  * Placement drivers in memory that share one metadata store: they crash, freeze, lose answers, and their clocks jump, while clients take
- * timestamps and ids from whoever says that it leads. What must hold is checked with each one that is given.
+ * timestamps and ids from any member that claims to lead. The invariants are checked for each one issued.
  */
 import { type Clock, TaskGroup, type Timer, type World } from "@skein/base";
 import { type Metastore, metastoreErrors, openMetastore, type Transaction } from "@skein/metastore";

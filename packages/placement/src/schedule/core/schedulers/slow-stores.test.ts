@@ -16,7 +16,7 @@ function contextOf(stores: readonly StoreView[], at = nowMs): ScheduleContext {
 
 const scored = (id: number, slowScore: number) => storeOf(id, { stats: storeStats({ slowScore }) });
 
-test("a store is slow from a score of 80 on, when it is so alone, and well again at 1", () => {
+test("a store is slow if it alone scores 80 or more, and recovers at 1", () => {
   expect(slowStores(contextOf([scored(1, 1), scored(2, 79)]), none)).toEqual(none);
   expect(slowStores(contextOf([scored(1, 1), scored(2, 80)]), none)).toEqual(new Set([2]));
   expect(slowStores(contextOf([scored(1, 90), scored(2, 80)]), none)).toEqual(none);
@@ -26,7 +26,7 @@ test("a store is slow from a score of 80 on, when it is so alone, and well again
   expect(slowStores(contextOf([scored(1, 1)]), new Set([2]))).toEqual(none);
 });
 
-test("every store that says that it stops is one, but for those that are removed anyway", () => {
+test("every store that reports stopping counts, unless it is being removed", () => {
   const stopping = { stats: storeStats({ isStopping: true }) };
   expect(stoppingStores(contextOf([storeOf(1, stopping), storeOf(2), storeOf(3, stopping)]))).toEqual(new Set([1, 3]));
   expect(stoppingStores(contextOf([storeOf(1, { ...stopping, meta: { state: "offline" } })]))).toEqual(none);
@@ -46,7 +46,7 @@ function twoLooks(first: readonly (SlowTrend | null)[], second = first): readonl
   return [seen, slowTrend(contextOf(trending(second, nowMs + 10_000), nowMs + 11_000), seen, 600)];
 }
 
-test("one whose latency grows while all do less is evicted after a round of heartbeats", () => {
+test("a store whose latency rises while throughput falls is evicted after a round of heartbeats", () => {
   const [seen, decided] = twoLooks([slow, felt, calm, calm]);
   expect(seen).toEqual({ evicted: null, evictedMs: 0, candidate: { storeId: 1, sinceMs: nowMs } });
   expect(decided).toEqual({ evicted: 1, evictedMs: nowMs + 11_000, candidate: null });
