@@ -243,7 +243,7 @@ export const dmErrors = {
   shardMode: config(
     20033,
     (mode: string) => `shard mode ${mode} not supported`,
-    "Please check the `shard-mode` setting in the task file, which can be set to `pessimistic`/`optimistic`.",
+    "Please remove `shard-mode` from the task file: this build does not coordinate shard DDL.",
   ),
   unusedConfigs: config(
     20038,
@@ -324,7 +324,7 @@ export const dmErrors = {
   validatorMode: config(
     20055,
     (text: string) => `invalid validation mode '${text}'`,
-    `${taskFile("validators")} It can be set to \`none\`/\`fast\`/\`full\`.`,
+    `${taskFile("validators")} This build supports only \`none\`.`,
     { level: "high" },
   ),
   validatorMissing: config(

@@ -84,6 +84,13 @@ test("a server names a missing etcd before it joins, and a data folder that it c
   });
 });
 
+test("the playground reports a missing etcd in one line", async () => {
+  expect(await world.processes.run(...onHost("skein/skein", ["playground", "--pd", "3", "--name", "no-etcd"]))).toMatchObject({
+    code: 1,
+    stderr: "skein: several pd-servers need etcd; run as root: apt-get update && apt-get install etcd-server\n",
+  });
+});
+
 test("other users can read the archives", async () => {
   expect(await run("sh", ["-c", "stat -c %a packages packages/*"])).toBe("755\n644\n644\n");
 });

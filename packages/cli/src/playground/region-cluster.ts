@@ -77,6 +77,9 @@ const askTimeoutMs = 2_000;
 const answerBytesMax = 64 * 1024 * 1024;
 
 export async function startRegionCluster(world: World, folder: string, options: RegionClusterOptions): Promise<RegionCluster> {
+  // Each pd-server would report this too, but buried in its log.
+  if (options.topology.pds.length > 1 && (await world.processes.run("sh", ["-c", "command -v etcd"])).code !== 0)
+    throw new Error("several pd-servers need etcd; run as root: apt-get update && apt-get install etcd-server");
   const kept = options.addresses ?? noAddresses;
   const network = await createNetwork(world, options.network, kept.subnet);
   const cluster = new Cluster(world, folder, options, network);

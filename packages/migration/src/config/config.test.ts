@@ -163,7 +163,7 @@ describe("task.yaml", () => {
     [edit("list: b1", "list: b9"), `mysql-instance(0)'s list b9 is not defined in block allow list, ${inTask("block-allow-list")}.`],
     [
       `${base}shard-mode: foo\n`,
-      `shard mode foo not supported, ${inTask("shard-mode")}, which can be set to \`pessimistic\`/\`optimistic\`.`,
+      "shard mode foo not supported, Workaround: Please remove `shard-mode` from the task file: this build does not coordinate shard DDL.",
     ],
     [
       edit(", route-rules: [r1]", ""),

@@ -101,6 +101,11 @@ describe("dmctl", () => {
       {},
       "Error: the current command parameter: --config is invalid or used incorrectly: open nofile.toml: no such file or directory\n",
     ],
+    [
+      ["query-staus"],
+      {},
+      'Error: unknown command "query-staus" for "dmctl"\nDid you mean "query-status"?\nRun \'dmctl --help\' for usage.\n',
+    ],
     [["foo"], {}, 'Error: unknown command "foo" for "dmctl"\nRun \'dmctl --help\' for usage.\n'],
     [["start-task", "nofile.yaml"], {}, "Error: error in get file content: open nofile.yaml: no such file or directory\n"],
   ])("%j with %j ends with 1", async (argv, env, text) => {

@@ -10,6 +10,7 @@ import {
   flagText,
   helpText,
   nameOf,
+  nearestWord,
   parseDuration,
   parseLine,
   splitWords,
@@ -121,8 +122,11 @@ class Runner {
     const line = parseLine(rootCommand, argv);
     const command = line.path.at(-1) as Command;
     if (nameOf(command) === "help") return io.stdout(helpText(parseLine(rootCommand, line.args).path));
-    if (command === rootCommand && line.args.length > 0)
-      throw new CommandLineError(`unknown command "${line.args[0]}" for "dmctl"\nRun 'dmctl --help' for usage.`);
+    if (command === rootCommand && line.args[0] !== undefined) {
+      const near = nearestWord(line.args[0], (command.subcommands ?? []).map(nameOf));
+      const hint = near === null ? "" : `Did you mean "${near}"?\n`;
+      throw new CommandLineError(`unknown command "${line.args[0]}" for "dmctl"\n${hint}Run 'dmctl --help' for usage.`);
+    }
     if (line.isHelp || command.run === undefined) return io.stdout(helpText(line.path));
     const flags: FlagValues = new Map([...given, ...line.flags]);
     const context: CommandContext = {

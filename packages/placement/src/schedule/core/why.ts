@@ -64,7 +64,7 @@ export function whyStore(
   }
   if (lines.length === 0)
     say(
-      `It is ${shown}; it takes peers and leaders. Of its peers (${store.regionCount}), ${store.leaderCount} lead.`,
+      `It is ${shown} and accepts peers and leaders. Peers: ${store.regionCount}, leaders: ${store.leaderCount}.`,
       `pd-ctl region store ${id}`,
     );
   return lines;
