@@ -138,7 +138,9 @@ async function play(context: CommandContext, { topology, network, name, folder, 
     if (orders === null) throw new UsageError("the playground is starting or stopping; try again once it shows its status table");
     return await obey(words, orders);
   });
-  screen.say(`starting ${topology.pds.length} pd-server${topology.pds.length > 1 ? "s" : ""} and ${topology.stores.length} tikv-servers`);
+  screen.say(
+    `starting ${topology.pds.length} pd-server${topology.pds.length > 1 ? "s" : ""} and ${topology.stores.length} tikv-server${topology.stores.length > 1 ? "s" : ""}`,
+  );
   const places = locationLabels(topology);
   const wasOnLoopback = saved !== null && saved.addresses.subnet === null;
   await using cluster = await startRegionCluster(world, folder, {
@@ -281,7 +283,7 @@ async function control({ world, io }: CommandContext, args: readonly string[]): 
   if (positionals.length === 0) throw new UsageError(`ctl takes a command: ${verbs.join(", ")}`);
   const answer = await askControl(world, values.name, positionals);
   if (answer === null) {
-    io.err(`skein: no playground is running; start one: ${asTyped("skein")} playground`);
+    io.err(`skein: no playground is running under the name "${values.name}"; check --name, or start one: ${asTyped("skein")} playground`);
     return 1;
   }
   for (const line of answer.lines) {
