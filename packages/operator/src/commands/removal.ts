@@ -9,7 +9,6 @@ import { checkScaleIn, planDestroy, planPrune, planScaleIn, type Removal } from 
 import { isMember, isStore } from "../plan/roles.ts";
 import type { Cluster } from "../run/cluster-store.ts";
 import { readJournal } from "../run/journal.ts";
-import { storeAddressOf } from "../run/member-steps.ts";
 import { instancesOf } from "../topology/instances.ts";
 import { parseMeta } from "../topology/meta.ts";
 import { apiTimeoutMs, type CarryOptions, carryOut } from "./carry-out.ts";
@@ -129,7 +128,7 @@ async function pruneStores(context: Context, cluster: Cluster): Promise<Plan> {
   const instances = instancesOf(cluster.meta.topology);
   const stores = await pdApi(await context.http(cluster, apiTimeoutMs), apiAddressesOf(instances, "pd")).stores();
   const gone = instances.filter(isStore).filter((one) => {
-    const store = storeAt(stores, storeAddressOf(one));
+    const store = storeAt(stores, one);
     return store === undefined ? one.offline : store.state === "Tombstone";
   });
   const forget = stores.some(({ state }) => state === "Tombstone")

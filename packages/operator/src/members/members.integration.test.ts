@@ -60,3 +60,12 @@ tikv_servers: [{host: 127.0.0.1, status_port: ${await broken()}}]`;
   const all = instancesOf(parseTopology("cluster", layout, "layout"));
   expect(await Promise.all(all.map(createStatusReader(http, all)))).toEqual(["Up|L", "Disconnected"]);
 });
+
+test("a store is found under the address that it advertises", async () => {
+  const stores = [{ store: { id: 1, state_name: "Up", address: "outside.invalid:30160" } }];
+  const layout = `pd_servers: [{host: 127.0.0.1, name: pd, client_port: ${await replying({ name: "pd", stores })}}]
+tikv_servers: [{host: 127.0.0.1, status_port: ${await replying("")}, advertise_addr: "outside.invalid:30160"}]`;
+  const all = instancesOf(parseTopology("cluster", layout, "layout"));
+  expect(await Promise.all(all.map(createStatusReader(http, all)))).toEqual(["Up|L", "Up"]);
+  expect(await Promise.all(all.map((each) => whyNotReady(http, each, all)))).toEqual([null, null]);
+});

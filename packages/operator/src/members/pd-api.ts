@@ -1,3 +1,5 @@
+import { addressOf } from "../topology/instances.ts";
+import type { Instance } from "../topology/types.ts";
 import type { MemberHttp, MemberRequest } from "./member-http.ts";
 
 export interface Store {
@@ -65,9 +67,16 @@ export function pdApi(http: MemberHttp, addresses: readonly string[]): PdApi {
 }
 
 /** An address can be reused after a scale-in, so this prefers a live store, then the newest. */
-export function storeAt(stores: readonly Store[], address: string): Store | undefined {
+export function storeAt(stores: readonly Store[], instance: Instance): Store | undefined {
+  const address = storeAddressOf(instance);
   const matching = stores.filter((store) => store.address === address).toSorted((a, b) => b.id - a.id);
   return matching.find(({ state }) => state !== "Tombstone") ?? matching[0];
+}
+
+/** The address under which the placement driver knows a store. */
+function storeAddressOf({ role, id, host, spec }: Instance): string {
+  if (role === "tiflash") return addressOf(host, Number(spec["flash_service_port"]));
+  return (spec["advertise_addr"] as string | undefined) || id;
 }
 
 function storeOf({ store, status }: StoreReply): Store {

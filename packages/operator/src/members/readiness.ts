@@ -47,7 +47,7 @@ export function leaderCountOf(http: MemberHttp, store: Instance): Promise<number
 }
 
 async function whyNotMember(http: MemberHttp, instance: Instance, all: readonly Instance[]): Promise<string | null> {
-  const { role, name, id } = instance;
+  const { role, name } = instance;
   const own = [apiAddressOf(instance)];
   if (role === "dm-master") await dmApi(http, own).leader();
   if (role === "pd") await pdApi(http, own).leader();
@@ -58,7 +58,7 @@ async function whyNotMember(http: MemberHttp, instance: Instance, all: readonly 
   if (role === "tikv") {
     // Older TiKV releases have no such page.
     await http.ask(own, { path: "/ready", tolerate: /not found/i }, () => {});
-    const state = storeAt(await pdApi(http, apiAddressesOf(all, "pd")).stores(), id)?.state;
+    const state = storeAt(await pdApi(http, apiAddressesOf(all, "pd")).stores(), instance)?.state;
     if (state !== "Up" && state !== "Offline") return `the placement driver reports it as ${state ?? "unknown"}`;
   }
   return null;

@@ -21,7 +21,7 @@ export function createStatusReader(http: MemberHttp, all: readonly Instance[]): 
         (await workers)?.find((each) => each.name === name),
         responds,
       );
-    if (role === "tikv") return storeStatus(storeAt((await stores) ?? [], instance.id), instance, responds);
+    if (role === "tikv") return storeStatus(storeAt((await stores) ?? [], instance), instance, responds);
     if (!responds) return "Down";
     if (role !== "dm-master" && role !== "pd") return "Up";
     const [api, healthy, leaderless] = role === "pd" ? [pdApi, "Up", "ERR"] : [dmApi, "Healthy", "Unhealthy"];

@@ -8,7 +8,6 @@ import { apiAddressesOf, leaderCountOf, whyNotReady, whyNotResponding } from "..
 import { describeStep } from "../plan/describe.ts";
 import type { Guard, MemberStep, RegistryStep } from "../plan/plan.ts";
 import { isCoordinator, isStore, majorityOf } from "../plan/roles.ts";
-import { addressOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { reasonOf } from "./failure.ts";
@@ -86,7 +85,7 @@ export class MemberSteps {
 
   allowLeaders(step: MemberStep, report: Report): Promise<void> {
     return this.#insist(step, this.#options.waitMs, report, async () => {
-      const store = storeAt(await this.#pd.stores(), storeAddressOf(this.#instance(step.id)));
+      const store = storeAt(await this.#pd.stores(), this.#instance(step.id));
       if (store !== undefined) await this.#pd.cancelEviction(store.id);
       return null;
     });
@@ -103,7 +102,7 @@ export class MemberSteps {
       else if (role === "dm-worker") await this.#dm.removeMember("worker", name);
       else if (role === "pd") await pdApi(http, others).removeMember(name);
       else {
-        const store = storeAt(await this.#pd.stores(), storeAddressOf(instance));
+        const store = storeAt(await this.#pd.stores(), instance);
         if (store !== undefined) await this.#pd.removeStore(store.id);
       }
       return null;
@@ -112,7 +111,7 @@ export class MemberSteps {
 
   awaitTombstone(step: MemberStep, report: Report): Promise<void> {
     return this.#insist(step, this.#options.transferMs, report, async () => {
-      const store = storeAt(await this.#pd.stores(), storeAddressOf(this.#instance(step.id)));
+      const store = storeAt(await this.#pd.stores(), this.#instance(step.id));
       return store === undefined || store.state === "Tombstone" ? null : `it is ${store.state} with ${store.regionCount} regions`;
     });
   }
@@ -141,7 +140,7 @@ export class MemberSteps {
   /** Asks the stores themselves, because the placement driver takes a while to notice a dead one. */
   async #whyRegionsAtRisk(peers: readonly Instance[]): Promise<string | null> {
     const stores = await this.#pd.stores();
-    const holders = peers.filter((peer) => (storeAt(stores, storeAddressOf(peer))?.regionCount ?? 0) > 0);
+    const holders = peers.filter((peer) => (storeAt(stores, peer)?.regionCount ?? 0) > 0);
     const reasons = await Promise.all(holders.map((peer) => whyNotResponding(this.#options.http, peer)));
     const down = holders.filter((_, index) => reasons[index] !== null).map(({ id }) => id);
     if (down.length > 0) return `other stores with replicas are down: ${down.join(", ")}`;
@@ -157,7 +156,7 @@ export class MemberSteps {
 
   async #drain(instance: Instance): Promise<string | null> {
     const stores = await this.#pd.stores();
-    const store = storeAt(stores, storeAddressOf(instance));
+    const store = storeAt(stores, instance);
     if (store === undefined || !stores.some((other) => other !== store && other.state === "Up")) return null;
     if ((await this.#pd.replication()).maxReplicas < 2) return null;
     await this.#pd.evictLeaders(store.id);
@@ -192,10 +191,4 @@ export class MemberSteps {
     assert(instance !== undefined, `the plan names ${id}, which is not in the topology`);
     return instance;
   }
-}
-
-/** The address under which the placement driver knows a store. */
-export function storeAddressOf({ role, id, host, spec }: Instance): string {
-  if (role === "tiflash") return addressOf(host, Number(spec["flash_service_port"]));
-  return (spec["advertise_addr"] as string | undefined) || id;
 }

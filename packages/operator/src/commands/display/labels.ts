@@ -14,12 +14,12 @@ const header = ["Machine", "Port", "Store", "Status", "Leaders", "Regions", "Cap
 export async function displayLabels(output: Output, http: MemberHttp, cluster: Cluster, selected: readonly Instance[]): Promise<void> {
   const pd = pdApi(http, apiAddressesOf(instancesOf(cluster.meta.topology), "pd"));
   const [stores, { locationLabels }] = await Promise.all([pd.stores(), pd.replication()]);
-  const labels = selected.flatMap(({ id, host, port }) => {
-    const store = storeAt(stores, id);
+  const labels = selected.flatMap((instance) => {
+    const store = storeAt(stores, instance);
     if (store === undefined) return [];
     return {
-      machine: host,
-      port: String(port),
+      machine: instance.host,
+      port: String(instance.port),
       store: store.id,
       status: store.state,
       leaders: store.leaderCount,
