@@ -156,6 +156,7 @@ const foreignSections: Readonly<Record<ForeignRole, Section>> = {
   }),
   cdc: section("cdc_servers", "cdc", { port: listener(8300), ...changeFeed }),
   "tikv-cdc": section("kvcdc_servers", "kvcdc", { port: listener(8600), ...changeFeed }),
+  "tikv-worker": section("tikv_worker_servers", "tikv_worker", { port: listener(19000), numa_cores, ...stateful }),
   "tispark-master": section("tispark_masters", "tispark", { port: listener(7077), web_port: listener(8080), ...spark }),
   "tispark-worker": section("tispark_workers", "tispark", { port: listener(7078), web_port: listener(8081), ...spark }),
 };
@@ -247,7 +248,7 @@ export const sections: Readonly<Record<ServerRole, Section>> = {
 
 const monitoring = ["prometheus", "grafana", "alertmanager"] as const;
 const placement = ["pd", "tso", "scheduling", "router", "resource-manager", "tidb-dashboard"] as const;
-const database = ["tiproxy", "tikv", "pump", "tidb", "tiflash", "drainer", "cdc", "tikv-cdc"] as const;
+const database = ["tiproxy", "tikv", "tikv-worker", "pump", "tidb", "tiflash", "drainer", "cdc", "tikv-cdc"] as const;
 
 /** In start order. */
 export function rolesOf(kind: Kind): readonly ServerRole[] {
@@ -268,7 +269,7 @@ export function portKeysOf(role: ServerRole): string[] {
 /** The top-level keys. */
 export function fileFields(kind: Kind): Fields {
   const components = kind === "dm" ? ["master", "worker"] : [...placement, ...database].map((role) => sections[role].component);
-  const configs = kind === "dm" ? components : [...components, "tiflash-learner", "ng_monitoring"];
+  const configs = kind === "dm" ? components : [...components, "tiflash-learner", "tikv-worker", "ng_monitoring"];
   const versions = record("Versions that differ from the cluster's", each([...components, ...monitoring], text("Version", packageName)));
   return {
     global: record("Defaults for all instances", globalFields),

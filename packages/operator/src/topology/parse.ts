@@ -1,11 +1,12 @@
 /** Topology files as users write them. */
-import { joinPath, openYaml } from "@skein/base";
+import { type ConfigDocument, joinPath, openYaml } from "@skein/base";
 import { topologyErrors } from "../errors/topology-errors.ts";
 import { completeTopology } from "./defaults.ts";
 import { isTable } from "./field.ts";
 import { fileFields, rolesOf, sections } from "./fields.ts";
 import { checkImmutable } from "./immutable.ts";
 import { instancesOf, isExporter } from "./instances.ts";
+import { formatTopology } from "./meta.ts";
 import { Problems, reportingAs } from "./problems.ts";
 import { readFields } from "./read-fields.ts";
 import type { Instance, Kind, Spec, Table, Topology } from "./types.ts";
@@ -50,22 +51,23 @@ export function parseScaleOut(existing: Topology, text: string, file: string, op
 
 /** The result of `edit-config`. */
 export function parseEdited(existing: Topology, text: string, file: string): Topology {
-  return readFile(existing.kind, text, file, (content, problems) => {
+  const accept = (content: Table, problems: Problems) => {
     const edited = completeTopology(existing.kind, content);
     checkImmutable(existing, edited, problems.document);
     report(problems, edited, newViolations(existing, edited, {}));
     return edited;
-  });
+  };
+  return readFile(existing.kind, text, file, accept, openYaml(formatTopology(existing), file));
 }
 
-function readFile<T>(kind: Kind, text: string, file: string, use: (content: Table, problems: Problems) => T): T {
+function readFile<T>(kind: Kind, text: string, file: string, use: (content: Table, problems: Problems) => T, stored?: ConfigDocument): T {
   return reportingAs(topologyErrors.invalid, () => {
     const problems = new Problems(openYaml(text, file));
     const { value } = problems.document;
     const [otherKind, otherKey] = kind === "dm" ? ["cluster", "pd_servers"] : ["dm", "master_servers"];
     if (isTable(value) && otherKey in value) problems.add(otherKey, `belongs in a topology for \`tiup ${otherKind}\``);
     problems.throwIfAny();
-    const content = readFields({ problems }, fileFields(kind), value, "");
+    const content = readFields({ problems, stored }, fileFields(kind), value, "");
     problems.throwIfAny();
     const result = use(content, problems);
     problems.throwIfAny();

@@ -1,5 +1,5 @@
 /** Reads a YAML value by a table of fields. */
-import { type Given, joinPath, nearestWord, previewValue, ValueRefusal } from "@skein/base";
+import { type ConfigDocument, type Given, joinPath, nearestWord, previewValue, ValueRefusal } from "@skein/base";
 import { type Fields, isTable, type Shape, takeLine } from "./field.ts";
 import type { Problems } from "./problems.ts";
 import type { Table } from "./types.ts";
@@ -8,6 +8,8 @@ export interface Reading {
   readonly problems: Problems;
   /** For stored metadata, which another version may have written: unknown keys are kept and formats are not checked. */
   readonly isLenient?: boolean;
+  /** For an edit of stored metadata: the unknown keys that it already has are kept. */
+  readonly stored?: ConfigDocument | undefined;
 }
 
 export function readFields(reading: Reading, fields: Fields, value: unknown, path: string): Table {
@@ -25,7 +27,7 @@ export function readFields(reading: Reading, fields: Fields, value: unknown, pat
     if (read !== undefined) entries.push([key, read]);
   }
   for (const key of Object.keys(given).filter((key) => !Object.hasOwn(fields, key))) {
-    if (reading.isLenient) entries.push([key, given[key]]);
+    if (reading.isLenient || reading.stored?.placeOf(joinPath(path, key))) entries.push([key, given[key]]);
     else problems.add(joinPath(path, key), `unknown key; ${suggestion(key, fields)}`);
   }
   return Object.fromEntries(entries);

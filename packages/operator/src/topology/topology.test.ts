@@ -118,6 +118,7 @@ test("servers that Skein does not ship are read but not deployed", () => {
   );
   expect(instances[1]).toMatchObject({ id: "a:9000", dataDirs: ["/v1", "/v2"] });
   expect(() => checkDeployable(instances)).toThrow("tiflash_servers, cdc_servers");
+  expect(instancesOf(cluster(pd, "tikv_worker_servers: [{host: a}]"))[1]).toMatchObject({ unit: "tikv-worker-19000.service" });
 });
 
 test.each(["", "..", "a/b", "a b"])("%j is no cluster name", (name) => {
@@ -154,6 +155,12 @@ topology:
       later_servers: [{ host: "c" }],
     });
     expect(() => parseMeta("cluster", text, "meta.yaml")).toThrow(/code=80101.*tidb_version: is required/s);
+  });
+
+  test("can be edited in spite of its unknown keys, but takes no new ones", () => {
+    const stored = formatTopology(meta.topology);
+    expect(parseEdited(meta.topology, stored, "e")).toEqual(meta.topology);
+    expect(() => parseEdited(meta.topology, `${stored}sever_configs: {}`, "e")).toThrow("sever_configs: unknown key");
   });
 
   test("scales out with its own defaults, in spite of an old violation", () => {

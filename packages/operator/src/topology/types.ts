@@ -20,6 +20,7 @@ export type ForeignRole =
   | "drainer"
   | "cdc"
   | "tikv-cdc"
+  | "tikv-worker"
   | "tispark-master"
   | "tispark-worker";
 
