@@ -59,7 +59,7 @@ export async function continueOperation(context: Context, direction: Position["d
   const [name = ""] = context.args;
   const folder = context.clusters.folderOf(name);
   const journal = await readJournal(context.world.disk, folder);
-  if (journal === null) throw operationErrors.nothingUnfinished([name]);
+  if (journal === null) throw operationErrors.nothingUnfinished([(await context.cluster()).name]);
   const plan = context.flags.bool("force") ? forced(journal.plan) : journal.plan;
   const remaining = routeOf(plan, turned(journal, direction)).map(({ stage }) => stage);
   if (context.isDryRun) return show(context, remaining);

@@ -10,6 +10,9 @@ import { lockCluster } from "../records/cluster-lock.ts";
 import { openClusterStore } from "../run/cluster-store.ts";
 import { beginJournal } from "../run/journal.ts";
 import { metaOf, on } from "../testing/sample-plans.ts";
+import { parseTopology } from "../topology/parse.ts";
+import { commandList } from "./command-list.ts";
+import { parseInvocation } from "./invocation.ts";
 import { createPrompts } from "./prompts.ts";
 import { runOperator } from "./run-operator.ts";
 
@@ -26,6 +29,9 @@ beforeAll(async () => {
   writeFileSync(file, JSON.stringify(content));
   for (const name of ["prod", "halfway"]) await clusters.save(name, metaOf(content));
   await beginJournal(world.disk, clusters.folderOf("halfway"), { command: "upgrade", identity: "", metaText: "", plan: [], success: "" });
+  await beginJournal(world.disk, clusters.folderOf("fresh"), { command: "deploy", identity: "", metaText: "", plan: [], success: "" });
+  const topology = parseTopology("cluster", "pd_servers: [{host: z.invalid}]", "kv.yaml");
+  await openClusterStore(world, "cluster", storageFolder(env, "cluster")).save("kv", { ...metaOf(content), topology });
 });
 afterAll(() => rmSync(env.TIUP_HOME, { recursive: true }));
 
@@ -58,8 +64,16 @@ test.each([
   ["deploy other v8.5.0 missing.yaml", "code=80308"],
   ["reload halfway -y", "code=80310"],
   ["rollback prod -y", "code=80311"],
+  ["rollback prdo -y", "Did you mean `prod`?"],
+  ["display kv", "It belongs to `tiup cluster`"],
+  ["display fresh", "unfinished operation: deploy"],
+  ["check prod", "add --cluster"],
 ])("`%s` is refused", async (line, message) => {
   expect(await dm(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
+});
+
+test.each(["ssh-timeout", "wait-timeout", "status-timeout"])("a huge --%s still fits a timer", (name) => {
+  expect(parseInvocation("dm", commandList, ["display", "prod", `--${name}=99999999`]).flags.number(name)).toBe(604_800);
 });
 
 test("a plain yes does not destroy a cluster", async () => {

@@ -15,6 +15,8 @@ export interface Invocation {
 }
 
 const positiveFlags = ["ssh-timeout", "wait-timeout", "concurrency"];
+/** A longer timeout means "no limit", but a timer of more than 24 days fires at once. */
+const timeoutSecondsMax = 7 * 86_400;
 
 export function parseInvocation(kind: Kind, commands: readonly Command[], argv: readonly string[]): Invocation {
   const root: Command = {
@@ -67,7 +69,7 @@ function flagsOf({ flags, path }: ParsedLine<Command>): Flags {
     text,
     has: (name) => flags.has(name),
     bool: (name) => text(name) === "true",
-    number: (name) => Number(text(name)),
+    number: (name) => (name.endsWith("-timeout") ? Math.min(Number(text(name)), timeoutSecondsMax) : Number(text(name))),
     list: (name) => flagList(flags, name),
   };
 }

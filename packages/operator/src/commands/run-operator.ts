@@ -6,7 +6,7 @@ import { type AuditLog, openAudit } from "../records/audit.ts";
 import { lockCluster } from "../records/cluster-lock.ts";
 import { quote } from "../remote/quote.ts";
 import { openClusterStore } from "../run/cluster-store.ts";
-import { asCoded, reasonOf } from "../run/failure.ts";
+import { asCoded, formatFailure } from "../run/failure.ts";
 import { readJournal } from "../run/journal.ts";
 import { createOutput, type Screen } from "../run/output.ts";
 import type { Kind } from "../topology/types.ts";
@@ -46,15 +46,7 @@ export async function runOperator(kind: Kind, argv: readonly string[], around: S
     audit.log("INFO", "The command succeeded");
     return 0;
   } catch (thrown) {
-    const error = asCoded(thrown instanceof SuppressedError ? thrown.suppressed : thrown);
-    const { code, workaround } = error;
-    // Read from the words, because the line may not have parsed.
-    const isJson = /(^| )--format[= ]json( |$)/.test(argv.join(" "));
-    stderr.write(
-      isJson
-        ? `${JSON.stringify({ error: reasonOf(error), code, workaround })}\n`
-        : `\nError: [code=${code}] ${reasonOf(error)}\n${workaround}\n`,
-    );
+    stderr.write(formatFailure(asCoded(thrown instanceof SuppressedError ? thrown.suppressed : thrown), argv));
     return signal.aborted ? 130 : 1;
   }
 }

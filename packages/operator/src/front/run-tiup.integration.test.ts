@@ -197,3 +197,8 @@ test("a component gets the input and the signals of the real process", async () 
   await ok("clean kept");
   expect(await readdir(join(home, "data"))).toEqual([]);
 });
+
+test("errors have the same form as those of tiup dm, also in JSON", async () => {
+  await refused("list nope", "Error: [code=80009] unknown component nope");
+  expect(JSON.parse((await tiup("list nope --format json")).stderr)).toMatchObject({ code: 80009 });
+});

@@ -6,6 +6,7 @@ import {
   flagList,
   flagText,
   helpText,
+  isCodedError,
   nameOf,
   nearestWord,
   parseLine,
@@ -17,6 +18,7 @@ import { homeFolder } from "../home/home.ts";
 import { withoutPassword } from "../mirror/core/address.ts";
 import { normalizeAddress } from "../mirror/source.ts";
 import { configuredMirror } from "../mirror/trust.ts";
+import { formatFailure } from "../run/failure.ts";
 import { cleanCommand, envCommand, historyCommand, statusCommand } from "./commands/activity.ts";
 import type { Command } from "./commands/command.ts";
 import { installCommand, linkCommand, uninstallCommand, unlinkCommand, updateCommand } from "./commands/components.ts";
@@ -84,7 +86,8 @@ export async function runTiup(session: Session, argv: readonly string[]): Promis
     word = invocation.word;
     code = await dispatch(session, invocation);
   } catch (error) {
-    note(session, `Error: ${causeText(signal.aborted ? signal.reason : error)}`);
+    if (isCodedError(error) && !signal.aborted) session.stderr.write(formatFailure(error, argv));
+    else note(session, `Error: ${causeText(signal.aborted ? signal.reason : error)}`);
     if (error instanceof CommandLineError && error.path.length > 0) session.stderr.write(`\n${usageText(error.path)}`);
     code = signal.aborted ? 130 : 1;
   }

@@ -1,10 +1,11 @@
 /** The clusters of one kind on the control machine. A cluster exists if its folder holds a meta.yaml. */
 import { join } from "node:path";
-import { decodeText, type World } from "@skein/base";
+import { decodeText, nearestWord, type World } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { formatMeta, parseMeta } from "../topology/meta.ts";
 import type { Kind, Meta } from "../topology/types.ts";
 import { checkClusterName } from "../topology/validate.ts";
+import { readJournal } from "./journal.ts";
 
 export interface Cluster {
   readonly name: string;
@@ -42,17 +43,29 @@ export function openClusterStore({ disk, clock }: World, kind: Kind, storage: st
     const own = (await disk.list(folder)).filter((file) => /^meta-.*\.\d{3}Z\.yaml$/.test(file));
     for (const file of own.slice(0, -backupCountMax)) await disk.remove(join(folder, file));
   };
+  const names = async () => {
+    const found: string[] = [];
+    for (const name of (await disk.stat(root)) === null ? [] : await disk.list(root))
+      if ((await disk.stat(join(root, name, "meta.yaml"))) !== null) found.push(name);
+    return found;
+  };
+  const missing = async (name: string) => {
+    // A deploy saves the metadata last.
+    const journal = await readJournal(disk, folderOf(name));
+    if (journal !== null) return operationErrors.unfinished([name, journal.command]);
+    const error = operationErrors.noCluster([kind, name]);
+    const otherKind = kind === "dm" ? "cluster" : "dm";
+    if ((await disk.stat(join(storage, "..", otherKind, "clusters", name, "meta.yaml"))) !== null)
+      return error.with({ workaround: `It belongs to \`tiup ${otherKind}\`.` });
+    const meant = nearestWord(name, await names());
+    return meant === null ? error : error.with({ workaround: `Did you mean \`${meant}\`?` });
+  };
   return {
     folderOf,
     exists,
-    names: async () => {
-      const names: string[] = [];
-      for (const name of (await disk.stat(root)) === null ? [] : await disk.list(root))
-        if ((await disk.stat(join(root, name, "meta.yaml"))) !== null) names.push(name);
-      return names;
-    },
+    names,
     load: async (name) => {
-      if (!(await exists(name))) throw operationErrors.noCluster([kind, name]);
+      if (!(await exists(name))) throw await missing(name);
       return {
         name,
         folder: folderOf(name),

@@ -8,3 +8,11 @@ export function reasonOf(error: unknown): string {
   const { detail, rawCause } = asCoded(error);
   return rawCause === "" ? detail : `${detail}: ${rawCause}`;
 }
+
+/** For standard error. The format is read from `argv`, because the line may not have parsed. */
+export function formatFailure(error: CodedError, argv: readonly string[]): string {
+  const { code, workaround } = error;
+  return /(^| )--format[= ]json( |$)/.test(argv.join(" "))
+    ? `${JSON.stringify({ error: reasonOf(error), code, workaround })}\n`
+    : `\nError: [code=${code}] ${reasonOf(error)}\n${workaround}\n`;
+}

@@ -63,6 +63,8 @@ async function check(context: Context): Promise<void> {
 async function plannedSubject(context: Context): Promise<Subject> {
   const [file = "", second] = context.args;
   if (second !== undefined) throw operationErrors.usage(["a scale-out file needs a cluster's name and --cluster"]);
+  if ((await context.clusters.names()).includes(file) && (await context.world.disk.stat(file))?.kind !== "file")
+    throw operationErrors.usage([`${file} is a cluster, not a topology file; add --cluster`]);
   const topology = parseTopology(context.kind, await readUserFile(context, file), file);
   checkConflicts(topology, await otherClusters(context, ""));
   const cluster = { name: "", folder: "", meta: { user: topology.global.user, version: "", topology } };
