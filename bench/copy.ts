@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { nodeWorld } from "@skein/base";
 import type { BenchContext, Benchmark, Contender } from "@skein/cli";
 
-import { cpuSecondsOf, cpuSecondsOfEndedChildren, type DatabaseServer, findProgram, startMariadb } from "@skein/servers";
+import { cpuSecondsOf, cpuSecondsOfEndedChildren, type DatabaseServer, findProgram, memoryOf, startMariadb } from "@skein/servers";
 import { createCopyUnit } from "../packages/migration/src/copy/copy-unit.ts";
 import { subtask } from "../packages/migration/src/copy/testing/fixture.ts";
 
@@ -244,7 +244,9 @@ if (process.argv[1] === self) {
       worker: "bench",
     });
     await unit.run(never);
-    process.stdout.write(`${process.resourceUsage().maxRSS / 1024}\n`);
+    // Unlike VmHWM, the peak in resourceUsage() is inherited from the harness that forked this process.
+    const { peakMib } = await memoryOf(world, process.pid);
+    process.stdout.write(`${peakMib}\n`);
   } else {
     const folder = await world.processes.run("mktemp", ["-d", "/tmp/skein-bench-XXXXXX"]);
     const context: BenchContext = {

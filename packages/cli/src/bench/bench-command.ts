@@ -6,7 +6,7 @@ import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
 import { compareCommits, findBaseline } from "./against/compare-commits.ts";
 import type { BenchCase, BenchContext, Benchmark, RunOptions } from "./benchmark.ts";
-import { type CaseSummary, type ContenderRuns, renderCase, summarise } from "./core/summary.ts";
+import { type CaseSummary, type ContenderRuns, formatFigure, renderCase, summarise } from "./core/summary.ts";
 import { describeHardware, probeHardware } from "./hardware.ts";
 import { saveResult } from "./results.ts";
 import { longestTurn, watchTurns } from "./turn-watch.ts";
@@ -30,7 +30,8 @@ export const benchCommand: Command = {
     if (wanted === undefined && values.against !== undefined) throw new UsageError("--against needs the name of a benchmark, or all");
     if (wanted === undefined)
       return async () => {
-        for (const name of names) io.out(`${name.padEnd(12)} ${(await loadBenchmark(name)).describe}`);
+        const width = Math.max(...names.map((name) => name.length));
+        for (const name of names) io.out(`${name.padEnd(width)}  ${(await loadBenchmark(name)).describe}`);
         return 0;
       };
     if (wanted !== "all" && !names.includes(wanted)) throw new UsageError(`unknown benchmark: ${wanted}; choose from: ${names.join(", ")}`);
@@ -98,7 +99,7 @@ async function runCase(bench: BenchContext, benchCase: BenchCase, runsWanted: nu
       const measured = await contender.run(bench);
       const figures = stopWatch === null ? measured : { ...measured, [longestTurn.name]: stopWatch() };
       kept.push(figures);
-      const texts = benchCase.metrics.map(({ name, unit }) => `${name} ${figures[name]?.toPrecision(4) ?? "-"} ${unit}`);
+      const texts = benchCase.metrics.map(({ name, unit }) => `${name} ${formatFigure(figures[name] ?? Number.NaN)} ${unit}`);
       bench.say(`${benchCase.name}, run ${round} of ${runs}, ${contender.name}: ${texts.join(", ")}`);
     }
   return all.map(({ contender, runs: kept }) => ({
