@@ -65,7 +65,17 @@ kind_of_option() {
 
 read_value() {
   case $kind:$1 in N: | N:[!0-9]* | N:*[!0-9_.e]*) refuse "$option must be a whole number, not $1" ;; esac
+  case $1 in '' | *[!0-9_]*) ;; *) check_range "$(echo "$1" | tr -d _)" ;; esac
   options="$options $option=$1"
+}
+
+# A number's line on the page may end in "1 to 50)".
+check_range() {
+  range=$(sed -n "s/^  $option N .* \([0-9]* to [0-9]*\))\$/\1/p" "$pages/$command.txt")
+  [ -n "$range" ] || return 0
+  if [ ${#1} -gt 18 ] || [ "$1" -lt "${range%% *}" ] || [ "$1" -gt "${range##* }" ]; then
+    refuse "$option must be a whole number from $range, not $1"
+  fi
 }
 
 read_word() {

@@ -115,6 +115,9 @@ describe("without installing or writing anything", () => {
     ["demo --rows", "--rows needs a value"],
     ["demo --rows --keep", "--rows needs a value"],
     ["demo --rows=many", "--rows must be a whole number, not many"],
+    ["demo --rows 10", "--rows must be a whole number from 1000 to 1000000000, not 10"],
+    ["playground --stores=51", "from 1 to 50, not 51"],
+    ["bench --runs 99999999999999999999 kv", "from 1 to 50"],
     ["setup --all=no", "--all takes no value"],
     ["playground --kill store-1", "./skein playground ctl kill"],
     ["bench copy lag", "unknown option: lag"],
@@ -168,7 +171,7 @@ test("CI installs the tools of the tests, and runs even if one is unavailable", 
 
 test("the command checks its values before servers are installed", async () => {
   await given("bad-value");
-  expect((await skein("demo --rows 5")).code).toBe(2);
+  expect((await skein("demo --rows 5e1")).code).toBe(2);
   expect(await installed()).toEqual(runtime);
   const check = (rows: string) =>
     processes.run(process.execPath, [join(import.meta.dirname, "main.ts"), "--check", "demo", "--rows", rows]);

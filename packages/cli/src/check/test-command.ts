@@ -10,8 +10,8 @@ const folder = join(checkoutFolder, ".cache", "test");
 const suiteTimeoutMs = 30 * 60_000;
 const longSuiteTimeoutMs = 120 * 60_000;
 
-/** Minutes on two idle cores, with `--long`. */
-const longMinutes: Readonly<Record<string, number>> = { simulation: 4, integration: 12, e2e: 30, clients: 8, "other servers": 6 };
+/** Estimated minutes on two idle cores, with `--long`. */
+const longMinutes: Readonly<Record<string, number>> = { simulation: 45, integration: 15, e2e: 50, clients: 8, "other servers": 6 };
 const progressMs = 60_000;
 
 const fileName = (suite: string): string => suite.replaceAll(" ", "-");
