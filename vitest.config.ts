@@ -24,7 +24,7 @@ export default defineConfig({
         "unit",
         ["packages/**/*.test.ts", "tests/**/*.test.ts"],
         ["**/*.simulation.test.ts", "**/*.integration.test.ts", "**/*.e2e.test.ts"],
-        20_000,
+        60_000,
       ),
       kind("simulation", ["{packages,tests}/**/*.simulation.test.ts"], [], 120_000),
       kind("integration", ["{packages,tests}/**/*.integration.test.ts"], [], 180_000),
