@@ -27,7 +27,10 @@ export function createMasterHttp(options: MasterHttpOptions): RequestListener {
     // `//` and `http://[` pass HTTP's grammar and are no URLs; thrown here, it would end the process.
     const url = URL.parse(request.url ?? "/", "http://master");
     if (url === null) return send(response, 400, "text/plain; charset=utf-8", "400 bad request\n");
-    answer(request, response, url, options, document).catch((error: unknown) => {
+    const signal = signalOf(response);
+    answer(request, response, url, options, document, signal).catch((error: unknown) => {
+      // Clients such as tiup ask every master and hang up after the first response.
+      if (error === signal.reason) return;
       // The response is broken off: headers may be out already.
       options.world.log.warn("an HTTP request failed", { component: "openapi", path: url.pathname, error });
       response.destroy();
@@ -41,8 +44,8 @@ async function answer(
   url: URL,
   options: MasterHttpOptions,
   document: string,
+  signal: AbortSignal,
 ): Promise<void> {
-  const signal = signalOf(response);
   const body = await readBody(request);
   if (body === null) return send(response, 413, "text/plain; charset=utf-8", "request body too large\n");
   if (url.pathname.startsWith("/apis/v1alpha1/")) {
@@ -63,6 +66,7 @@ async function answer(
     if (result === undefined) return send(response, operation.success, null, "");
     return send(response, operation.success, "application/json; charset=utf-8", jsonText(result));
   } catch (error) {
+    if (error === signal.reason) throw error;
     if (error instanceof ApiError && error.kind === "missing") return send(response, 404, null, "");
     if (error instanceof ApiError && error.kind === "request")
       return send(response, 400, "application/json; charset=utf-8", JSON.stringify({ error: error.message }));
