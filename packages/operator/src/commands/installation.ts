@@ -5,7 +5,7 @@ import type { Package } from "../plan/files.ts";
 import type { Installation } from "../plan/install.ts";
 import { hostKeyOf } from "../plan/plan.ts";
 import { withOwnExporters } from "../plan/services.ts";
-import { obstaclesOf, type Replaces } from "../plan/survey.ts";
+import { joinObstaclesOf, obstaclesOf, type Replaces } from "../plan/survey.ts";
 import { type Cluster, keyFileOf } from "../run/cluster-store.ts";
 import { patchFileOf } from "../run/perform.ts";
 import { formatTable } from "../run/table.ts";
@@ -64,7 +64,7 @@ export async function prepareInstallation(
   // A key without metadata means that this cluster was deployed from here before, so units that match are its own.
   const isRepeated = known.size === 0 && (await context.world.disk.stat(keyFileOf(draft))) !== null;
   const replaces = isRepeated ? "own" : "none";
-  for (const host of hosts) checkHost(context, host, takesOver ? "all" : replaces);
+  for (const host of hosts) checkHost(context, host, takesOver ? "all" : replaces, known.size > 0);
 
   const patches = await keptPatches(context, draft, wanted);
   const patched = withFields(
@@ -91,9 +91,9 @@ export async function prepareInstallation(
   };
 }
 
-function checkHost({ output }: Context, host: SurveyedHost, replaces: Replaces): void {
+function checkHost({ output }: Context, host: SurveyedHost, replaces: Replaces, joins: boolean): void {
   const { manageHost } = host.here[0];
-  const obstacles = obstaclesOf(host, host.here, replaces);
+  const obstacles = [...obstaclesOf(host, host.here, replaces), ...(joins ? joinObstaclesOf(host, host.here) : [])];
   if (obstacles.length > 0) throw operationErrors.hostConflict([manageHost, obstacles.join("; ")]);
   const adopted = host.occupied.filter((dir) => host.here.some(({ deployDir, dataDirs }) => dir === deployDir || dataDirs.includes(dir)));
   for (const dir of adopted)

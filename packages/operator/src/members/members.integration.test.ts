@@ -9,7 +9,7 @@ import { parseTopology } from "../topology/parse.ts";
 import { dmApi } from "./dm-api.ts";
 import { createMemberHttp } from "./member-http.ts";
 import { whyNotReady } from "./readiness.ts";
-import { createStatusReader } from "./status.ts";
+import { createStatusReader, findStrayWorkers } from "./status.ts";
 
 const http = createMemberHttp(nodeWorld(), { timeoutMs: 3_600_000 });
 
@@ -68,4 +68,11 @@ tikv_servers: [{host: 127.0.0.1, status_port: ${await replying("")}, advertise_a
   const all = instancesOf(parseTopology("cluster", layout, "layout"));
   expect(await Promise.all(all.map(createStatusReader(http, all)))).toEqual(["Up|L", "Up"]);
   expect(await Promise.all(all.map((each) => whyNotReady(http, each, all)))).toEqual([null, null]);
+});
+
+test("a live worker that the topology lacks is noticed", async () => {
+  const workers = Object.entries({ own: "free", returned: "bound", gone: "offline" }).map(([name, stage]) => ({ name, stage }));
+  const layout = `master_servers: [{host: 127.0.0.1, port: ${await replying({ result: true, members: [{ worker: { workers } }] })}}]
+worker_servers: [{host: 127.0.0.1, name: own}]`;
+  expect(await findStrayWorkers(http, instancesOf(parseTopology("dm", layout, "layout")))).toMatchObject([{ name: "returned" }]);
 });

@@ -31,6 +31,13 @@ export function createStatusReader(http: MemberHttp, all: readonly Instance[]): 
   };
 }
 
+/** Live workers that the topology lacks. One rejoins by itself when a host returns after `scale-in --force`, and can be given a source. */
+export async function findStrayWorkers(http: MemberHttp, all: readonly Instance[]): Promise<DmWorker[]> {
+  const known = new Set(all.filter(({ role }) => role === "dm-worker").map(({ name }) => name));
+  const workers = await ifAvailable(dmApi(http, apiAddressesOf(all, "dm-master")).workers());
+  return (workers ?? []).filter(({ name, stage }) => stage !== "offline" && !known.has(name));
+}
+
 /** The masters notice a dead worker only when its lease ends, so its own silence counts too. The same holds for stores. */
 function workerStatus(worker: DmWorker | undefined, responds: boolean): string {
   if (worker === undefined) return "N/A";

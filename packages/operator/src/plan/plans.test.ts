@@ -9,6 +9,7 @@ import { forced, type Plan, undoOf } from "./plan.ts";
 import { checkScaleIn, planDestroy, planScaleIn, type Removal } from "./removal.ts";
 import { planRollout } from "./rolling.ts";
 import { planStart, planStop } from "./services.ts";
+import { joinObstaclesOf, parseSurvey } from "./survey.ts";
 
 const dm = metaOf({ master_servers: on("a", "b", "c"), worker_servers: on("a", "d"), monitoring_servers: on("a") });
 const store = metaOf({ pd_servers: on("a"), tikv_servers: on("a", "b", "c") });
@@ -119,6 +120,20 @@ describe("scale-in and destroy", () => {
     const plan = planScaleIn(removalOf(dm), pick(dm, "a:8262", "d:8262"), noInputs);
     expect(titlesOf(plan).slice(0, 3)).toEqual(["Stop dm-worker", "Remove dm-worker from the cluster", "Delete services and files"]);
     expect(stepsOf(plan, /^revoke/)).toEqual(["d: revoke the cluster's key"]);
+  });
+
+  test("the other servers get the new addresses, but no settings that were never reloaded", () => {
+    const plan = planScaleIn(removalOf(dm), pick(dm, "c:8261"), noInputs);
+    expect(stepsOf(plan, /run_dm-/)).toHaveLength(4);
+    expect(stepsOf(plan, /prometheus\.yml/)).toHaveLength(1);
+    expect(stepsOf(plan, /\.toml/)).toEqual([]);
+  });
+
+  test("a master cannot come back with its old data, but a worker can", () => {
+    const here = pick(dm, "a:8261", "a:8262");
+    const facts = parseSurvey(here.map(({ dataDirs }) => `occupied ${dataDirs[0]}`).join("\n"));
+    expect(joinObstaclesOf(facts, here)).toEqual([expect.stringContaining("dm-master-8261/data holds files")]);
+    expect(joinObstaclesOf(parseSurvey(""), here)).toEqual([]);
   });
 
   test("one of the last two masters leaves before it stops", () => {

@@ -1,5 +1,6 @@
 import { quote } from "../remote/quote.ts";
 import type { Renderer } from "../render/render.ts";
+import { scriptPathOf } from "../render/unit.ts";
 import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Topology } from "../topology/types.ts";
 import { writeFiles } from "./files.ts";
@@ -24,8 +25,13 @@ export function planRefresh(topology: Topology, renderer: Renderer, changed: rea
     if (one.role === "prometheus") return jobOn(one, [shell(`reload ${unit} if running`, reload)]);
     return one.role === "grafana" && hasNewDatasource ? jobOn(one, [controlUnits(systemd, "try-restart", [one])]) : [];
   });
+  // A server's addresses are all in its run script. Settings that no reload has tried could keep every server from starting again.
+  const listing: Renderer = {
+    ...renderer,
+    files: (one) => renderer.files(one).filter(({ path }) => isMonitor(one) || path === scriptPathOf(one)),
+  };
   return [
-    { ...writeFilesStage(topology, renderer, changed.some(isCoordinator) ? all : all.filter(isMonitor)), tolerates: "failures" },
+    { ...writeFilesStage(topology, listing, changed.some(isCoordinator) ? all : all.filter(isMonitor)), tolerates: "failures" },
     { title: "Reload monitoring", jobs, tolerates: "failures" },
   ];
 }

@@ -2,6 +2,7 @@
 import { quote } from "../remote/quote.ts";
 import type { Instance, Topology } from "../topology/types.ts";
 import { rootsOf } from "./deletion.ts";
+import { isCoordinator } from "./roles.ts";
 import { ownsUnit, systemdOf, unitFileOf } from "./systemd.ts";
 
 export interface HostFacts {
@@ -63,4 +64,13 @@ export function obstaclesOf(facts: HostFacts, here: readonly Instance[], replace
     ),
     ...{ none: facts.units, own: facts.foreignUnits, all: [] }[replaces].map((unit) => `${unit} belongs to another deployment`),
   ];
+}
+
+/** Why these instances cannot join an existing cluster: with old data, a coordinator would start as the member it once was. */
+export function joinObstaclesOf({ occupied }: HostFacts, here: readonly Instance[]): string[] {
+  return here
+    .filter(isCoordinator)
+    .flatMap(({ role, dataDirs }) =>
+      dataDirs.filter((dir) => occupied.includes(dir)).map((dir) => `a new ${role} needs an empty data directory, but ${dir} holds files`),
+    );
 }

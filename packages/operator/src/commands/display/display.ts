@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { unlessAborted } from "@skein/base";
 import type { MemberHttp } from "../../members/member-http.ts";
-import { createStatusReader } from "../../members/status.ts";
+import { createStatusReader, findStrayWorkers } from "../../members/status.ts";
 import { groupsOf, hostKeyOf } from "../../plan/plan.ts";
 import { mustRun } from "../../remote/host.ts";
 import type { Cluster } from "../../run/cluster-store.ts";
@@ -48,13 +48,22 @@ async function display(context: Context): Promise<void> {
   const selected = select(flags, meta.topology, { acceptsHosts: true }).toSorted(inTableOrder);
   const http = await context.http(cluster, timeoutMsOf(context));
   if (flags.bool("labels")) return displayLabels(output, http, cluster, selected);
-  const [statuses, { facts, problems }] = await unlessAborted(
-    Promise.all([askMembers(context, cluster, http, selected), askHosts(context, cluster, selected)]),
+  const [statuses, { facts, problems }, strays] = await unlessAborted(
+    Promise.all([
+      askMembers(context, cluster, http, selected),
+      askHosts(context, cluster, selected),
+      strayWarnings(cluster, http, selected),
+    ]),
     context.signal,
   );
   const seen = selected.map((instance): Observation => ({ instance, status: statuses.get(instance), facts: facts.get(instance) }));
   const rows = seen.map((each) => rowOf(meta, each));
-  const warnings = [...problems, ...seen.flatMap((each) => warningsOf(meta, each)), ...(await pendingWork(context, cluster, rows))];
+  const warnings = [
+    ...problems,
+    ...seen.flatMap((each) => warningsOf(meta, each)),
+    ...strays,
+    ...(await pendingWork(context, cluster, rows)),
+  ];
   const summary = summaryOf(cluster, rows);
   if (output.isJson) return output.json({ cluster_meta: summary, instances: rows, warnings });
   output.print([formatSummary(output, summary), formatRows(output, flags, rows), `Total nodes: ${rows.length}`].join("\n"));
@@ -95,6 +104,14 @@ async function askHosts(context: Context, cluster: Cluster, selected: readonly I
     }),
   );
   return { facts, problems: problems.toSorted() };
+}
+
+async function strayWarnings({ meta }: Cluster, http: MemberHttp, selected: readonly Instance[]): Promise<string[]> {
+  if (!selected.some(({ role }) => role === "dm-worker")) return [];
+  return (await findStrayWorkers(http, instancesOf(meta.topology))).map(
+    ({ name, stage }) =>
+      `Drift: dm-worker ${name} (${stage}) is not in the topology; if it was scaled in, remove its service, then run \`prune\``,
+  );
 }
 
 async function pendingWork({ world, kind }: Context, { name, folder }: Cluster, rows: readonly Row[]): Promise<string[]> {
