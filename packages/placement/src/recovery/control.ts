@@ -1,6 +1,6 @@
 /** `pd-ctl unsafe`. */
 
-import { formatSize } from "@skein/base";
+import { formatSize, nearestWord } from "@skein/base";
 import { type Command, type CommandContext, failureText } from "../control/command.ts";
 import { wholeNumber } from "../control/commands/helpers.ts";
 import { notUint } from "../core/value-words.ts";
@@ -56,6 +56,8 @@ async function removeFailedStores(context: CommandContext): Promise<void> {
 function problemOf(context: CommandContext): string | null {
   const { args } = context;
   if (context.isSet("auto-detect") && args.length > 0) return "The flag `auto-detect` is set, no need to specify failed store ids";
+  const meant = nearestWord(args[0] ?? "", ["show", "abort", "history"]);
+  if (meant !== null) return `Failed! ${JSON.stringify(args[0])} is not a store id. Did you mean "${meant}"?`;
   if (args.length > 1) return "Failed! Separate the store ids with commas and no spaces, as in 4,5,6";
   const bad = args[0]?.split(",").find((id) => !wholeNumber.test(id));
   if (bad !== undefined) return notUint(bad);

@@ -1,6 +1,7 @@
 /** `pd-ctl config …`, but for placement rules. */
 
-import { scheduleItems } from "../../server/config/core/items.ts";
+import { nearestWord } from "@skein/base";
+import { drAutoSyncItems, scheduleItems } from "../../server/config/core/items.ts";
 import { modeOf } from "../../server/config/core/json-form.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { parseJson, prettyJson, wholeNumber } from "./helpers.ts";
@@ -71,6 +72,18 @@ async function setReplicationMode(context: CommandContext): Promise<void> {
     typed = Number(value);
   }
   await context.post("config/replication-mode", { [modeOf(mode) ?? mode]: { [key]: typed } });
+  const ignored = whyIgnored(mode, key);
+  if (ignored !== null) context.warn(`warning: nothing was changed: ${ignored}`);
+}
+
+/** The server reports success for items that it does not know, which would hide a typo during an outage. */
+function whyIgnored(mode: string, key: string): string | null {
+  if (modeOf(mode) !== "dr-auto-sync") return `only dr-auto-sync has items, not ${JSON.stringify(mode)}`;
+  const known = Object.keys(drAutoSyncItems);
+  if (known.includes(key)) return null;
+  if (key === "wait-sync-timeout") return "wait-sync-timeout is ignored; wait-store-timeout sets how long writes wait";
+  const meant = nearestWord(key, known);
+  return `there is no item ${JSON.stringify(key)}; ${meant === null ? `the items are ${known.join(", ")}` : `did you mean "${meant}"?`}`;
 }
 
 /** `placementRules`: the commands of the rules part. */
