@@ -26,7 +26,7 @@ export class Ledger implements AsyncDisposable {
 
   /** Each writer gets a region of its own. */
   async start(): Promise<void> {
-    await this.#client.split(this.#counts.map((_, writer) => Buffer.from(`ledger/${writer}`)).slice(1));
+    await this.#client.split(this.#counts.map((_, writer) => Buffer.from(`ledger/${writer}`)).slice(1), { isRaw: true });
     for (const writer of this.#counts.keys()) this.#group.spawn((signal) => this.#write(writer, signal));
   }
 
