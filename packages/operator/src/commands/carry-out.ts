@@ -4,7 +4,7 @@ import { formatSummary, summarize } from "../plan/describe.ts";
 import { forced, type Plan, type Target } from "../plan/plan.ts";
 import type { Cluster } from "../run/cluster-store.ts";
 import { createDiagnosis } from "../run/diagnosis.ts";
-import { beginJournal, beginning, type Journal, type Position, readJournal, savePosition } from "../run/journal.ts";
+import { beginJournal, beginning, type Journal, operationFile, type Position, readJournal, savePosition } from "../run/journal.ts";
 import { MemberSteps } from "../run/member-steps.ts";
 import { runOperation, turned } from "../run/operation.ts";
 import { performJob } from "../run/perform.ts";
@@ -64,7 +64,7 @@ export async function continueOperation(context: Context, direction: Position["d
   const remaining = routeOf(plan, turned(journal, direction)).map(({ stage }) => stage);
   if (context.isDryRun) return show(context, remaining);
   await context.prompts.confirm(`Will ${direction === "forward" ? "resume" : "roll back"} \`${journal.command}\`.`);
-  const cluster = { name, folder, meta: parseMeta(context.kind, journal.metaText, "operation.json") };
+  const cluster = { name, folder, meta: parseMeta(context.kind, journal.metaText, operationFile) };
   await finish(context, cluster, await runnerFor(context, cluster, remaining), { ...journal, plan }, direction);
 }
 

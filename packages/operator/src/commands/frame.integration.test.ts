@@ -76,6 +76,11 @@ test.each(["ssh-timeout", "wait-timeout", "status-timeout"])("a huge --%s still 
   expect(parseInvocation("dm", commandList, ["display", "prod", `--${name}=99999999`]).flags.number(name)).toBe(604_800);
 });
 
+test("list mentions an unfinished deployment", async () => {
+  const { code, stderr } = await dm("list");
+  expect([code, stderr.match(/resume \w+/g)]).toEqual([0, ["resume fresh"]]);
+});
+
 test("a plain yes does not destroy a cluster", async () => {
   expect((await dm("destroy prod", "y\n")).stderr).toContain("code=80303");
 });

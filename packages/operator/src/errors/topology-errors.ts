@@ -73,7 +73,7 @@ export const topologyErrors = {
     ...operator,
     code: 80111,
     message: (name: string, folder: string) => `the name ${name} is taken: ${folder} exists`,
-    workaround: "Choose another name.",
+    workaround: "Choose another name. If the folder is left from a deployment that was rolled back, delete it.",
   }),
   severalPds: define({
     ...operator,

@@ -5,7 +5,7 @@ import { operationErrors } from "../errors/operation-errors.ts";
 import { formatMeta, parseMeta } from "../topology/meta.ts";
 import type { Kind, Meta } from "../topology/types.ts";
 import { checkClusterName } from "../topology/validate.ts";
-import { readJournal } from "./journal.ts";
+import { operationFile, readJournal } from "./journal.ts";
 
 export interface Cluster {
   readonly name: string;
@@ -17,6 +17,8 @@ export interface ClusterStore {
   /** Throws if the name is not valid. */
   folderOf(name: string): string;
   names(): Promise<string[]>;
+  /** Deployments that have begun and are not clusters yet. */
+  unfinishedNames(): Promise<string[]>;
   exists(name: string): Promise<boolean>;
   load(name: string): Promise<Cluster>;
   /** Keeps the previous file in `backup/`. */
@@ -43,12 +45,13 @@ export function openClusterStore({ disk, clock }: World, kind: Kind, storage: st
     const own = (await disk.list(folder)).filter((file) => /^meta-.*\.\d{3}Z\.yaml$/.test(file));
     for (const file of own.slice(0, -backupCountMax)) await disk.remove(join(folder, file));
   };
-  const names = async () => {
+  const namesWith = async (file: string) => {
     const found: string[] = [];
     for (const name of (await disk.stat(root)) === null ? [] : await disk.list(root))
-      if ((await disk.stat(join(root, name, "meta.yaml"))) !== null) found.push(name);
+      if ((await disk.stat(join(root, name, file))) !== null) found.push(name);
     return found;
   };
+  const names = () => namesWith("meta.yaml");
   const missing = async (name: string) => {
     // A deploy saves the metadata last.
     const journal = await readJournal(disk, folderOf(name));
@@ -64,6 +67,10 @@ export function openClusterStore({ disk, clock }: World, kind: Kind, storage: st
     folderOf,
     exists,
     names,
+    unfinishedNames: async () => {
+      const saved = new Set(await names());
+      return (await namesWith(operationFile)).filter((name) => !saved.has(name));
+    },
     load: async (name) => {
       if (!(await exists(name))) throw await missing(name);
       return {

@@ -27,7 +27,9 @@ export function createDiagnosis(topology: Topology, hostOf: (target: Target) => 
         }),
       );
       const logs = `${quote(`${instance.logDir}/${instance.role}`)}{,_stdout,_stderr}.log`;
-      return ask(instance, [...probes, "wait", `tail -q -n 4 ${logs} | cut -c 1-400 | sed 's/^/  | /'`]);
+      // Lines on stderr have no time of their own, and may be from an earlier failure.
+      const excerpt = `echo "  $f, last written $(date -r "$f" '+%F %T'):" && tail -n 4 "$f" | cut -c 1-400 | sed 's/^/  | /'`;
+      return ask(instance, [...probes, "wait", `for f in ${logs}; do [ -s "$f" ] && ${excerpt}; done`]);
     },
   };
 }

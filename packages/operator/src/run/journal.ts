@@ -29,7 +29,7 @@ export interface Journal extends Operation {
 
 export const beginning: Position = { direction: "forward", stage: -1, done: [] };
 
-const operationFile = "operation.json";
+export const operationFile = "operation.json";
 const positionFile = "operation-position.json";
 
 /** Null if the cluster in `folder` has no unfinished operation. */
