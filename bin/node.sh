@@ -58,7 +58,7 @@ unpack_package() {
     run_npm "$1" pack --pack-destination "$scratch" --loglevel error "$1@$2"
   else
     registry=$(npm_setting registry) cafile=$(npm_setting cafile)
-    registry=${registry:-https://registry.npmjs.org}
+    registry=${registry:-${default_registry:?}}
     if ! output=$(curl -fsSL --retry 1 --connect-timeout 15 --speed-time 30 --max-filesize 500M ${cafile:+--cacert "$cafile"} \
       -o "$archive" --url "${registry%/}/$1/-/$1-$2.tgz" 2>&1); then
       show_end "$output"

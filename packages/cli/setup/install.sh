@@ -62,6 +62,7 @@ provide_runtime() {
     lock
     install_packages "$downloader"
     [ -z "$(missing_of "$downloader")" ] || require "$downloader $1"
+    has npm || [ -n "$(npm_setting registry)" ] || find_default_registry
     # Nothing flows through this pipe. It runs both sides at once and, unlike `&`, lets Ctrl-C reach both.
     install_packages "$2" | install_runtime
     find_node
@@ -81,6 +82,24 @@ choose_downloader() {
     case $(npm_setting registry)$(npm_setting cafile) in *[\$~]*) echo npm ;; *) echo curl ca-certificates ;; esac
   fi
 }
+
+# Sets default_registry to the one that the distribution's npm would use. Failing that, installs that npm.
+find_default_registry() {
+  default_registry=$(registry_of_npm_package)
+  if [ -z "$default_registry" ] && can_use_apt; then
+    logged_as_root apt-get -q update || true
+    default_registry=$(registry_of_npm_package)
+  fi
+  [ -z "$default_registry" ] || return 0
+  install_packages npm
+  require npm
+}
+
+registry_of_npm_package() (
+  make_scratch "$cache"
+  cd "${scratch:?}" && apt-get -q download npm >/dev/null || exit 0
+  dpkg --fsys-tarfile npm_*.deb | tar -xO --wildcards '*/definitions.js' | sed -n "/('registry', {/{n;s/.*default: '\(https:.*\)',/\1/p}"
+) 2>>"$setup_log"
 
 install_runtime() {
   find_node || install_node "$cache"

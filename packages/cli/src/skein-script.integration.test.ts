@@ -16,6 +16,7 @@ const commands = (await readdir(join(checkoutFolder, helpFolder)))
 const fakes = {
   id: '[ -e "$M/no-root" ] && echo 1000 || echo 0',
   dpkg: `case $1 in
+    --fsys-tarfile) [ -e "$M/no-default" ] || tar -cC "$M" ./definitions.js ;;
     --configure) rm "$M/dpkg-interrupted" ;;
     -s) [ ! -e "$M/dpkg-interrupted" ] && echo "Status: install ok installed" ;;
   esac`,
@@ -60,6 +61,7 @@ beforeEach(async () => {
   checkout = join(machine, "ann's $code");
   for (const folder of [checkout, join(machine, "fakes"), join(machine, "path")]) await mkdir(folder);
   for (const [name, text] of Object.entries(fakes)) await writeFile(join(machine, "fakes", name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  await writeFile(join(machine, "definitions.js"), "define('registry', {\n  default: 'https://default.example/',\n");
   const script = `cp -r --parents skein package.json bin ${helpFolder} packages/cli/setup bench/*.ts tests/house .ci "$2"
     cd "$1"; : >installed; cp fakes/id fakes/dpkg fakes/apt-get path
     mkdir -p package/bin; cp fakes/node package/bin; cp fakes/npm package/bin/npm-cli.js; tar -czf package.tgz package
@@ -220,6 +222,17 @@ test("without npm, downloads come from the registry that npm would use", async (
   await writeFile(join(checkout, ".npmrc"), 'registry = "https://mirror.example/js/" ; ours\r\n#registry=x\r\n@team:registry=y\r\n');
   await skein("setup");
   expect(await readFile(join(machine, "urls"), "utf8")).toMatch(/^(https:\/\/mirror\.example\/js\/([\w-]+)\/-\/\2-[\d.]+\.tgz\n){2}$/);
+});
+
+test("without a setting, that is the default of the distribution's npm", async () => {
+  await skein("setup");
+  expect(await readFile(join(machine, "urls"), "utf8")).toMatch(/^(https:\/\/default\.example\/n.*\n){2}$/);
+});
+
+test("if that default cannot be read, npm is installed", async () => {
+  await given("no-default");
+  expect((await skein("setup")).code).toBe(0);
+  expect(await installed()).toEqual(["curl", "ca-certificates", "npm", "node", "libraries"]);
 });
 
 describe.each([
