@@ -2,6 +2,8 @@
  * Declarative commands and their parser. Flags may appear anywhere: `-s a,b -s c`, `--flag=value`, `-xvalue`. The word after a flag that
  * takes a value is never a command. Messages and help follow the layout of the upstream tools, which scripts and users expect.
  */
+import { nearestWord } from "../core/nearest.ts";
+
 export interface Flag {
   /** Without dashes. */
   readonly name: string;
@@ -71,7 +73,7 @@ export function parseLine<Command extends CommandShape>(root: Command, argv: rea
       else args.push(word);
       continue;
     }
-    const { flag, value, shown } = flagOf(path, word);
+    const { flag, value, shown } = flagOf(path, word, args[0]);
     if (flag.name === "help") {
       isHelp = true;
       continue;
@@ -132,22 +134,30 @@ function helpFlag(name: string): Flag {
 function flagOf(
   path: readonly CommandShape[],
   word: string,
+  firstArgument: string | undefined,
 ): { readonly flag: Flag; readonly value: string | undefined; readonly shown: string } {
   const flags = flagsOf(path);
   if (word.startsWith("--")) {
     const equals = word.indexOf("=");
     const name = word.slice(2, equals === -1 ? undefined : equals);
     const flag = flags.find((each) => each.name === name);
-    if (flag === undefined) throw new CommandLineError(`unknown flag: --${name}`, path);
+    if (flag === undefined) throw new CommandLineError(`unknown flag: --${name}${typoHint(path, firstArgument)}`, path);
     return { flag, value: equals === -1 ? undefined : word.slice(equals + 1), shown: `--${name}` };
   }
   const letter = word[1] as string;
   const flag = flags.find((each) => each.short === letter);
-  if (flag === undefined) throw new CommandLineError(`unknown shorthand flag: '${letter}' in ${word}`, path);
+  if (flag === undefined)
+    throw new CommandLineError(`unknown shorthand flag: '${letter}' in ${word}${typoHint(path, firstArgument)}`, path);
   const tail = word.slice(2);
   if (flag.kind === "bool" && tail !== "" && !tail.startsWith("="))
     throw new CommandLineError(`unknown shorthand flag: '${tail[0]}' in ${word}`, path);
   return { flag, value: tail === "" ? undefined : tail.replace(/^=/, ""), shown: `'${letter}' in ${word}` };
+}
+
+/** A flag may be unknown only because its command was misspelt. */
+function typoHint(path: readonly CommandShape[], word: string | undefined): string {
+  const meant = word === undefined ? null : nearestWord(word, (path.at(-1)?.subcommands ?? []).map(nameOf));
+  return meant === null ? "" : ` ("${word}" is not a command; did you mean "${meant}"?)`;
 }
 
 /** Usage and flags, as printed after a wrong line; ends with a newline. */

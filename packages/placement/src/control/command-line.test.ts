@@ -21,6 +21,7 @@ describe("lines", () => {
   test.each([
     [["store", "weight", "1", "-1", "2"], "unknown shorthand flag: '1' in -1"],
     [["member", "--nosuch"], "unknown flag: --nosuch"],
+    [["dr", "promot", "west", "--yes"], 'unknown flag: --yes ("promot" is not a command; did you mean "promote"?)'],
     [["store", "--state"], "flag needs an argument: --state"],
     [
       ["store", "label", "1", "--force=maybe"],

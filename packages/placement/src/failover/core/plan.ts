@@ -113,7 +113,7 @@ function verdict({ centre, alsoFailed, evidence }: FailoverRecord, other: string
     return `INCOMPLETE. ${centre} has a consistent copy as of ${since}. Later writes are lost.${caveat}`;
   return (
     "INCOMPLETE AND POSSIBLY INCONSISTENT. Regions may be at different points in time, so transactions may be partly applied. " +
-    `Repair ${other} instead if you can.`
+    `Unless its stores are already removed, repair ${other} instead if you can.`
   );
 }
 
