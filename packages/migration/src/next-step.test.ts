@@ -2,6 +2,7 @@ import { binlogErrors, MysqlConnectionError, MysqlServerError } from "@skein/mys
 import { describe, expect, test } from "vitest";
 import { asCodedError, dmErrors } from "./errors.ts";
 import { withNextStep } from "./next-step.ts";
+import { isResumable } from "./worker/core/auto-resume.ts";
 
 const refused = (errno: number, text: string) => new MysqlServerError(errno, "HY000", text);
 
@@ -40,4 +41,10 @@ describe("the next step after a server's refusal", () => {
     const own = dmErrors.databaseBadConnection([]);
     expect(withNextStep(own)).toBe(own);
   });
+});
+
+test("a copy that loses its source resumes automatically, unlike other failed copies", () => {
+  const cut = new MysqlConnectionError("CLOSED", { host: "h", port: 1 }, "the server closed the connection");
+  expect(isResumable(withNextStep(dmErrors.dumpRun([cut.message], cut)))).toBe(true);
+  expect(isResumable(withNextStep(dmErrors.dumpRun(["unknown flag"])))).toBe(false);
 });

@@ -38,8 +38,8 @@ const comesBack =
   "The worker retries automatically. If the error persists, please check that the server is running and that its configured address is correct.";
 /** Errors from a server that is shutting down, has just started, or closed the connection. */
 const awayErrors: ReadonlySet<number> = new Set([1053, 1077, 1079, 1158, 1159, 1160, 1161, 1927, 2006, 2013, 3159, 4031]);
-/** Catch-all codes for failed statements and streams. They become 10001 if the server is unreachable. */
-const generalCodes: ReadonlySet<number> = new Set([10001, 10005, 10006, 36069, 50000]);
+/** Catch-all codes for failed statements, dumps and streams. If the server is unreachable they become 10001, which is retried. */
+const generalCodes: ReadonlySet<number> = new Set([10001, 10005, 10006, 32001, 36069, 50000]);
 
 /** Adds advice that fits the server's error, unless the error already has its own. */
 export function withNextStep(error: CodedError): CodedError {
