@@ -2,12 +2,15 @@
  * Builds the stock clients into the cache: `node tests/clients/prepare.ts`. `./skein test` runs it beside the other suites, as the head
  * of a process group; when its parent exits and standard input closes, the whole group is stopped, compilers included.
  */
+import { writeFile } from "node:fs/promises";
 import { nodeWorld } from "@skein/base";
 import { clientNames, prepareClient } from "./stock-client.ts";
 
 const world = nodeWorld();
 process.stdin.on("end", () => process.kill(0, "SIGTERM"));
 process.stdin.resume();
+// Where Linux schedules by session, `nice` alone would leave the compilers half of the machine. Other kernels lack the file.
+if (process.argv.includes("--idle")) await writeFile("/proc/self/autogroup", "19").catch(() => {});
 
 // one after the other: each uses all processors, and the one that takes longest is the first
 for (const name of clientNames) {

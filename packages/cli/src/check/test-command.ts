@@ -102,7 +102,7 @@ const buildLogBytesMax = 64 * 1024;
  */
 function startClientBuild({ world, signal }: CommandContext): Disposable & { readonly ended: Promise<void> } {
   const program = join(checkoutFolder, "tests", "clients", "prepare.ts");
-  const child = world.processes.spawn("setsid", ["nice", "-n", "19", process.execPath, program], { cwd: checkoutFolder });
+  const child = world.processes.spawn("setsid", ["nice", "-n", "19", process.execPath, program, "--idle"], { cwd: checkoutFolder });
   // Closing its input stops it and its compilers.
   const end = () => void child.stdin?.end();
   signal.addEventListener("abort", end, { once: true });
