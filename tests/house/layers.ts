@@ -12,13 +12,14 @@ export const layers: Readonly<Record<string, Layer>> = {
   rpc: { imports: ["base"] },
   raft: { imports: ["base"] },
   mysql: { imports: ["base"] },
+  expression: { imports: ["base", "mysql"] },
   servers: { imports: ["base"] },
   metastore: { imports: ["base", "rpc"] },
   migration: { imports: ["base", "rpc", "metastore", "mysql"] },
   placement: { imports: ["base", "rpc", "metastore"] },
-  store: { imports: ["base", "rpc", "raft", "placement"] },
+  store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
   kvclient: { imports: ["base", "rpc", "placement", "store"] },
-  sql: { imports: ["base", "mysql", "kvclient"] },
+  sql: { imports: ["base", "rpc", "mysql", "expression", "placement", "store", "kvclient"] },
   "shared-disk": { imports: ["base", "rpc", "sql"] },
   operator: { imports: ["base", "rpc"] },
   dashboard: { imports: ["base", "rpc"] },
@@ -47,11 +48,12 @@ export const entries: Readonly<Record<string, readonly string[]>> = {
   cli: ["testing"],
   mysql: ["testing"],
   placement: ["client", "testing", "wire"],
+  sql: ["testing"],
   store: ["testing", "wire"],
 };
 
 /** Folders that are as pure as a `core/`, and are called by their subject. */
-export const pureFolders: readonly RegExp[] = [/\/core\//, /^packages\/mysql\/src\/gtid\//];
+export const pureFolders: readonly RegExp[] = [/\/core\//, /^packages\/mysql\/src\/gtid\//, /^packages\/expression\//];
 
 /** What tests may import besides what their package may. */
 export const testImports: readonly string[] = ["base", "sim", "servers"];
