@@ -147,3 +147,4 @@ export {
 } from "./gtid/gtid-set.ts";
 export { type MariadbGtid, MariadbGtidSet, parseMariadbGtidSet } from "./gtid/mariadb-gtid-set.ts";
 export { MysqlGtidSet, parseMysqlGtidSet } from "./gtid/mysql-gtid-set.ts";
+export type * as Ast from "./query/core/ast.ts";
