@@ -1,4 +1,26 @@
 /** SQL values, expressions and row scans. Pure, so that the SQL server and the stores can share it. */
+
+export {
+  type Handle,
+  handleOfRecord,
+  indexSpace,
+  intHandle,
+  intOfHandle,
+  isIndexKey,
+  type KeyRange,
+  type KeySpace,
+  keyAfter,
+  metaSpace,
+  type Pair,
+  prefixEnd,
+  prefixRange,
+  rangeBeyond,
+  recordSpace,
+  recordSpaceOfKey,
+  spaceOfKey,
+  tableIdOfKey,
+} from "./codec/keys.ts";
+export { encodeIndexValue, encodeRow, handleColumnId, handleOfEntry, type RowDecoder, rowDecoder, type StoredColumn } from "./codec/row.ts";
 export {
   type CallExpression,
   type ColumnExpression,
@@ -11,6 +33,7 @@ export {
   parameter,
   someNode,
 } from "./functions/expression.ts";
+export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";
 export { defineSqlError, notSupported, SqlError } from "./sql-error.ts";
 export { complain, defaultEvalSettings, type EvalContext, type EvalSettings, type SessionFunctions } from "./values/eval-context.ts";
 export {

@@ -1,0 +1,114 @@
+/**
+ * Ordered, transactional keys. Keys and values are ByteStrings, so `<` and `Map` work on them. A key begins with the prefix of its key
+ * space: `recordSpace(table)`, `indexSpace(table, index)` or `metaSpace`. Failures are SqlErrors (see errors.ts).
+ */
+import type { EvalContext, KeyRange, KeySpace, Pair, ScanProgram, Value } from "@skein/expression";
+import type { ByteString } from "@skein/mysql";
+
+export interface Storage {
+  /** Costs nothing until the first read or write. Every transaction must end with `commit` or `rollback`. */
+  begin(options?: TransactionOptions): Transaction;
+  /** Must precede the first write to a space, except for `metaSpace`. Safe to repeat. */
+  createSpaces(spaces: readonly KeySpace[]): Promise<void>;
+  /** The keys are removed once no older transaction can read them. A dropped space is never used again. Safe to repeat. */
+  dropSpaces(spaces: readonly KeySpace[]): Promise<void>;
+}
+
+export interface TransactionOptions {
+  /** Takes no locks before the commit, which fails with `writeConflict` if another transaction was first. Default false. */
+  readonly isOptimistic?: boolean;
+  /** Every statement gets its own snapshot. Ignored by optimistic transactions. Default false. */
+  readonly isReadCommitted?: boolean;
+  /** A promise that the transaction reads one key, once, and writes nothing. It then needs no snapshot. */
+  readonly isSingleRead?: boolean;
+}
+
+export const defaultLockWaitMs = 50_000;
+
+export interface StatementOptions {
+  /** Cancels reads and lock waits, which reject with its reason. */
+  readonly signal?: AbortSignal;
+  readonly lockWaitMs?: number;
+}
+
+export interface LockOptions {
+  /** Overrides the statement's `lockWaitMs`; 0 does not wait. */
+  readonly waitMs?: number;
+}
+
+export interface CommitOptions {
+  /** The commit takes effect no later than this time of `Cluster.now`, or fails with `deadlinePassed`. May be asked more than once. */
+  readonly deadlineMs?: () => number;
+}
+
+/** A position in a transaction's writes. */
+export type Savepoint = number;
+
+/** Builds the error for an inserted key that exists, from the pair that was to be inserted. */
+export type DuplicateError = (key: ByteString, value: ByteString) => Error;
+
+export interface Transaction {
+  /** Fixes the snapshot now instead of at the first read. */
+  takeSnapshot(): Promise<void>;
+  /** Call before every statement and every retry of one: `latest` moves forward. Returns the point that undoes the statement. */
+  startStatement(options?: StatementOptions): Savepoint;
+  /** Locks and checks the keys given to `insert`. An optimistic transaction leaves that to the commit. */
+  finishStatement(): Promise<void>;
+
+  /** For plain reads: the snapshot, and the writes that this transaction made before this call. */
+  snapshot(): Reader;
+  /** For writes and locking reads: like `snapshot`, but as of this statement. Optimistic transactions read their snapshot. */
+  latest(): Reader;
+
+  /** Locks keys, present or not, until the transaction ends. Returns their current values in order, own writes included. */
+  lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]>;
+  /**
+   * Locks keys that were read through `latest`. Rejects with `staleRead` if one may have changed since; the locks are kept, and the
+   * statement must be undone and run again.
+   */
+  lockUnchanged(keys: readonly ByteString[], options?: LockOptions): Promise<void>;
+
+  /** A pessimistic transaction must hold the lock of the key or, for an index entry, of its row. */
+  put(key: ByteString, value: ByteString): void;
+  delete(key: ByteString): void;
+  /** Writes a key that must not exist, without a round trip. This call, `finishStatement` or `commit` throws the duplicate error. */
+  insert(key: ByteString, value: ByteString, duplicate: DuplicateError): void;
+  /**
+   * Declares an index entry that an update of its row leaves unchanged. Nothing is written. The snapshot may predate the row version that
+   * was updated, so `snapshot` hides the stored entries of rows that the transaction wrote, and shows the entries put or kept instead.
+   */
+  keep(key: ByteString, value: ByteString): void;
+
+  savepoint(): Savepoint;
+  /** Undoes later writes. Locks are kept. */
+  rollbackTo(savepoint: Savepoint): void;
+  /** Durable when it returns. After any error but `resultUndetermined`, the transaction is rolled back. */
+  commit(options?: CommitOptions): Promise<void>;
+  /** Does nothing if the transaction has ended. */
+  rollback(): Promise<void>;
+}
+
+export interface PairOptions {
+  readonly reverse?: boolean;
+  readonly limit?: number;
+}
+
+export interface ScanRequest {
+  /** Ascending, disjoint, and in one key space. */
+  readonly ranges: readonly KeyRange[];
+  readonly reverse?: boolean;
+  readonly program: ScanProgram;
+  readonly inputs: EvalContext;
+  /** The most rows to return, counted after the filter. Not for programs that aggregate. */
+  readonly limit?: number;
+}
+
+/** A fixed view. Batches are never empty and are fetched on demand. */
+export interface Reader {
+  get(key: ByteString): Promise<ByteString | null>;
+  /** In the order of the keys. */
+  getMany(keys: readonly ByteString[]): Promise<(ByteString | null)[]>;
+  pairs(range: KeyRange, options?: PairOptions): AsyncIterable<readonly Pair[]>;
+  /** The program's output in key order. A program that aggregates may return a group many times, and none for no rows. */
+  scan(request: ScanRequest): AsyncIterable<Value[][]>;
+}
