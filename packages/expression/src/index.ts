@@ -34,7 +34,7 @@ export {
   someNode,
 } from "./functions/expression.ts";
 export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";
-export { defineSqlError, notSupported, SqlError } from "./sql-error.ts";
+export { defineSqlError, notSupported, SqlError, type SqlErrorDefinition } from "./sql-error.ts";
 export { complain, defaultEvalSettings, type EvalContext, type EvalSettings, type SessionFunctions } from "./values/eval-context.ts";
 export {
   bigintType,
