@@ -101,6 +101,9 @@ test("a running cluster reaches sync, writes on while the link is cut, and retur
   });
   expect(await pdCtl("dr status --why")).toMatch(/centre east +kept +stop in/);
   for (const { name } of cluster.pds) await expect.poll(() => stateFile(name), patience).toMatchObject({ state: "sync" });
+  // The file is refreshed once a second, and may still rest on the default wait-store-timeout.
+  const promisedMs = ({ sync_until = "", last_contact }: DrStateFile) => Date.parse(sync_until) - Date.parse(last_contact);
+  await expect.poll(async () => promisedMs(await stateFile("pd-3")), patience).toBeLessThanOrEqual(5000);
 
   await link.cut();
   const { since } = await until("async");

@@ -106,7 +106,8 @@ function verdict({ centre, alsoFailed, evidence }: FailoverRecord, other: string
   if (isLossless)
     return (
       `COMPLETE IF ${other} stopped before ${cutOff?.syncUntil}. ` +
-      `If it ran longer, writes that it acknowledged after that time may be lost.`
+      "If it ran longer, writes that it acknowledged after that time may be lost. " +
+      `This assumes that nobody changed its replication settings after ${cutOff?.lastContact}.`
     );
   const caveat = cutOff === null ? "" : ` If its stores began to catch up after ${cutOff.lastContact}, the copy may be inconsistent.`;
   if (state === "async" && evidence.isConsistent)
