@@ -24,7 +24,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "skein-files-"));
   original = join(folder, "original");
   const write = async (upTo: number) => {
-    await using engine = await openClassicEngine({ disk: world.disk, path: original, writeBufferBytes });
+    await using engine = await openClassicEngine({ clock: world.clock, disk: world.disk, path: original, writeBufferBytes });
     while (values.length < upTo) {
       const at = values.length;
       for (let i = at; i < at + 50; i++) values.push(value(i));
@@ -76,7 +76,7 @@ test("any changed byte is detected, and a repaired table loses only the keys it 
     seen.mended++;
     await patchFiles(world.disk, damages);
     expect(await checkEngineFiles(world.disk, path, { isAtRest: true }), where).toEqual([]);
-    await using engine = await openClassicEngine({ disk: world.disk, path, writeBufferBytes });
+    await using engine = await openClassicEngine({ clock: world.clock, disk: world.disk, path, writeBufferBytes });
     const lost: number[] = [];
     for (const [i, wanted] of values.entries()) {
       const found = engine.get("default", key(i));

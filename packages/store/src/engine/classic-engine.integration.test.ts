@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openClassicEngine } from "./classic-engine.ts";
 import { engineContract } from "./testing/contract.ts";
 
-const { disk } = nodeWorld();
+const { clock, disk } = nodeWorld();
 let folder = "";
 let count = 0;
 beforeAll(async () => {
@@ -15,17 +15,17 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 describe("the engine on classic-level", () => {
-  engineContract(() => openClassicEngine({ disk, path: join(folder, String(count++)) }));
+  engineContract(() => openClassicEngine({ clock, disk, path: join(folder, String(count++)) }));
 });
 
 test("what was written is there after a restart, and a second process may not open it", async () => {
   const path = join(folder, "again");
   {
-    await using engine = await openClassicEngine({ disk, path });
+    await using engine = await openClassicEngine({ clock, disk, path });
     await engine.write([{ kind: "put", family: "local", key: new Uint8Array([1]), value: new Uint8Array([2]) }], { sync: true });
-    await expect(openClassicEngine({ disk, path })).rejects.toThrow();
+    await expect(openClassicEngine({ clock, disk, path })).rejects.toThrow();
   }
-  await using engine = await openClassicEngine({ disk, path });
+  await using engine = await openClassicEngine({ clock, disk, path });
   expect([...(engine.get("local", new Uint8Array([1])) ?? [])]).toEqual([2]);
 });
 
@@ -87,7 +87,7 @@ describe("after a power failure", () => {
   }
 
   async function keysIn(path: string): Promise<number[]> {
-    await using engine = await openClassicEngine({ disk, path });
+    await using engine = await openClassicEngine({ clock, disk, path });
     const keys: number[] = [];
     for await (const block of engine.scan("default", { start: new Uint8Array(0), end: new Uint8Array(0) }))
       for (const { key } of block) keys.push(Number(Buffer.from(key).toString()));
@@ -100,7 +100,7 @@ describe("after a power failure", () => {
   test("what was synced is there, also when the write-ahead file was changed just before", async () => {
     const { disk: own, synced } = watched();
     const path = join(folder, "synced");
-    await using engine = await openClassicEngine({ disk: own, path, writeBufferBytes: 64 * 1024 });
+    await using engine = await openClassicEngine({ clock, disk: own, path, writeBufferBytes: 64 * 1024 });
     for (let i = 0; i < pairs; i++) {
       await engine.write(put(i), { sync: i % 31 === 30 });
       if (i % 67 === 66) await engine.sync();
@@ -114,7 +114,7 @@ describe("after a power failure", () => {
   test("a prefix of the unsynced writes survives, whatever the kernel wrote back", async () => {
     const { disk: own, synced } = watched();
     const path = join(folder, "unsynced");
-    await using engine = await openClassicEngine({ disk: own, path, writeBufferBytes: 64 * 1024 });
+    await using engine = await openClassicEngine({ clock, disk: own, path, writeBufferBytes: 64 * 1024 });
     for (let i = 0; i < pairs; i++) {
       await engine.write(put(i));
       if (i % 29 !== 28) continue;

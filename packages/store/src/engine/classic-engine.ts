@@ -2,8 +2,8 @@
  * The engine on classic-level (LevelDB): one database, a family is the first byte of its keys, so that a batch over several
  * families is atomic and shares one write.
  */
-import type { Disk } from "@skein/base";
-import { type BatchOperation, ClassicLevel, type Iterator, type Snapshot } from "classic-level";
+import type { Clock, Disk } from "@skein/base";
+import { ClassicLevel, type Iterator, type Snapshot } from "classic-level";
 import type { Engine, EngineReader, EngineSnapshot, EngineWrite, Family, KeyRange, Pair, ReadTally, ScanOptions } from "./engine.ts";
 import { WriteAheadFiles } from "./write-ahead.ts";
 
@@ -13,6 +13,8 @@ const empty = Buffer.alloc(0);
 
 const scanPairsMax = 256;
 const clearKeysMax = 4096;
+/** A large batch is built over several turns of the event loop. */
+const turnWritesMax = 512;
 const headBlockBytes = 64 * 1024;
 /** Now and then a jump takes more, to see whether the ranges have come near each other. */
 const lookEvery = 8;
@@ -21,11 +23,11 @@ const lookPairs = 16;
 const passedMax = 8;
 
 type Level = ClassicLevel<Buffer, Buffer>;
-type Operation = BatchOperation<Level, Buffer, Buffer>;
 
 export interface ClassicEngineOptions {
   /** Where `path` is: syncs of LevelDB's files are done beside it. */
   readonly disk: Disk;
+  readonly clock: Clock;
   /** A folder of the engine's own; made when it is missing. */
   readonly path: string;
   /** Bytes of the cache of blocks. Default 32 MiB. */
@@ -35,17 +37,23 @@ export interface ClassicEngineOptions {
 }
 
 const writeBufferBytesDefault = 16 * 1024 * 1024;
+const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
+
+/** Sharing with reading threads bypasses LevelDB's lock within a process. A second writer must still run into it. */
+const openPaths = new Set<string>();
 
 export async function openClassicEngine(options: ClassicEngineOptions): Promise<Engine> {
   const { writeBufferBytes = writeBufferBytesDefault } = options;
   const level: Level = new ClassicLevel(options.path, {
-    keyEncoding: "buffer",
-    valueEncoding: "buffer",
+    ...encodings,
+    multithreading: !openPaths.has(options.path),
     cacheSize: options.cacheBytes ?? 32 * 1024 * 1024,
     writeBufferSize: writeBufferBytes,
     maxOpenFiles: 512,
   });
   await level.open();
+  openPaths.add(options.path);
+  level.once("closed", () => openPaths.delete(options.path));
   const files = new WriteAheadFiles(options.disk, options.path, writeBufferBytes);
   try {
     await files.sync();
@@ -53,7 +61,14 @@ export async function openClassicEngine(options: ClassicEngineOptions): Promise<
     await level.close();
     throw error;
   }
-  return new ClassicEngine(level, files);
+  return new ClassicEngine(level, files, options.clock);
+}
+
+/** For a worker thread: reads the engine that this process has open at `path`. */
+export async function openSharedEngine(path: string): Promise<Pick<Engine, "snapshot"> & AsyncDisposable> {
+  const level: Level = new ClassicLevel(path, { ...encodings, multithreading: true, createIfMissing: false });
+  await level.open();
+  return { snapshot: () => new ClassicSnapshot(level, level.snapshot()), [Symbol.asyncDispose]: () => level.close() };
 }
 
 function keyOf(family: Family, key: Uint8Array): Buffer {
@@ -181,15 +196,19 @@ class ClassicEngine extends ClassicReader implements Engine {
   #last: Promise<void> = Promise.resolve();
   #underWay = 0;
   readonly #files: WriteAheadFiles;
+  readonly #clock: Clock;
 
-  constructor(level: Level, files: WriteAheadFiles) {
+  constructor(level: Level, files: WriteAheadFiles, clock: Clock) {
     super(level);
+    this.#clock = clock;
     this.#files = files;
   }
 
-  write(writes: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
-    if (writes.length === 0 && options.sync !== true) return Promise.resolve();
-    return this.#inOrder(async () => this.#write(writes, options.sync === true));
+  write(writes: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
+    return this.#inOrder(async () => {
+      await this.#write(writes);
+      if (options.sync === true) await this.#files.sync();
+    });
   }
 
   sync(): Promise<void> {
@@ -205,7 +224,7 @@ class ClassicEngine extends ClassicReader implements Engine {
       let { gte, lt } = boundsOf(family, range);
       for (;;) {
         const keys = await this.#keysIn(gte, lt, clearKeysMax);
-        if (keys.length > 0) await this.#put(keys.map((key) => ({ type: "del", key })));
+        if (keys.length > 0) await this.#write(keys.map((key) => ({ kind: "delete", family, key: key.subarray(1) })));
         if (keys.length < clearKeysMax) return;
         gte = keys.at(-1) as Buffer;
       }
@@ -233,38 +252,33 @@ class ClassicEngine extends ClassicReader implements Engine {
     }
   }
 
-  async #write(writes: readonly EngineWrite[], sync: boolean): Promise<void> {
-    const operations: Operation[] = [];
-    for (const write of writes) {
-      if (write.kind === "put") operations.push({ type: "put", key: keyOf(write.family, write.key), value: view(write.value) });
-      else if (write.kind === "delete") operations.push({ type: "del", key: keyOf(write.family, write.key) });
-      else await this.#addDeleteRange(operations, boundsOf(write.family, write));
-    }
-    if (operations.length > 0) await this.#put(operations);
-    if (sync) await this.#files.sync();
-  }
-
-  async #put(operations: Operation[]): Promise<void> {
+  async #write(writes: Iterable<EngineWrite>): Promise<void> {
     const files = this.#files;
     const { usedBytes, mayTurn } = files;
     if (mayTurn) await files.sync();
-    for (const operation of operations) files.wrote(operation.key.length, operation.type === "put" ? operation.value.length : 0);
-    await this.level.batch(operations, {});
-    if (mayTurn) await files.look(usedBytes);
-  }
-
-  /** LevelDB has no range deletion: every key that is there, or was put earlier in the same batch, is deleted by name. */
-  async #addDeleteRange(operations: Operation[], { gte, lt }: { gte: Buffer; lt: Buffer }): Promise<void> {
-    const keys = new Set<string>();
-    const add = (key: Buffer) => {
-      const name = key.toString("latin1");
-      if (keys.has(name)) return;
-      keys.add(name);
-      operations.push({ type: "del", key });
+    await using batch = this.level.batch();
+    const putKeys: Buffer[] = [];
+    const remove = (key: Buffer) => {
+      batch.del(key);
+      files.wrote(key.length, 0);
     };
-    for (const operation of operations.slice())
-      if (operation.type === "put" && Buffer.compare(operation.key, gte) >= 0 && Buffer.compare(operation.key, lt) < 0) add(operation.key);
-    for (const key of await this.#keysIn(gte, lt, Number.POSITIVE_INFINITY)) add(key);
+    for (const write of writes) {
+      if (write.kind === "put") {
+        const key = keyOf(write.family, write.key);
+        putKeys.push(key);
+        batch.put(key, view(write.value));
+        files.wrote(key.length, write.value.length);
+      } else if (write.kind === "delete") remove(keyOf(write.family, write.key));
+      else {
+        // LevelDB has no range deletion: every key that is there, or was put earlier in this batch, is deleted by name.
+        const { gte, lt } = boundsOf(write.family, write);
+        for (const key of putKeys) if (Buffer.compare(key, gte) >= 0 && Buffer.compare(key, lt) < 0) remove(key);
+        for (const key of await this.#keysIn(gte, lt, Number.POSITIVE_INFINITY)) remove(key);
+      }
+      if (batch.length % turnWritesMax === 0) await new Promise<void>((resolve) => this.#clock.afterTurn(resolve));
+    }
+    await batch.write();
+    if (mayTurn) await files.look(usedBytes);
   }
 
   async #keysIn(gte: Buffer, lt: Buffer, limit: number): Promise<Buffer[]> {

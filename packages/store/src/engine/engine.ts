@@ -6,7 +6,8 @@
  */
 
 /** `data` is raw and `default` values, `lock` and `write` are Percolator's, `local` is the store's own state of its regions. */
-export type Family = "default" | "lock" | "write" | "local";
+export type Family = (typeof families)[number];
+export const families = ["default", "lock", "write", "local"] as const;
 
 /** A batch is done in order: a later write of a key wins. */
 export type EngineWrite =
@@ -59,7 +60,7 @@ export interface EngineSnapshot extends EngineReader, Disposable {}
 
 export interface Engine extends EngineReader, AsyncDisposable {
   /** All or nothing. Not durable before `sync`, or `{ sync: true }`; a crash keeps a prefix of the writes. */
-  write(writes: readonly EngineWrite[], options?: { readonly sync?: boolean }): Promise<void>;
+  write(writes: Iterable<EngineWrite>, options?: { readonly sync?: boolean }): Promise<void>;
   /** Everything written before is durable when it returns. */
   sync(): Promise<void>;
   snapshot(): EngineSnapshot;

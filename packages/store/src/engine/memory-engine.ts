@@ -6,8 +6,8 @@
  */
 import { copyBytes, type Random } from "@skein/base";
 import type { Engine, EngineReader, EngineSnapshot, EngineWrite, Family, KeyRange, Pair, ScanOptions } from "./engine.ts";
+import { families } from "./engine.ts";
 
-const families: readonly Family[] = ["default", "lock", "write", "local"];
 const blockPairs = 64;
 
 /** Ordered pairs that can be shared: a copy is made only when a shared one is written to. */
@@ -204,9 +204,9 @@ class MemoryEngine extends MemoryReader implements Engine {
     this.#backing = backing;
   }
 
-  async write(writes: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
+  async write(writes: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
     if (this.#backing.isDead()) return new Promise(() => {});
-    this.#backing.write(writes);
+    this.#backing.write([...writes]);
     if (options.sync === true) this.#backing.sync();
   }
   async sync(): Promise<void> {

@@ -9,10 +9,10 @@
  *   tmp names beside STORE are its own atomic writes
  */
 import { isCodedError, type World } from "@skein/base";
+import { BufferedEngine } from "../engine/buffered/buffered-engine.ts";
 import { findDamage, isOfStoreItself, patchFiles } from "../engine/check-files.ts";
 import { openClassicEngine } from "../engine/classic-engine.ts";
 import type { KeySpan } from "../engine/core/level-files.ts";
-import type { Engine } from "../engine/engine.ts";
 import { storeErrors } from "../errors.ts";
 import { giveUpSpareRoom } from "./spare-room.ts";
 
@@ -25,7 +25,7 @@ const damagedBytesMax = 16 * 1024 * 1024;
 const checkedBytes = 128 * 1024 * 1024;
 
 export interface DataDir extends AsyncDisposable {
-  readonly engine: Engine;
+  readonly engine: BufferedEngine;
   /** Of the engine's files. */
   readonly engineFolder: string;
   /** For `RaftStoreConfig.folder`. */
@@ -53,11 +53,15 @@ export async function openDataDir(
     if (isCodedError(error)) throw error;
     throw storeErrors.badDataDir([path, textOf(error)], error);
   }
-  const engine = await openClassicEngine({ disk: world.disk, path: engineFolder, cacheBytes: options.cacheBytes }).catch(
-    (error: unknown) => {
-      throw isLocked(error) ? storeErrors.dataDirLocked([path]) : storeErrors.badDataDir([path, textOf(error)], error);
-    },
-  );
+  const stored = await openClassicEngine({
+    disk: world.disk,
+    clock: world.clock,
+    path: engineFolder,
+    cacheBytes: options.cacheBytes,
+  }).catch((error: unknown) => {
+    throw isLocked(error) ? storeErrors.dataDirLocked([path]) : storeErrors.badDataDir([path, textOf(error)], error);
+  });
+  const engine = await BufferedEngine.open(stored);
   return {
     engine,
     engineFolder,

@@ -83,6 +83,7 @@ test("a folder whose parts were copied at different times is rejected with an ex
   const { id } = cluster.pd.firstRegion as Region;
   const [machine] = cluster.machines as [Machine];
   const copy = async () => {
+    await machine.store?.engine.sync();
     cluster.crash(machine, "kill");
     return cluster.sim.complete(backUp(cluster, machine));
   };

@@ -4,6 +4,7 @@
  */
 import { assert, compareBytes, type Random, type World } from "@skein/base";
 import { Simulation } from "@skein/sim";
+import { BufferedEngine } from "../../engine/buffered/buffered-engine.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { MemoryPlatter } from "../../engine/memory-engine.ts";
 import { RegionError } from "../../region-kv.ts";
@@ -116,7 +117,7 @@ export class StoreCluster {
     const { mutate } = this.#config;
     const plain = this.sim.world(machine.name);
     const world = mutate?.world?.(plain) ?? plain;
-    const opened = machine.platter.open();
+    const opened = await BufferedEngine.open(machine.platter.open(), { layerBytes: 2048, lockBytesMax: 512 });
     const engine = mutate?.engine?.(opened) ?? opened;
     const transport = this.messages.transport((id) => (machine.storeId = id), isDead);
     const store = await createRaftStore(world, {

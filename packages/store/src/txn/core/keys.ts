@@ -11,6 +11,8 @@ import { copyBytes } from "@skein/base";
 const groupBytes = 8;
 const timestampBytes = 8;
 const marker = 0xff;
+/** A view of a key itself would move the key off the heap, which costs more than everything else here. */
+const scratch = new DataView(new ArrayBuffer(timestampBytes));
 
 export const maxTs = 0xffff_ffff_ffff_ffffn;
 
@@ -52,7 +54,8 @@ export function decodeKey(encoded: Uint8Array): Uint8Array | null {
 export function versionKey(encoded: Uint8Array, ts: bigint): Uint8Array {
   const out = new Uint8Array(encoded.length + timestampBytes);
   out.set(encoded);
-  new DataView(out.buffer).setBigUint64(encoded.length, maxTs - ts);
+  scratch.setBigUint64(0, ts);
+  for (let i = 0; i < timestampBytes; i++) out[encoded.length + i] = ~scratch.getUint8(i);
   return out;
 }
 
@@ -63,7 +66,8 @@ export function keyOfVersion(key: Uint8Array): Uint8Array {
 
 export function timestampOf(key: Uint8Array): bigint {
   if (key.length < timestampBytes) return 0n;
-  return maxTs - new DataView(key.buffer, key.byteOffset, key.byteLength).getBigUint64(key.length - timestampBytes);
+  for (let i = 0; i < timestampBytes; i++) scratch.setUint8(i, ~(key[key.length - timestampBytes + i] as number));
+  return scratch.getBigUint64(0);
 }
 
 /** The smallest engine key after all versions of an encoded key. */

@@ -1,0 +1,172 @@
+/**
+ * Keeps unsynced writes in memory, in front of another engine. The Raft log is durable, so a crash may take them. A key that changes
+ * often is stored once per flush, and a lock that came and went is never stored.
+ *
+ *   open layer ──full or synced──▶ sealed layers ──one atomic batch each, in order──▶ engine
+ */
+import {
+  type Engine,
+  type EngineSnapshot,
+  type EngineWrite,
+  type Family,
+  families,
+  type KeyRange,
+  type Pair,
+  type ScanOptions,
+} from "../engine.ts";
+import { none } from "./change-log.ts";
+import { emptyLayer, type Layer, sizeOf } from "./layer.ts";
+import { LayeredSnapshot } from "./layered-snapshot.ts";
+import { locksAfter, locksOutside, readLocks, Stored, type StoredLocks } from "./stored.ts";
+
+export interface BufferLimits {
+  /** Writers wait while one layer of this size is being stored and the next is full. */
+  readonly layerBytes: number;
+  /** The size of the copy of the stored locks. */
+  readonly lockBytesMax: number;
+}
+
+const defaultLimits: BufferLimits = { layerBytes: 16 * 1024 * 1024, lockBytesMax: 8 * 1024 * 1024 };
+/** After there were too many stored locks, they are counted again at every so many flushes. */
+const recountFlushes = 16;
+
+export class BufferedEngine implements Engine {
+  readonly #engine: Engine;
+  readonly #limits: BufferLimits;
+  #open = emptyLayer();
+  /** Newest first. Snapshots share the array, so it is replaced rather than changed. */
+  #layers: readonly Layer[] = [this.#open];
+  #stored: Stored;
+  #flushCount = 0;
+  /** Stays rejected after a failure: storing a later layer would leave a gap. */
+  #queue: Promise<void> = Promise.resolve();
+  #hasFailed = false;
+
+  /** Takes over the engine: nobody else may write to it. */
+  static async open(engine: Engine, limits = defaultLimits): Promise<BufferedEngine> {
+    // A damaged table must not keep the store from starting and naming the damage.
+    const locks = await readLocks(engine, limits.lockBytesMax).catch(() => null);
+    return new BufferedEngine(engine, limits, locks);
+  }
+
+  private constructor(engine: Engine, limits: BufferLimits, locks: StoredLocks) {
+    this.#engine = engine;
+    this.#limits = limits;
+    this.#stored = new Stored(engine.snapshot(), locks);
+  }
+
+  snapshot(): EngineSnapshot {
+    return new LayeredSnapshot(this.#layers, this.#stored);
+  }
+
+  get(family: Family, key: Uint8Array): Uint8Array | null {
+    using snapshot = this.snapshot();
+    return snapshot.get(family, key);
+  }
+
+  async *scan(family: Family, range: KeyRange, options?: ScanOptions): AsyncGenerator<readonly Pair[]> {
+    using snapshot = this.snapshot();
+    yield* snapshot.scan(family, range, options);
+  }
+
+  async heads(family: Family, ranges: readonly KeyRange[], limit: number): Promise<(readonly Pair[])[]> {
+    using snapshot = this.snapshot();
+    return await snapshot.heads(family, ranges, limit);
+  }
+
+  write(batch: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
+    if (this.#hasFailed) return this.#queue;
+    const writes = [...batch];
+    if (!writes.every((write) => write.kind !== "deleteRange")) return this.#writeThrough(writes, options);
+    for (const write of writes) this.#open[write.family].add(write.key, write.kind === "put" ? write.value : null);
+    if (options.sync === true) return this.sync();
+    if (sizeOf(this.#open) < this.#limits.layerBytes) return Promise.resolve();
+    const earlier = this.#queue;
+    this.#seal();
+    return earlier;
+  }
+
+  sync(): Promise<void> {
+    this.#seal();
+    return this.#enqueue(() => this.#engine.sync());
+  }
+
+  clear(family: Family, range: KeyRange): Promise<void> {
+    this.#seal();
+    return this.#enqueue(async () => {
+      await this.#engine.clear(family, range);
+      this.#publish(family === "lock" ? locksOutside(this.#stored.locks, range) : this.#stored.locks);
+    });
+  }
+
+  /** Makes what was written to a range of data visible to threads that read the underlying engine. It need not be durable. */
+  async flushRange(range: KeyRange): Promise<void> {
+    const touches = (layer: Layer) => families.some((family) => family !== "local" && layer[family].next(range, false) !== none);
+    if (!this.#layers.some(touches)) return;
+    if (touches(this.#open)) this.#seal();
+    await this.#queue;
+  }
+
+  approximateSize(family: Family, range: KeyRange): Promise<number> {
+    return this.#engine.approximateSize(family, range);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#seal();
+    await this.#queue.catch(() => {}); // what could not be stored is replayed from the log
+    this.#stored.release();
+    await this.#engine[Symbol.asyncDispose]();
+  }
+
+  /** A layer cannot hold a range deletion. */
+  #writeThrough(writes: readonly EngineWrite[], options: { readonly sync?: boolean }): Promise<void> {
+    this.#seal();
+    return this.#enqueue(async () => {
+      await this.#engine.write(writes, options);
+      const changesLocks = writes.some(({ family }) => family === "lock");
+      this.#publish(changesLocks ? await readLocks(this.#engine, this.#limits.lockBytesMax) : this.#stored.locks);
+    });
+  }
+
+  #seal(): void {
+    const layer = this.#open;
+    if (sizeOf(layer) === 0) return;
+    this.#open = emptyLayer();
+    this.#layers = [this.#open, ...this.#layers];
+    void this.#enqueue(() => this.#flush(layer));
+  }
+
+  async #flush(layer: Layer): Promise<void> {
+    const { lockBytesMax } = this.#limits;
+    await this.#engine.write(this.#writesOf(layer));
+    let locks = locksAfter(this.#stored.locks, layer.lock, lockBytesMax);
+    if (locks === null && ++this.#flushCount % recountFlushes === 0) locks = await readLocks(this.#engine, lockBytesMax);
+    this.#layers = this.#layers.slice(0, -1);
+    this.#publish(locks);
+  }
+
+  *#writesOf(layer: Layer): Generator<EngineWrite> {
+    for (const family of families) {
+      const log = layer[family];
+      const stored = family === "lock" ? this.#stored.locks : null;
+      for (let change = 1; change <= log.count; change++) {
+        if (!log.isLastOfKey(change)) continue;
+        const key = log.key(change);
+        const value = log.value(change);
+        if (value !== null) yield { kind: "put", family, key, value };
+        else if (stored?.find(key) !== none) yield { kind: "delete", family, key };
+      }
+    }
+  }
+
+  #publish(locks: StoredLocks): void {
+    this.#stored.release();
+    this.#stored = new Stored(this.#engine.snapshot(), locks);
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    this.#queue = this.#queue.then(work);
+    this.#queue.catch(() => (this.#hasFailed = true));
+    return this.#queue;
+  }
+}

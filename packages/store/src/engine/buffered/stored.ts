@@ -1,0 +1,64 @@
+/** The state of the underlying engine between two flushes, shared by all snapshots of that time. */
+import { isInRange } from "@skein/base";
+import type { EngineReader, EngineSnapshot, KeyRange } from "../engine.ts";
+import { type ChangeLog, none } from "./change-log.ts";
+import { OrderedChanges } from "./ordered-changes.ts";
+
+/**
+ * A copy of all stored locks; null while there are too many. Few locks live long enough to be stored, so the copy spares every read a
+ * lookup, and most commits a deletion.
+ */
+export type StoredLocks = OrderedChanges | null;
+
+export class Stored {
+  readonly reader: EngineSnapshot;
+  readonly locks: StoredLocks;
+  #holders = 1;
+
+  constructor(reader: EngineSnapshot, locks: StoredLocks) {
+    this.reader = reader;
+    this.locks = locks;
+  }
+
+  hold(): this {
+    this.#holders++;
+    return this;
+  }
+
+  release(): void {
+    if (--this.#holders === 0) this.reader[Symbol.dispose]();
+  }
+}
+
+export async function readLocks(reader: EngineReader, bytesMax: number): Promise<StoredLocks> {
+  const locks = new OrderedChanges();
+  for await (const block of reader.scan("lock", { start: new Uint8Array(), end: new Uint8Array() })) {
+    for (const { key, value } of block) locks.add(key, value);
+    if (locks.sizeBytes > bytesMax) return null;
+  }
+  return locks;
+}
+
+export function locksAfter(before: StoredLocks, changes: ChangeLog, bytesMax: number): StoredLocks {
+  if (before === null || changes.count === 0) return before;
+  const locks = new OrderedChanges();
+  copyPuts(before, locks, (key) => changes.find(key) === none);
+  copyPuts(changes, locks, () => true);
+  return locks.sizeBytes > bytesMax ? null : locks;
+}
+
+export function locksOutside(before: StoredLocks, range: KeyRange): StoredLocks {
+  if (before === null || before.next(range, false) === none) return before;
+  const locks = new OrderedChanges();
+  copyPuts(before, locks, (key) => !isInRange(key, range.start, range.end));
+  return locks;
+}
+
+function copyPuts(from: ChangeLog, to: ChangeLog, keeps: (key: Uint8Array) => boolean): void {
+  for (let change = 1; change <= from.count; change++) {
+    const value = from.isLastOfKey(change) ? from.value(change) : null;
+    if (value === null) continue;
+    const key = from.key(change);
+    if (keeps(key)) to.add(key, value);
+  }
+}
