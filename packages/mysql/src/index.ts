@@ -148,3 +148,7 @@ export {
 export { type MariadbGtid, MariadbGtidSet, parseMariadbGtidSet } from "./gtid/mariadb-gtid-set.ts";
 export { MysqlGtidSet, parseMysqlGtidSet } from "./gtid/mysql-gtid-set.ts";
 export type * as Ast from "./query/core/ast.ts";
+export { SqlParseError } from "./query/core/errors.ts";
+export { parseSql, parseSqlExpression, parseSqlQuery } from "./query/core/parse-sql.ts";
+export { type StatementShape, statementShape } from "./query/core/statement-shape.ts";
+export { subexpressions } from "./query/core/subexpressions.ts";

@@ -69,6 +69,8 @@ const charsetOfId: ReadonlyMap<number, string> = new Map(
   Object.entries(idsOfCharset).flatMap(([charset, ids]) => ids.map((id): [number, string] => [id, charset])),
 );
 
+export const isCharset = (name: string): boolean => Object.hasOwn(idsOfCharset, name);
+
 /** MariaDB's NO PAD collations have the id of the padding one plus this. */
 const noPadIds = 1024;
 

@@ -41,6 +41,7 @@ class DdlSyntaxError extends Error {
   readonly line: number;
   /** Characters, from 1. */
   readonly column: number;
+  readonly why: string;
 
   constructor(text: string, offset: number, why: string) {
     let line = 1;
@@ -53,8 +54,14 @@ class DdlSyntaxError extends Error {
     this.name = "DdlSyntaxError";
     this.offset = offset;
     this.line = line;
+    this.why = why;
     this.column = offset - lineStart + 1;
   }
+}
+
+/** The place and the reason, if the error came from `parseError`. */
+export function syntaxErrorOf(error: unknown): DdlSyntaxError | undefined {
+  return error instanceof Error && error.cause instanceof DdlSyntaxError ? error.cause : undefined;
 }
 
 const excerptCharactersMax = 80;

@@ -14,6 +14,8 @@ export interface SqlDialectOptions {
   readonly sqlMode?: string;
   /** As in versioned comments: 80400, 90700, 101100. Default: newer than all known. */
   readonly version?: number;
+  /** Called for each clause that is accepted but left out of the result. A server must not drop those silently. */
+  readonly onSkip?: (clause: string) => void;
 }
 
 export type TokenKind =
@@ -51,15 +53,27 @@ export interface Lexer {
 interface SqlModes {
   readonly ansiQuotes: boolean;
   readonly noBackslashEscapes: boolean;
+  readonly realAsFloat: boolean;
+  readonly pipesAsConcat: boolean;
+  readonly highNotPrecedence: boolean;
+}
+
+/** A server asks for the same mode with every statement. */
+let latestModes = { sqlMode: "", modes: unfoldModes("") };
+
+export function sqlModes(sqlMode: string): SqlModes {
+  if (latestModes.sqlMode !== sqlMode) latestModes = { sqlMode, modes: unfoldModes(sqlMode) };
+  return latestModes.modes;
 }
 
 /** Which modes are part of the combined ones (`ANSI`, `ORACLE` …) as the servers unfold them. */
-export function sqlModes(sqlMode: string): SqlModes & { readonly realAsFloat: boolean; readonly pipesAsConcat: boolean } {
+function unfoldModes(sqlMode: string): SqlModes {
   const modes = new Set(sqlMode.toUpperCase().split(/[\s,]+/));
   const has = (...names: string[]) => names.some((name) => modes.has(name));
   return {
     ansiQuotes: has("ANSI_QUOTES", "ANSI", "ORACLE", "MSSQL", "POSTGRESQL", "DB2", "MAXDB"),
     noBackslashEscapes: has("NO_BACKSLASH_ESCAPES"),
+    highNotPrecedence: has("HIGH_NOT_PRECEDENCE"),
     realAsFloat: has("REAL_AS_FLOAT", "ANSI"),
     pipesAsConcat: has("PIPES_AS_CONCAT", "ANSI", "ORACLE", "MSSQL", "POSTGRESQL", "DB2", "MAXDB"),
   };
@@ -85,6 +99,8 @@ const isSpaceCode = (code: number) => code < 128 && classes[code] === SPACE;
 const longOperators = ["<=>", "->>", "||", "&&", "<=", ">=", "<>", "!=", ":=", "<<", ">>", "->"];
 const operatorsByStart = Map.groupBy(longOperators, (operator) => operator.charCodeAt(0));
 const latestVersion = 999_999;
+/** Pieces of a string are joined in groups: appended one by one, each escape of a large blob would cost a heap object. */
+const piecesMax = 4096;
 
 export function createLexer(text: string, options: SqlDialectOptions): Lexer {
   const modes = sqlModes(options.sqlMode ?? "");
@@ -150,6 +166,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
         skipLine();
       } else if (current === 47 && code(at + 1) === 42) {
         const third = code(at + 2);
+        if (third === 43) options.onSkip?.("optimizer hints");
         if (third === 33 && versionedFrom === -1) versionedComment(at, at + 3);
         else if (third === 77 && code(at + 3) === 33 && options.flavor === "mariadb" && versionedFrom === -1) versionedComment(at, at + 4);
         else at = skipComment(at);
@@ -171,28 +188,31 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
   function quoted(quote: number, escapes: boolean, what: string): string {
     const from = at;
     let result = "";
+    const pieces: string[] = [];
     let pieceFrom = at + 1;
     at += 1;
     for (;;) {
       const current = code(at);
       if (current === -1) throw parseError(text, from, `this ${what} has no end`);
       if (current === quote) {
-        result += text.slice(pieceFrom, at);
+        const piece = text.slice(pieceFrom, at);
         if (code(at + 1) !== quote) {
           at += 1;
-          return result;
+          return pieces.length === 0 ? result + piece : result + pieces.join("") + piece;
         }
+        pieces.push(piece);
         at += 1;
         pieceFrom = at;
         at += 1;
       } else if (current === 92 && escapes) {
         if (at + 1 >= length) throw parseError(text, from, `this ${what} has no end`);
-        result += text.slice(pieceFrom, at) + unescape(text[at + 1] as string);
+        pieces.push(text.slice(pieceFrom, at), unescape(text[at + 1] as string));
         at += 2;
         pieceFrom = at;
       } else {
         at += 1;
       }
+      if (pieces.length >= piecesMax) result += pieces.splice(0).join("");
     }
   }
 
@@ -262,7 +282,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
         if (letter === 120 || letter === 98) {
           at += 1;
           const digits = quoted(39, false, "literal");
-          const good = letter === 120 ? /^([0-9a-fA-F]{2})*$/.test(digits) : /^[01]*$/.test(digits);
+          const good = letter === 120 ? digits.length % 2 === 0 && !/[^0-9a-fA-F]/.test(digits) : !/[^01]/.test(digits);
           if (!good) throw parseError(text, start, "not a hexadecimal or bit literal");
           if (letter === 98) return token("bits", `b'${digits}'`, "", start, spaced);
           return token("bits", digits === "" ? "x''" : `0x${digits.toUpperCase()}`, "", start, spaced);

@@ -22,7 +22,7 @@ export function parseAlterTable(cursor: TokenCursor, head: Omit<AlterTable, "cha
       else alter.lock = value;
       continue;
     }
-    changes.push(...parseChange(cursor));
+    for (const change of parseChange(cursor)) changes.push(change);
   }
   alter.changes = changes;
   return alter;
@@ -258,7 +258,7 @@ function parseDrop(cursor: TokenCursor): AlterChange {
   cursor.eat("COLUMN");
   const exists = ifExists(cursor);
   const name = cursor.columnName();
-  if (!cursor.eat("RESTRICT")) cursor.eat("CASCADE");
+  cursor.skipOneOf("RESTRICT", "CASCADE");
   return { kind: "dropColumn", name, ...exists };
 }
 
@@ -362,5 +362,5 @@ function partitionNames(cursor: TokenCursor): string[] {
 
 /** Not replicated, whoever asks: whether the statement goes to the binlog is the source's matter. */
 function noWrite(cursor: TokenCursor): void {
-  if (!cursor.eat("NO_WRITE_TO_BINLOG")) cursor.eat("LOCAL");
+  cursor.skipOneOf("NO_WRITE_TO_BINLOG", "LOCAL");
 }

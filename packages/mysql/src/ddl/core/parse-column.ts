@@ -21,13 +21,10 @@ export interface ParsedType {
   readonly serial: boolean;
 }
 
-function parseType(cursor: TokenCursor): ParsedType {
+export function parseType(cursor: TokenCursor): ParsedType {
   const first = cursor.peek();
   // A type of a schema: mariadb_schema.date, as SHOW CREATE TABLE prints under other sql_modes.
-  if (cursor.at("MARIADB_SCHEMA", ".")) {
-    cursor.take();
-    cursor.take();
-  }
+  if (cursor.eat("MARIADB_SCHEMA", ".")) cursor.skipped("types of mariadb_schema");
   if (cursor.eat("SERIAL")) return { type: { name: "bigint", unsigned: true }, serial: true };
   if (cursor.eat("BOOL") || cursor.eat("BOOLEAN")) return { type: { name: "tinyint", length: 1 }, serial: false };
   const type = parseNamedType(cursor);
@@ -96,10 +93,7 @@ function parseNamedType(cursor: TokenCursor): Mutable<TypeSpec> | undefined {
       break;
     case "enum":
     case "set":
-      cursor.expect("(");
-      type.members = [member(cursor)];
-      while (cursor.eat(",")) type.members = [...type.members, member(cursor)];
-      cursor.expect(")");
+      type.members = members(cursor);
       break;
     case "decimal":
       twoLengths(cursor, type);
@@ -120,10 +114,20 @@ function parseNamedType(cursor: TokenCursor): Mutable<TypeSpec> | undefined {
   return type;
 }
 
+function members(cursor: TokenCursor): string[] {
+  cursor.expect("(");
+  const result = [member(cursor)];
+  while (cursor.eat(",")) result.push(member(cursor));
+  cursor.expect(")");
+  return result;
+}
+
 function member(cursor: TokenCursor): string {
-  if (cursor.peek().kind === "word" && cursor.peek().text.startsWith("_")) cursor.take();
+  if (cursor.peek().kind === "word" && cursor.peek().text.startsWith("_"))
+    cursor.skipped(`${cursor.take().text} before an ENUM or SET member`);
   if (cursor.peek().kind === "bits") {
     const { text } = cursor.take();
+    if (!text.startsWith("0x") || text.length % 2 === 1) cursor.skipped("ENUM or SET members that are not whole hexadecimal bytes");
     return hexCharacters(text);
   }
   return cursor.string("a member");
@@ -138,7 +142,7 @@ function oneLength(cursor: TokenCursor, type: Mutable<TypeSpec>): void {
   if (!cursor.eat("(")) return;
   type.length = cursor.integer("a length");
   // MariaDB's Oracle mode: VARCHAR2(10 CHAR)
-  if (!cursor.eat("CHAR")) cursor.eat("BYTE");
+  if (cursor.eat("CHAR") || cursor.eat("BYTE")) cursor.skipped("lengths in CHAR or BYTE units");
   cursor.expect(")");
 }
 
@@ -273,6 +277,7 @@ function attribute(cursor: TokenCursor, column: Mutable<ColumnSpec>, type: Mutab
       return true;
     case "VISIBLE":
       cursor.take();
+      if (column.invisible) cursor.skipped("VISIBLE after INVISIBLE");
       return true;
     case "INVISIBLE":
       cursor.take();
@@ -282,7 +287,10 @@ function attribute(cursor: TokenCursor, column: Mutable<ColumnSpec>, type: Mutab
     case "CHECK": {
       let name: string | undefined;
       if (cursor.eat("CONSTRAINT") && !cursor.at("CHECK")) name = cursor.name("a constraint name");
-      if (name !== undefined && cursor.at("REFERENCES")) return true;
+      if (name !== undefined && cursor.at("REFERENCES")) {
+        cursor.skipped("a named REFERENCES clause on a column");
+        return true;
+      }
       cursor.expect("CHECK");
       lists.checks.push(parseCheckBody(cursor, name));
       return true;
@@ -364,9 +372,9 @@ export function parseCheckBody(cursor: TokenCursor, name: string | undefined): C
 export function parseReferences(cursor: TokenCursor): ReferencesSpec {
   cursor.expect("REFERENCES");
   const table = cursor.tableName();
-  const columns: string[] = [];
+  let columns: string[] = [];
   if (cursor.eat("(")) {
-    columns.push(...cursor.names("a column name"));
+    columns = cursor.names("a column name");
     cursor.expect(")");
   }
   const references: Mutable<ReferencesSpec> = { table, columns };
@@ -416,6 +424,7 @@ export function parseDefault(cursor: TokenCursor): string {
     case "TIMESTAMP":
       if (cursor.peek(1).kind === "string") {
         cursor.take();
+        cursor.skipped("the type keyword of a default value");
         return tokenSql(cursor.take());
       }
       break;

@@ -109,6 +109,7 @@ function parseConstraint(cursor: TokenCursor): TableElement {
   let name: string | undefined;
   const usingWord = cursor.at("USING") || (cursor.at("TYPE") && ["BTREE", "HASH", "RTREE"].includes(cursor.peek(1).keyword));
   if (!cursor.at("(") && !usingWord) name = cursor.name("an index name");
+  if (kind === "primary" && (name ?? constraintName) !== undefined) cursor.skipped("the name of a primary key");
   const index = parseIndexBody(cursor, kind, kind === "primary" ? undefined : (name ?? constraintName));
   return { kind: "index", index, ...(constraintName === undefined ? {} : { constraintName }), ...exists };
 }
@@ -287,6 +288,7 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
   if (!bodyIsQuery && cursor.eat("(")) {
     do {
       const element = parseElement(cursor);
+      if ("ifNotExists" in element) cursor.skipped("IF NOT EXISTS on a key of a new table");
       if (element.kind === "column") columns.push(element.column);
       else if (element.kind === "index") indexes.push(element.index);
       else if (element.kind === "foreignKey") foreignKeys.push(element.foreignKey);
@@ -301,7 +303,7 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
     if (cursor.eat(",")) continue;
     if (cursor.eat("WITH", "SYSTEM", "VERSIONING")) create.systemVersioning = true;
     // MySQL's binlog has it behind the structure of CREATE TABLE … AS SELECT; rows follow as row events.
-    else if (cursor.eat("START", "TRANSACTION")) continue;
+    else if (cursor.eat("START", "TRANSACTION")) cursor.skipped("CREATE TABLE with START TRANSACTION");
     else if (cursor.eat("PARTITION", "BY")) create.partitioning = cursor.textUntil("AS", "SELECT", "IGNORE", "REPLACE", "WITH");
     else {
       const option = parseTableOption(cursor);

@@ -34,7 +34,8 @@ export function parseStatement(text: string, options: ParseOptions): DdlStatemen
   return statement;
 }
 
-function parseOne(cursor: TokenCursor): DdlStatement {
+/** The statement at the cursor. */
+export function parseOne(cursor: TokenCursor): DdlStatement {
   const token = cursor.peek();
   switch (token.kind === "word" ? token.keyword : "") {
     case "CREATE":
@@ -51,7 +52,7 @@ function parseOne(cursor: TokenCursor): DdlStatement {
       cursor.take();
       cursor.eat("TABLE");
       const table = cursor.tableName();
-      waitOption(cursor);
+      skipWaitOption(cursor);
       return { kind: "truncateTable", table };
     }
     case "(":
@@ -230,7 +231,7 @@ function parseCreate(cursor: TokenCursor): DdlStatement {
 }
 
 function parseCreateIndex(cursor: TokenCursor, orReplace: { orReplace?: true }): DdlStatement {
-  if (!cursor.eat("ONLINE")) cursor.eat("OFFLINE");
+  cursor.skipOneOf("ONLINE", "OFFLINE");
   const special = cursor.eatOneOf("UNIQUE", "FULLTEXT", "SPATIAL", "VECTOR");
   cursor.expect("INDEX");
   const exists = ifNotExists(cursor);
@@ -239,7 +240,7 @@ function parseCreateIndex(cursor: TokenCursor, orReplace: { orReplace?: true }):
   if (cursor.eat("USING") || cursor.eat("TYPE")) using = cursor.name("BTREE, HASH or RTREE").toLowerCase() as "btree";
   cursor.expect("ON");
   const table = cursor.tableName();
-  waitOption(cursor);
+  skipWaitOption(cursor);
   const kind = special === undefined ? "index" : (special.toLowerCase() as "unique");
   const parsed = parseIndexBody(cursor, kind, name);
   const index = using !== undefined && parsed.using === undefined ? { ...parsed, using } : parsed;
@@ -270,6 +271,10 @@ function waitOption(cursor: TokenCursor): { wait?: number | "nowait" } {
   return {};
 }
 
+function skipWaitOption(cursor: TokenCursor): void {
+  if (waitOption(cursor).wait !== undefined) cursor.skipped("WAIT and NOWAIT in DDL");
+}
+
 function parseAlter(cursor: TokenCursor): DdlStatement {
   let at = 1;
   while (["ONLINE", "OFFLINE", "IGNORE"].includes(cursor.peek(at).keyword)) at += 1;
@@ -277,7 +282,7 @@ function parseAlter(cursor: TokenCursor): DdlStatement {
   if (object === "TABLE") {
     cursor.take();
     const online = cursor.eat("ONLINE");
-    if (!online) cursor.eat("OFFLINE");
+    if (!online) cursor.skipOneOf("OFFLINE");
     const ignore = cursor.eat("IGNORE");
     cursor.expect("TABLE");
     const exists = ifExists(cursor);
@@ -297,7 +302,10 @@ function parseAlter(cursor: TokenCursor): DdlStatement {
     cursor.take();
     const unnamed = isSchemaOption(cursor.peek().keyword, cursor.peek(1).keyword);
     const name = unnamed ? {} : { name: cursor.name("a schema name") };
-    if (cursor.eat("UPGRADE", "DATA", "DIRECTORY", "NAME")) return { kind: "alterDatabase", ...name, options: {} };
+    if (cursor.eat("UPGRADE", "DATA", "DIRECTORY", "NAME")) {
+      cursor.skipped("UPGRADE DATA DIRECTORY NAME");
+      return { kind: "alterDatabase", ...name, options: {} };
+    }
     return { kind: "alterDatabase", ...name, options: parseDatabaseOptions(cursor) };
   }
   return otherObject(cursor);
@@ -338,8 +346,8 @@ function parseDrop(cursor: TokenCursor): DdlStatement {
       const exists = ifExists(cursor);
       const tables: TableName[] = [cursor.tableName()];
       while (cursor.eat(",")) tables.push(cursor.tableName());
-      waitOption(cursor);
-      if (!cursor.eat("RESTRICT")) cursor.eat("CASCADE");
+      skipWaitOption(cursor);
+      cursor.skipOneOf("RESTRICT", "CASCADE");
       return { kind: "dropTables", tables, ...exists };
     }
     case "DATABASE":
@@ -353,13 +361,13 @@ function parseDrop(cursor: TokenCursor): DdlStatement {
     case "ONLINE":
     case "OFFLINE": {
       cursor.take();
-      if (!cursor.eat("ONLINE")) cursor.eat("OFFLINE");
+      cursor.skipOneOf("ONLINE", "OFFLINE");
       cursor.expect("INDEX");
       const exists = ifExists(cursor);
       const name = cursor.name("an index name");
       cursor.expect("ON");
       const table = cursor.tableName();
-      waitOption(cursor);
+      skipWaitOption(cursor);
       return {
         kind: "dropIndex",
         table,
@@ -380,7 +388,7 @@ function parseRenameTables(cursor: TokenCursor): DdlStatement {
   const pairs: { from: TableName; to: TableName }[] = [];
   do {
     const from = cursor.tableName();
-    waitOption(cursor);
+    skipWaitOption(cursor);
     cursor.expect("TO");
     pairs.push({ from, to: cursor.tableName() });
   } while (cursor.eat(","));

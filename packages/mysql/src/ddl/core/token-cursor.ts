@@ -50,6 +50,18 @@ export class TokenCursor {
     return keywords.find((keyword) => this.eat(keyword));
   }
 
+  /** Reports a clause that was read and is not part of the result. */
+  skipped(clause: string): void {
+    this.options.onSkip?.(clause);
+  }
+
+  /** Takes one of these keywords, if it is there, and reports it as skipped. */
+  skipOneOf(...keywords: readonly string[]): boolean {
+    const keyword = this.eatOneOf(...keywords);
+    if (keyword !== undefined) this.skipped(keyword);
+    return keyword !== undefined;
+  }
+
   expect(...keywords: readonly string[]): void {
     for (const keyword of keywords) if (!this.eat(keyword)) this.fail(`expected ${keyword}`);
   }
@@ -83,6 +95,7 @@ export class TokenCursor {
   /** A column as `column`, `table.column` or `schema.table.column`; only the last part counts. */
   columnName(): string {
     let name = this.name("a column name");
+    if (this.at(".")) this.skipped("qualified column names in DDL");
     while (this.eat(".")) name = this.name("a column name");
     return name;
   }
