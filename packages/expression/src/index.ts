@@ -21,6 +21,19 @@ export {
   tableIdOfKey,
 } from "./codec/keys.ts";
 export { encodeIndexValue, encodeRow, handleColumnId, handleOfEntry, type RowDecoder, rowDecoder, type StoredColumn } from "./codec/row.ts";
+export { fromCharset, toCharset } from "./collations/charset.ts";
+export { type Collation, collationNamed, collationOfCharset, collations } from "./collations/collation.ts";
+export {
+  type Accumulator,
+  type Aggregate,
+  type AggregateState,
+  aggregate,
+  compileAggregate,
+  isAggregateName,
+} from "./functions/aggregates.ts";
+export { call, canPushDown, isDeterministic, isVolatile } from "./functions/call.ts";
+export { cast, collate, explicitCast } from "./functions/casts.ts";
+export { compile, compilePredicate, withFullPrecision } from "./functions/compile.ts";
 export {
   type CallExpression,
   type ColumnExpression,
@@ -33,9 +46,19 @@ export {
   parameter,
   someNode,
 } from "./functions/expression.ts";
+export { bitsLiteral, numberLiteral, stringLiteral, temporalLiteral } from "./functions/literals.ts";
+export { printExpression } from "./functions/print-expression.ts";
 export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";
 export { defineSqlError, notSupported, SqlError, type SqlErrorDefinition } from "./sql-error.ts";
+export { assigner, characterPrefix, zeroValue } from "./values/assign.ts";
+export { columnTypeOf, sqlTypeOf, typeKey } from "./values/column-type.ts";
+export { commonType, comparisonType } from "./values/common-type.ts";
+export { converter } from "./values/convert.ts";
 export { complain, defaultEvalSettings, type EvalContext, type EvalSettings, type SessionFunctions } from "./values/eval-context.ts";
+export { toInteger } from "./values/exact.ts";
+export { formatter } from "./values/format.ts";
+export { type KeyBound, keyBound } from "./values/key-bound.ts";
+export { comparator, sortKey, sortKeyPrefix } from "./values/order.ts";
 export {
   bigintType,
   booleanType,
@@ -58,4 +81,5 @@ export {
   timeType,
   unsignedType,
 } from "./values/sql-type.ts";
+export { checkTimeZone } from "./values/time-zone.ts";
 export { decodeUtf8, encodeUtf8, type Integer, type PresentValue, type Row, type Value } from "./values/value.ts";

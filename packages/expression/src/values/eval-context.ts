@@ -15,6 +15,7 @@ export interface EvalSettings {
   readonly errorForDivisionByZero: boolean;
 }
 
+/** Results that do not depend on the row are cached by context: other parameters or settings need a new object. */
 export interface EvalContext extends EvalSettings {
   readonly parameters: readonly Value[];
   warn(warning: SqlError, level?: "Warning" | "Note"): void;

@@ -15,7 +15,7 @@ export interface SqlType {
   readonly unsigned: boolean;
   /** `binary` for everything except text. */
   readonly collation: string;
-  /** How readily the collation gives way to another. Absent for columns. */
+  /** How readily the collation gives way to another. The default is that of a column. */
   readonly coercibility?: number;
   readonly members?: readonly ByteString[];
   /** ZEROFILL: the printed width. */
@@ -60,10 +60,10 @@ export function decimalType(digits: number, scale: number): SqlType {
 }
 
 /** VARCHAR, or VARBINARY if the collation is binary; LONGTEXT or LONGBLOB if it is too long for these. */
-export function stringType(length = 255, collation: string = defaultCollationName): SqlType {
-  const isBinary = collation === "binary";
-  if (length > 16_383) return { ...plain("string", isBinary ? "longblob" : "longtext", longTextLength), collation };
-  return { ...plain("string", isBinary ? "varbinary" : "varchar", length), collation };
+export function stringType(length = 255, collation: string = defaultCollationName, strength: number = coercibility.column): SqlType {
+  const isLong = length > 16_383;
+  const name = collation === "binary" ? (isLong ? "longblob" : "varbinary") : isLong ? "longtext" : "varchar";
+  return { kind: "string", name, length: isLong ? longTextLength : length, scale: 0, unsigned: false, collation, coercibility: strength };
 }
 
 export const isExact = ({ kind }: SqlType): boolean => kind === "integer" || kind === "decimal";

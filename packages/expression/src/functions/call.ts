@@ -1,0 +1,82 @@
+import { valueErrors } from "../errors.ts";
+import { arithmeticFunctions } from "./arithmetic.ts";
+import { comparisonFunctions } from "./comparison.ts";
+import { type Expression, someNode } from "./expression.ts";
+import { logicFunctions } from "./logic.ts";
+import type { SqlFunction } from "./sql-function.ts";
+
+const functions: ReadonlyMap<string, SqlFunction> = new Map(
+  [arithmeticFunctions, comparisonFunctions, logicFunctions].flatMap((table) => Object.entries(table)),
+);
+
+const synonyms: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    "!=": "<>",
+    mod: "%",
+    ceiling: "ceil",
+    power: "pow",
+    atan2: "atan",
+    lcase: "lower",
+    ucase: "upper",
+    substr: "substring",
+    mid: "substring",
+    octet_length: "length",
+    character_length: "char_length",
+    position: "locate",
+    regexp: "regexp_like",
+    rlike: "regexp_like",
+    sha: "sha1",
+    day: "dayofmonth",
+    adddate: "date_add",
+    subdate: "date_sub",
+    current_timestamp: "now",
+    localtime: "now",
+    localtimestamp: "now",
+    sysdate: "now",
+    current_date: "curdate",
+    current_time: "curtime",
+    schema: "database",
+    session_user: "user",
+    system_user: "user",
+    json_merge: "json_merge_preserve",
+  }),
+);
+
+export const functionNames: readonly string[] = [...functions.keys(), ...synonyms.keys()];
+
+/**
+ * Builds a call of a function or an operator and infers its type. Arguments are converted when it is compiled, so a
+ * planner sees them as they were written. Keywords, such as the unit of an interval, are passed as string constants.
+ */
+export function call(writtenName: string, args: readonly Expression[]): Expression {
+  const lowerName = writtenName.toLowerCase();
+  const name = synonyms.get(lowerName) ?? lowerName;
+  const { arity, type } = functionNamed(name);
+  if (args.length < arity[0] || args.length > arity[1]) throw valueErrors.argumentCount(writtenName);
+  return { kind: "call", name, args, type: typeof type === "function" ? type(args, name) : type };
+}
+
+export function functionNamed(name: string): SqlFunction {
+  const found = functions.get(name);
+  if (found === undefined) throw valueErrors.unknownFunction(name);
+  return found;
+}
+
+export function variationOf(node: Expression): SqlFunction["varies"] {
+  if (node.kind !== "call") return undefined;
+  // An argument makes these two a different function: one sets the id, the other converts a given time.
+  if (node.name === "last_insert_id" && node.args.length > 0) return "call";
+  if (node.name === "unix_timestamp" && node.args.length > 0) return undefined;
+  return functions.get(node.name)?.varies;
+}
+
+/** Whether a store can evaluate it, without the session. */
+export function canPushDown(expression: Expression): boolean {
+  return !someNode(expression, (node) => variationOf(node) === "session" || variationOf(node) === "call");
+}
+
+/** Whether it may be used in a generated column or a CHECK constraint. */
+export const isDeterministic = (expression: Expression): boolean => !someNode(expression, (node) => variationOf(node) !== undefined);
+
+/** Whether two evaluations in one statement may differ. */
+export const isVolatile = (expression: Expression): boolean => someNode(expression, (node) => variationOf(node) === "call");

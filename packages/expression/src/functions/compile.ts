@@ -1,0 +1,58 @@
+import { functionNamed, variationOf } from "./call.ts";
+import { casts } from "./casts.ts";
+import type { CallExpression, Evaluator, Expression } from "./expression.ts";
+import { isTrue } from "./logic.ts";
+import { asTruth, converted } from "./readers.ts";
+import { argument, type Operand, oncePerContext } from "./sql-function.ts";
+
+/** The result can be shared by statements and sessions. */
+export const compile = (expression: Expression): Evaluator => compileOperand(expression).evaluate;
+
+/** For WHERE and the like: NULL counts as false. */
+export function compilePredicate(expression: Expression): Evaluator<boolean> {
+  const truth = asTruth(compileOperand(expression));
+  return (row, context) => isTrue(truth(row, context));
+}
+
+/** Exposes the hidden digits of quotients, for storing in a numeric column: `1 / 3` shows as 0.3333 but is 0.333333333. */
+export function withFullPrecision(expression: Expression): Expression {
+  if (expression.kind !== "call" || expression.type.kind !== "decimal") return expression;
+  const type = compileOperand(expression).unrounded?.type;
+  return type === undefined ? expression : { kind: "call", name: "unrounded", args: [expression], type };
+}
+
+export function compileOperand(expression: Expression): Operand {
+  const { type } = expression;
+  switch (expression.kind) {
+    case "column": {
+      const { index } = expression;
+      return { type, isFixed: false, evaluate: (row) => row[index] ?? null };
+    }
+    case "constant": {
+      const { value } = expression;
+      return { type, isFixed: true, evaluate: () => value };
+    }
+    case "parameter": {
+      const { slot } = expression;
+      return { type, isFixed: true, evaluate: (_row, context) => context.parameters[slot] ?? null };
+    }
+    case "call":
+      return compileCall(expression);
+  }
+}
+
+function compileCall(expression: CallExpression): Operand {
+  const { name, type } = expression;
+  const operands = expression.args.map(compileOperand);
+  const varies = variationOf(expression);
+  const isFixed = varies !== "call" && varies !== "session" && operands.every((operand) => operand.isFixed);
+  const args = operands.map((operand, at) =>
+    !isFixed && operand.isFixed && expression.args[at]?.kind === "call"
+      ? { ...operand, evaluate: oncePerContext(operand.evaluate) }
+      : operand,
+  );
+  const compiled = casts.get(name)?.(argument(args, 0), type) ?? functionNamed(name).compile(args, type);
+  if (typeof compiled === "function") return { type, isFixed, evaluate: compiled };
+  const unrounded = { ...compiled, isFixed };
+  return { type, isFixed, evaluate: converted(unrounded, type), unrounded };
+}

@@ -1,0 +1,98 @@
+import type { ByteString } from "@skein/mysql";
+import { compareNatively } from "../collations/text-order.ts";
+import { valueErrors } from "../errors.ts";
+import { formatDouble } from "./number-text.ts";
+import { decodeUtf8, encodeUtf8 } from "./value.ts";
+
+/** Keeps its text, so that 64-bit integers and decimals lose no digits. */
+export class JsonNumber {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  get isInteger(): boolean {
+    return !/[.eE]/.test(this.text);
+  }
+}
+
+/** Strings and keys are ordinary text. */
+export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
+export type JsonObject = Map<string, Json>;
+
+export const jsonDepthMax = 100;
+
+export function jsonDouble(value: number): JsonNumber {
+  const text = formatDouble(value);
+  return new JsonNumber(/[.e]/.test(text) ? text : `${text}.0`);
+}
+
+/** Reads a value of the JSON type. */
+export const readJson = (value: ByteString): Json => parse(decodeUtf8(value), (text) => new JsonNumber(text));
+
+/** Reads a user's text, or returns what is wrong with it. */
+export function parseJson(bytes: ByteString): Json | SyntaxError {
+  const text = decodeUtf8(bytes);
+  if (encodeUtf8(text) !== bytes) return new SyntaxError("it is not valid UTF-8");
+  checkDepth(text);
+  try {
+    return parse(text, normalNumber);
+  } catch (error) {
+    if (error instanceof SyntaxError) return error;
+    throw error;
+  }
+}
+
+/** The value of the JSON type for a document. */
+export const writeJson = (json: Json): ByteString => encodeUtf8(print(json, 1));
+
+/** MySQL lists shorter keys first. */
+export function sortedEntries(object: JsonObject): [string, Json][] {
+  return [...object].sort(([a], [b]) => Buffer.byteLength(a) - Buffer.byteLength(b) || compareNatively(encodeUtf8(a), encodeUtf8(b)));
+}
+
+export function unquoteJson(value: ByteString): ByteString {
+  return value.startsWith('"') ? encodeUtf8(readJson(value) as string) : value;
+}
+
+function parse(text: string, readNumber: (source: string) => JsonNumber): Json {
+  return JSON.parse(text, (key, value: unknown, context?: { source?: string }) => {
+    if (!key.isWellFormed() || (typeof value === "string" && !value.isWellFormed()))
+      throw new SyntaxError("a surrogate pair is incomplete");
+    if (typeof value === "number") return readNumber(context?.source ?? `${value}`);
+    return typeof value !== "object" || value === null || Array.isArray(value) ? value : new Map(Object.entries(value));
+  });
+}
+
+function normalNumber(source: string): JsonNumber {
+  if (/^-?\d{1,20}$/.test(source)) {
+    const integer = BigInt(source);
+    if (integer >= -(2n ** 63n) && integer < 2n ** 64n) return new JsonNumber(`${integer}`);
+  }
+  if (!Number.isFinite(Number(source))) throw new SyntaxError("a number is too large for a double");
+  return jsonDouble(Number(source));
+}
+
+/** Runs before parsing, which would otherwise exhaust the stack or the memory. */
+function checkDepth(text: string): void {
+  let depth = 0;
+  let isInString = false;
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === "\\") at++;
+    else if (character === '"') isInString = !isInString;
+    else if (isInString) continue;
+    else if (character === "]" || character === "}") depth--;
+    else if ((character === "[" || character === "{") && ++depth > jsonDepthMax) throw valueErrors.jsonTooDeep(jsonDepthMax);
+  }
+}
+
+function print(json: Json, depth: number): string {
+  if (json instanceof JsonNumber) return json.text;
+  if (json === null || typeof json !== "object") return JSON.stringify(json);
+  if (depth > jsonDepthMax) throw valueErrors.jsonTooDeep(jsonDepthMax);
+  if (Array.isArray(json)) return `[${json.map((item) => print(item, depth + 1)).join(", ")}]`;
+  const members = sortedEntries(json).map(([key, item]) => `${JSON.stringify(key)}: ${print(item, depth + 1)}`);
+  return `{${members.join(", ")}}`;
+}
