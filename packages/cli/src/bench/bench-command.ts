@@ -68,7 +68,9 @@ async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Be
     if (options.scale !== 1) io.out(`scale ${options.scale}: these figures are not comparable with the published ones`);
     const summaries: CaseSummary[] = [];
     const allRuns: Record<string, readonly ContenderRuns[]> = {};
-    for (const planned of prepared.cases.filter(({ name }) => name.includes(options.caseText))) {
+    const cases = prepared.cases.filter(({ name }) => name.includes(options.caseText));
+    if (cases.length === 0) io.out(`no case matches --case; the cases are: ${prepared.cases.map(({ name }) => name).join("; ")}`);
+    for (const planned of cases) {
       const benchCase = {
         ...planned,
         metrics: [...planned.metrics, ...(planned.contenders.some(({ runsHere }) => runsHere === true) ? [longestTurn] : [])],

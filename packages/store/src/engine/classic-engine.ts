@@ -2,9 +2,21 @@
  * The engine on classic-level (LevelDB): one database, a family is the first byte of its keys, so that a batch over several
  * families is atomic and shares one write.
  */
-import type { Clock, Disk } from "@skein/base";
+import { type Clock, compareBytes, type Disk, isInRange } from "@skein/base";
 import { ClassicLevel, type Iterator, type Snapshot } from "classic-level";
-import type { Engine, EngineReader, EngineSnapshot, EngineWrite, Family, KeyRange, Pair, ReadTally, ScanOptions } from "./engine.ts";
+import type {
+  Batch,
+  Engine,
+  EngineReader,
+  EngineSnapshot,
+  EngineWrite,
+  Family,
+  KeyRange,
+  KeyWrite,
+  Pair,
+  ReadTally,
+  ScanOptions,
+} from "./engine.ts";
 import { WriteAheadFiles } from "./write-ahead.ts";
 
 const prefixes: Readonly<Record<Family, number>> = { default: 0x64, local: 0x6c, lock: 0x6b, write: 0x77 };
@@ -12,6 +24,7 @@ const prefixes: Readonly<Record<Family, number>> = { default: 0x64, local: 0x6c,
 const empty = Buffer.alloc(0);
 
 const scanPairsMax = 256;
+const idleIteratorsMax = 64;
 const clearKeysMax = 4096;
 /** A large batch is built over several turns of the event loop. */
 const turnWritesMax = 512;
@@ -23,6 +36,11 @@ const lookPairs = 16;
 const passedMax = 8;
 
 type Level = ClassicLevel<Buffer, Buffer>;
+
+interface Bounds {
+  readonly gte: Buffer;
+  readonly lt: Buffer;
+}
 
 export interface ClassicEngineOptions {
   /** Where `path` is: syncs of LevelDB's files are done beside it. */
@@ -78,7 +96,7 @@ function keyOf(family: Family, key: Uint8Array): Buffer {
   return out;
 }
 
-function boundsOf(family: Family, { start, end }: KeyRange): { gte: Buffer; lt: Buffer } {
+function boundsOf(family: Family, { start, end }: KeyRange): Bounds {
   return { gte: keyOf(family, start), lt: end.length === 0 ? Buffer.from([prefixes[family] + 1]) : keyOf(family, end) };
 }
 
@@ -181,12 +199,38 @@ class ClassicReader implements EngineReader {
 
 class ClassicSnapshot extends ClassicReader implements EngineSnapshot {
   readonly #held: Snapshot;
+  /** Null once it is disposed of. */
+  #idle: Iterator<Level, Buffer, Buffer>[] | null = [];
 
   constructor(level: Level, snapshot: Snapshot) {
     super(level, snapshot);
     this.#held = snapshot;
   }
+
+  override scan(family: Family, range: KeyRange, options: ScanOptions = {}): AsyncGenerator<readonly Pair[], void, void> {
+    const { limit, reverse, keysOnly, tally } = options;
+    const isLookup = family === "write" && (limit === 1 || limit === 2) && reverse !== true && keysOnly !== true;
+    return isLookup ? this.#lookUp(boundsOf(family, range), limit, tally) : super.scan(family, range, options);
+  }
+
+  /** Finding a key's newest version is the most frequent read. Reusing an iterator halves its cost. */
+  async *#lookUp({ gte, lt }: Bounds, limit: number, tally: ReadTally | undefined): AsyncGenerator<readonly Pair[], void, void> {
+    const iterator = this.#idle?.pop() ?? this.level.iterator({ snapshot: this.#held, highWaterMarkBytes: 2 ** 30 });
+    iterator.seek(gte);
+    const following = await iterator.nextv(limit).catch(async (error: unknown) => {
+      await iterator.close();
+      throw error;
+    });
+    if (this.#idle !== null && this.#idle.length < idleIteratorsMax) this.#idle.push(iterator);
+    else await iterator.close();
+    const entries = following.filter(([key]) => compareBytes(key, lt) < 0);
+    if (tally !== undefined) addTo(tally, entries);
+    if (entries.length > 0) yield entries.map(([key, value]) => ({ key: key.subarray(1), value }));
+  }
+
   [Symbol.dispose](): void {
+    for (const iterator of this.#idle ?? []) void iterator.close();
+    this.#idle = null;
     void this.#held.close();
   }
 }
@@ -204,9 +248,9 @@ class ClassicEngine extends ClassicReader implements Engine {
     this.#files = files;
   }
 
-  write(writes: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
+  write(writes: Batch, options: { readonly sync?: boolean } = {}): Promise<void> {
     return this.#inOrder(async () => {
-      await this.#write(writes);
+      await this.#write("length" in writes ? await this.#byKey(writes) : writes);
       if (options.sync === true) await this.#files.sync();
     });
   }
@@ -252,33 +296,37 @@ class ClassicEngine extends ClassicReader implements Engine {
     }
   }
 
-  async #write(writes: Iterable<EngineWrite>): Promise<void> {
+  async #write(writes: Iterable<KeyWrite>): Promise<void> {
     const files = this.#files;
     const { usedBytes, mayTurn } = files;
     if (mayTurn) await files.sync();
     await using batch = this.level.batch();
-    const putKeys: Buffer[] = [];
-    const remove = (key: Buffer) => {
-      batch.del(key);
-      files.wrote(key.length, 0);
-    };
     for (const write of writes) {
-      if (write.kind === "put") {
-        const key = keyOf(write.family, write.key);
-        putKeys.push(key);
-        batch.put(key, view(write.value));
-        files.wrote(key.length, write.value.length);
-      } else if (write.kind === "delete") remove(keyOf(write.family, write.key));
-      else {
-        // LevelDB has no range deletion: every key that is there, or was put earlier in this batch, is deleted by name.
-        const { gte, lt } = boundsOf(write.family, write);
-        for (const key of putKeys) if (Buffer.compare(key, gte) >= 0 && Buffer.compare(key, lt) < 0) remove(key);
-        for (const key of await this.#keysIn(gte, lt, Number.POSITIVE_INFINITY)) remove(key);
-      }
+      const key = keyOf(write.family, write.key);
+      if (write.kind === "put") batch.put(key, view(write.value));
+      else batch.del(key);
+      files.wrote(key.length, write.kind === "put" ? write.value.length : 0);
       if (batch.length % turnWritesMax === 0) await new Promise<void>((resolve) => this.#clock.afterTurn(resolve));
     }
     await batch.write();
     if (mayTurn) await files.look(usedBytes);
+  }
+
+  /** LevelDB has no range deletion: every key that is there, or was put earlier in the same batch, is deleted by name. */
+  async #byKey(writes: readonly EngineWrite[]): Promise<KeyWrite[]> {
+    const named: KeyWrite[] = [];
+    for (const write of writes) {
+      if (write.kind !== "deleteRange") {
+        named.push(write);
+        continue;
+      }
+      const { family, start, end } = write;
+      const { gte, lt } = boundsOf(family, write);
+      const earlier = named.filter((each) => each.kind === "put" && each.family === family && isInRange(each.key, start, end));
+      for (const { key } of earlier) named.push({ kind: "delete", family, key });
+      for (const key of await this.#keysIn(gte, lt, Number.POSITIVE_INFINITY)) named.push({ kind: "delete", family, key: key.subarray(1) });
+    }
+    return named;
   }
 
   async #keysIn(gte: Buffer, lt: Buffer, limit: number): Promise<Buffer[]> {

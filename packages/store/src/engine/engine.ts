@@ -16,6 +16,11 @@ export type EngineWrite =
   /** `end` is not in it. */
   | { readonly kind: "deleteRange"; readonly family: Family; readonly start: Uint8Array; readonly end: Uint8Array };
 
+export type KeyWrite = Exclude<EngineWrite, { readonly kind: "deleteRange" }>;
+
+/** A large batch can be produced while it is written. */
+export type Batch = readonly EngineWrite[] | Generator<KeyWrite>;
+
 /** Keys in the order of their bytes. */
 export interface KeyRange {
   /** In it. */
@@ -60,7 +65,7 @@ export interface EngineSnapshot extends EngineReader, Disposable {}
 
 export interface Engine extends EngineReader, AsyncDisposable {
   /** All or nothing. Not durable before `sync`, or `{ sync: true }`; a crash keeps a prefix of the writes. */
-  write(writes: Iterable<EngineWrite>, options?: { readonly sync?: boolean }): Promise<void>;
+  write(writes: Batch, options?: { readonly sync?: boolean }): Promise<void>;
   /** Everything written before is durable when it returns. */
   sync(): Promise<void>;
   snapshot(): EngineSnapshot;

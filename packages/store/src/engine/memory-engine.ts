@@ -5,7 +5,7 @@
  *   engine  ── one life on a platter; after a crash its calls neither do anything nor return
  */
 import { copyBytes, type Random } from "@skein/base";
-import type { Engine, EngineReader, EngineSnapshot, EngineWrite, Family, KeyRange, Pair, ScanOptions } from "./engine.ts";
+import type { Batch, Engine, EngineReader, EngineSnapshot, EngineWrite, Family, KeyRange, Pair, ScanOptions } from "./engine.ts";
 import { families } from "./engine.ts";
 
 const blockPairs = 64;
@@ -204,7 +204,7 @@ class MemoryEngine extends MemoryReader implements Engine {
     this.#backing = backing;
   }
 
-  async write(writes: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
+  async write(writes: Batch, options: { readonly sync?: boolean } = {}): Promise<void> {
     if (this.#backing.isDead()) return new Promise(() => {});
     this.#backing.write([...writes]);
     if (options.sync === true) this.#backing.sync();

@@ -59,10 +59,11 @@ export class ConcurrencyManager {
   /** In the same synchronous step as the decision that read `maxTs`. */
   hold(locks: readonly HeldLock[]): Disposable {
     const waiters: (() => void)[] = [];
-    for (const { key, lock } of locks) this.#locks.set(keyText(key), { key, lock, waiters });
+    const held = locks.map(({ key, lock }) => ({ name: keyText(key), key, lock, waiters }));
+    for (const each of held) this.#locks.set(each.name, each);
     return {
       [Symbol.dispose]: () => {
-        for (const { key, lock } of locks) if (this.#locks.get(keyText(key))?.lock === lock) this.#locks.delete(keyText(key));
+        for (const each of held) if (this.#locks.get(each.name) === each) this.#locks.delete(each.name);
         for (const each of waiters.splice(0)) each();
       },
     };

@@ -7,11 +7,11 @@ import { describe, expect, test } from "vitest";
 import type { EngineWrite } from "../engine/engine.ts";
 import { createMemoryRegions } from "../testing/memory-region-kv.ts";
 import { ConcurrencyManager } from "./concurrency.ts";
-import type { Version } from "./core/key-state.ts";
+import type { NotedWrite, Version } from "./core/key-state.ts";
 import { encodeKey, versionKey } from "./core/keys.ts";
 import { encodeWrite } from "./core/records.ts";
 import { LeaderDetector } from "./deadlock.ts";
-import { type LedTerm, type RecentChanges, RecentWrites } from "./recent-writes.ts";
+import { type LedTerm, RecentWrites } from "./recent-writes.ts";
 import { Aborted, type CommitMode, ModelClient, Unknown } from "./testing/model-client.ts";
 import { Transactions } from "./transactions.ts";
 
@@ -252,13 +252,10 @@ describe("every rule that lets a store skip reading versions is necessary", () =
         this.#led ??= { ...led, floorTs: 0n };
         return super.versionsOf(name, this.#led, startTs, isPresent);
       }
-      override lockOf(): undefined {
-        return undefined;
-      }
-      override done(changes: RecentChanges): void {
+      override done(changes: readonly NotedWrite[]): void {
         super.done(changes, this.#led);
       }
-      override begin(changes: RecentChanges): void {
+      override begin(changes: readonly NotedWrite[]): void {
         super.begin(changes, this.#led);
       }
     }

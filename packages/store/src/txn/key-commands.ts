@@ -38,11 +38,9 @@ export class KeyCommands {
     const keys = items.map(({ key }) => encodeKey(key));
     const names = keys.map((key) => keyText(key));
     const run = (acting: Acting) => {
-      const { led, reader } = acting;
       const load = ({ key: userKey }: { readonly key: Uint8Array }, index: number): KeyState => {
         const [key, name] = [keys[index] as Uint8Array, names[index] as string];
-        const lock = led === null ? undefined : this.#recent.lockOf(name, led);
-        return { userKey, key, name, lock: lock === undefined ? lockOf(reader, key) : lock, versions: null };
+        return { userKey, key, name, lock: lockOf(acting.reader, key), versions: null };
       };
       if (items.length === 1) return act(acting, items.map(load));
       const byName = new Map<string, KeyState>();

@@ -1,14 +1,15 @@
 /** Serialises commands that touch the same keys. A command joins all its queues at once, which rules out deadlock. */
 
-interface Waiter {
-  /** Lines in which it is not the first. */
-  missing: number;
-  readonly names: readonly string[];
-  readonly start: () => void;
+interface Holder {
+  /** Earlier holders of its keys that have not released them. */
+  awaited: number;
+  readonly successors: Holder[];
+  start: (() => void) | null;
 }
 
 export class Latches {
-  readonly #lines = new Map<string, Waiter[]>();
+  /** The last in each key's queue. */
+  readonly #last = new Map<string, Holder>();
   #waiting = 0;
 
   /** Commands that wait. */
@@ -16,35 +17,28 @@ export class Latches {
     return this.#waiting;
   }
 
-  /** Null if the keys were free; the caller now holds them and must `release`. Duplicates are allowed. */
+  /** `ready` is null if the keys were free. Once the caller holds them, it must `release`. Duplicates are allowed. */
   acquire(names: readonly string[]): { readonly ready: Promise<void> | null; readonly release: () => void } {
-    const unique = names.length === 1 ? names : [...new Set(names)];
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const waiter: Waiter = { missing: 0, names: unique, start: resolve };
-    for (const name of unique) {
-      const line = this.#lines.get(name);
-      if (line === undefined) this.#lines.set(name, [waiter]);
-      else {
-        line.push(waiter);
-        waiter.missing++;
-      }
+    const holder: Holder = { awaited: 0, successors: [], start: null };
+    for (const name of names) {
+      const earlier = this.#last.get(name);
+      this.#last.set(name, holder);
+      if (earlier === undefined || earlier === holder || earlier.successors.at(-1) === holder) continue;
+      earlier.successors.push(holder);
+      holder.awaited++;
     }
-    if (waiter.missing > 0) this.#waiting++;
-    return { ready: waiter.missing === 0 ? null : promise, release: () => this.#release(waiter) };
+    const release = () => this.#release(holder, names);
+    if (holder.awaited === 0) return { ready: null, release };
+    this.#waiting++;
+    return { ready: new Promise((resolve) => (holder.start = resolve)), release };
   }
 
-  #release(waiter: Waiter): void {
-    if (waiter.missing > 0) this.#waiting--; // gave up
-    for (const name of waiter.names) {
-      const line = this.#lines.get(name) as Waiter[];
-      const at = line.indexOf(waiter);
-      line.splice(at, 1);
-      const next = line[0];
-      if (next === undefined) this.#lines.delete(name);
-      else if (at === 0 && --next.missing === 0) {
-        this.#waiting--;
-        next.start();
-      }
+  #release(holder: Holder, names: readonly string[]): void {
+    for (const name of names) if (holder.successors.length === 0 || this.#last.get(name) === holder) this.#last.delete(name);
+    for (const next of holder.successors) {
+      if (--next.awaited > 0) continue;
+      this.#waiting--;
+      next.start?.();
     }
   }
 }

@@ -84,7 +84,7 @@ describe("a pessimistic lock that meets another", () => {
     await transactions.commit(kvrpcpb.CommitRequest.complete({ keys: [bytes("k")], start_version: 10n, commit_version: 30n }), at);
     const answer = await simulation.complete(waiting);
     expect(answer.results).toMatchObject([
-      { type: "LockResultLockedWithConflict", locked_with_conflict_ts: 30n, value: bytes("new"), existence: true },
+      { type: "LockResultLockedWithConflict", locked_with_conflict_ts: 30n, value: Buffer.from("new"), existence: true },
     ]);
     // The answer was lost: the client must not take what it read at 20 for the newest.
     expect((await force("k", 20n)).results).toEqual(answer.results);

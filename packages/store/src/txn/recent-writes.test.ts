@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { KeyState, NotedWrite } from "./core/key-state.ts";
-import type { Write } from "./core/records.ts";
-import { type LedTerm, type RecentChanges, RecentWrites } from "./recent-writes.ts";
+import { encodeWrite, type Write } from "./core/records.ts";
+import { type LedTerm, RecentWrites } from "./recent-writes.ts";
 
 const region = { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), confVer: 1, version: 1, peers: [] };
 const ledOf = (term: number, floorTs: bigint | null): LedTerm => ({ region, term, floorTs });
@@ -10,14 +10,12 @@ const led = ledOf(1, 100n);
 function noted(name: string, commitTs: bigint, kind: Write["kind"] = "put", isAgain = false): NotedWrite {
   const state: KeyState = { userKey: Buffer.from(name), key: Buffer.from(name), name, lock: null, versions: null };
   const write = { kind, startTs: commitTs - 1n, shortValue: null, overlappedRollback: false, gcFence: null, lastChange: null, source: 0n };
-  return { state, commitTs, write, isAgain };
+  return { state, commitTs, kind, record: encodeWrite(write), isAgain };
 }
 
-const changes = (...all: NotedWrite[]): RecentChanges => ({ noted: all, states: all.map(({ state }) => state) });
-
 function write(recent: RecentWrites, ...all: NotedWrite[]): void {
-  recent.begin(changes(...all), led);
-  recent.done(changes(...all), led);
+  recent.begin(all, led);
+  recent.done(all, led);
 }
 
 describe("versions that are known without the engine", () => {
@@ -43,15 +41,15 @@ describe("versions that are known without the engine", () => {
   test("a write whose end is not known, or that came under another term, reports its time and nothing else", () => {
     const recent = new RecentWrites();
     write(recent, noted("a", 200n));
-    recent.begin(changes(noted("a", 220n)), led);
+    recent.begin([noted("a", 220n)], led);
     expect(recent.versionsOf("a", led, 220n, false)).toBeNull();
     expect(recent.versionsOf("a", led, 221n, false)).toEqual([]);
     expect(recent.versionsOf("a", led, 221n, true)).toBeNull();
     write(recent, noted("b", 200n));
     const later = ledOf(2, 300n);
     expect(recent.versionsOf("b", later, 301n, true)).toBeNull();
-    recent.begin(changes(noted("b", 310n, "rollback")), later);
-    recent.done(changes(noted("b", 310n, "rollback")), later);
+    recent.begin([noted("b", 310n, "rollback")], later);
+    recent.done([noted("b", 310n, "rollback")], later);
     expect(recent.versionsOf("b", later, 311n, true)).toBeNull();
   });
 
@@ -68,41 +66,6 @@ describe("versions that are known without the engine", () => {
     write(recent, noted("a", 200n));
     recent.forgetAll();
     expect(recent.versionsOf("a", led, 201n, true)).toBeNull();
-  });
-
-  test("a lock that was set or taken away is known until its key is on its way again, in its term", () => {
-    const recent = new RecentWrites();
-    const bytes = Buffer.from("xx value of a request");
-    const lock = {
-      kind: "put" as const,
-      primary: bytes.subarray(0, 1),
-      startTs: 200n,
-      ttlMs: 1,
-      shortValue: bytes.subarray(3, 8),
-      forUpdateTs: 0n,
-      txnSize: 1,
-      minCommitTs: 0n,
-      secondaries: [bytes.subarray(1, 2)],
-      rollbackTs: [],
-      lastChange: null,
-      source: 0n,
-      lockedWithConflict: false,
-      generation: 0n,
-    };
-    const { state } = noted("a", 0n);
-    state.lock = lock;
-    expect(recent.lockOf("a", led)).toBeUndefined();
-    recent.begin({ states: [state], noted: [] }, led);
-    expect(recent.lockOf("a", led)).toBeUndefined();
-    recent.done({ states: [state], noted: [] }, led);
-    expect(Buffer.from(recent.lockOf("a", led)?.shortValue ?? [])).toEqual(Buffer.from("value"));
-    expect(recent.lockOf("a", led)?.shortValue?.buffer.byteLength).toBe(5);
-    expect(recent.lockOf("a", ledOf(2, 100n))).toBeUndefined();
-    expect(recent.versionsOf("a", led, 201n, false)).toEqual([]);
-    state.lock = null;
-    recent.begin({ states: [state], noted: [] }, led);
-    recent.done({ states: [state], noted: [] }, led);
-    expect(recent.lockOf("a", led)).toBeNull();
   });
 
   test("a command with more keys than fit still records the timestamps of all", () => {

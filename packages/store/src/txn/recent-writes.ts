@@ -9,10 +9,10 @@
  * leader chose its timestamp before. In the term all writes pass here, under the latches of their keys, and are noted before they
  * are handed to the region, so that those of which nobody learns what became of them are known, too.
  */
-import { copyBytes } from "@skein/base";
+import { keyText } from "@skein/base";
 import type { RegionDescription } from "../region-kv.ts";
-import type { Changes, Version } from "./core/key-state.ts";
-import type { Lock } from "./core/records.ts";
+import type { NotedWrite, Version } from "./core/key-state.ts";
+import { decodeWrite } from "./core/records.ts";
 
 /** One time of leading a region: another one is another object. */
 export interface LedTerm {
@@ -25,16 +25,12 @@ export interface LedTerm {
 interface Recent {
   /** No record written for the key since the floor is newer than this. */
   maxTs: bigint;
-  /** The newest put or delete, under `led`; null: not known. */
-  newest: Version | null;
-  /** Under `led`; null: none. */
-  lock: Lock | null;
+  /** The record of the newest put or delete under `led`, or null if unknown. A string costs the garbage collector least. */
+  newest: string | null;
+  newestTs: bigint;
   /** Null if the outcome of the last write is unknown. */
   led: LedTerm | null;
 }
-
-/** What a command reports about the keys that it changes. */
-export type RecentChanges = Pick<Changes, "states" | "noted">;
 
 /** Per generation, of which there are two. An entry with a short value takes half a kilobyte. */
 const keysMax = 16_384;
@@ -65,63 +61,46 @@ export class RecentWrites {
     const recent = this.#at(name);
     if (recent === undefined) return isPresent ? null : [];
     if (recent.maxTs >= startTs) return null;
-    if (recent.newest !== null && recent.led === led) return [recent.newest];
+    if (recent.newest !== null && recent.led === led) return [versionOf(recent.newest, recent.newestTs)];
     return isPresent ? null : [];
   }
 
   /** The newest put or delete at or before `ts`; null: the engine must be asked. */
   newestAt(name: string, led: LedTerm, ts: bigint): Version | null {
     const recent = this.#at(name);
-    if (recent === undefined || recent.newest === null || recent.led !== led || recent.newest.commitTs > ts) return null;
-    return recent.newest;
-  }
-
-  /** For a command that has the key's latch: all before it are done. Undefined: the engine must be asked. */
-  lockOf(name: string, led: LedTerm): Lock | null | undefined {
-    const recent = this.#at(name);
-    return recent !== undefined && recent.led === led ? recent.lock : undefined;
+    if (recent === undefined || recent.newest === null || recent.led !== led || recent.newestTs > ts) return null;
+    return versionOf(recent.newest, recent.newestTs);
   }
 
   /** Before the writes are handed to the region. */
-  begin({ states, noted }: RecentChanges, led: LedTerm | null): void {
-    for (const { name } of states) {
-      let recent = this.#young.get(name);
+  begin(noted: readonly NotedWrite[], led: LedTerm | null): void {
+    for (const { state, commitTs } of noted) {
+      let recent = this.#young.get(state.name);
       if (recent === undefined) {
-        recent = this.#old.get(name) ?? { maxTs: 0n, newest: null, lock: null, led: null };
+        recent = this.#old.get(state.name) ?? { maxTs: 0n, newest: null, newestTs: 0n, led: null };
         if (this.#young.size >= this.#keysMax) this.#turn();
-        this.#young.set(name, recent);
-        this.#youngTs = later(this.#youngTs, recent.maxTs);
+        this.#young.set(state.name, recent);
       }
+      recent.maxTs = later(recent.maxTs, commitTs);
+      this.#youngTs = later(this.#youngTs, recent.maxTs);
       if (recent.led !== led) recent.newest = null;
       // Until the writes are confirmed.
       recent.led = null;
     }
-    for (const { state, commitTs } of noted) {
-      // In a very large command, the last keys may have evicted the first.
-      const young = this.#young.get(state.name);
-      const recent = young ?? this.#old.get(state.name);
-      if (recent !== undefined && commitTs > recent.maxTs) recent.maxTs = commitTs;
-      if (young !== undefined) this.#youngTs = later(this.#youngTs, commitTs);
-      else if (recent !== undefined) this.#oldTs = later(this.#oldTs, commitTs);
-      else this.#floorTs = later(this.#floorTs, commitTs);
-    }
   }
 
   /** The writes are applied: what is read from now on has them. */
-  done({ states, noted }: RecentChanges, led: LedTerm | null): void {
+  done(noted: readonly NotedWrite[], led: LedTerm | null): void {
     if (led === null) return;
-    for (const { state, commitTs, write, isAgain } of noted) {
+    for (const { state, commitTs, kind, record, isAgain } of noted) {
       const recent = this.#at(state.name);
-      const isChange = write.kind === "put" || write.kind === "delete";
-      // A commit is newer than every version that existed when its lock was taken. A record that is merely rewritten need not be.
-      if (recent !== undefined && isChange && (recent.newest === null ? !isAgain : recent.newest.commitTs <= commitTs))
-        recent.newest = { commitTs, write: { ...write, shortValue: copyOf(write.shortValue) } };
-    }
-    for (const { name, lock } of states) {
-      const recent = this.#at(name);
       if (recent === undefined) continue;
-      recent.lock = lock === null ? null : ownLock(lock);
       recent.led = led;
+      // A commit is newer than every version that existed when its lock was taken. A record that is merely rewritten need not be.
+      if ((kind === "put" || kind === "delete") && (recent.newest === null ? !isAgain : recent.newestTs <= commitTs)) {
+        recent.newest = keyText(record);
+        recent.newestTs = commitTs;
+      }
     }
   }
 
@@ -149,17 +128,6 @@ export class RecentWrites {
 
 const later = (a: bigint, b: bigint) => (a > b ? a : b);
 
-/** The bytes of a request are a part of all that came with it: what is kept has bytes of its own. */
-function copyOf(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes === null ? null : copyBytes(bytes);
-}
-
-function ownLock(lock: Lock): Lock {
-  const { primary, shortValue, secondaries } = lock;
-  return {
-    ...lock,
-    primary: copyBytes(primary),
-    shortValue: copyOf(shortValue),
-    secondaries: secondaries === null ? null : secondaries.map((key) => copyBytes(key)),
-  };
+function versionOf(record: string, commitTs: bigint): Version {
+  return { commitTs, write: decodeWrite(Buffer.from(record, "latin1")) };
 }

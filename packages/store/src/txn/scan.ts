@@ -2,7 +2,7 @@
 import { compareBytes, copyBytes } from "@skein/base";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { isFenced, type KeyError, type LockInfo, lockInfoOf, type Version } from "./core/key-state.ts";
-import { behind, decodeKey, keyOfVersion, sameBytes, timestampOf, versionKey } from "./core/keys.ts";
+import { behind, decodeKey, isSameKey, keyOfVersion, timestampOf, versionKey } from "./core/keys.ts";
 import { blockedBy, lockForReader, newerError, type ReadOptions } from "./core/read.ts";
 import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 import { type KvPair, newestTs, valueOf } from "./reader.ts";
@@ -57,7 +57,7 @@ export async function scan(
       }
       if (bytes > request.bytesMax) return null;
       if (order <= 0 && locks !== null) lock = await locks.next();
-      if (order >= 0) write = await writes.next();
+      if (order >= 0) write = writes.nextIfReady() ?? (await writes.next());
     }
   } finally {
     await locks?.close();
@@ -106,6 +106,9 @@ class PairCursor {
   /** Undefined when the next block has to be fetched. */
   ready(): Pair | undefined {
     return this.#block[this.#at++];
+  }
+  peek(): Pair | undefined {
+    return this.#block[this.#at];
   }
   async fetch(): Promise<boolean> {
     const next = await this.#blocks.next();
@@ -176,11 +179,22 @@ class WriteCursor {
     }
   }
 
+  /** The common case without waiting: the next key has one version, which is visible and already fetched. */
+  nextIfReady(): HeldWrite | null {
+    const pair = this.#ahead;
+    const following = this.#pairs.peek();
+    if (pair === null || following === undefined || isSameKey(pair.key, following.key)) return null;
+    const found = this.#change(pair);
+    if (found === null || found.commitTs > newestTs(this.#request)) return null;
+    this.#ahead = this.#pairs.ready() ?? null;
+    return { key: keyOfVersion(pair.key), commitTs: found.commitTs, write: found.write };
+  }
+
   async next(): Promise<HeldWrite | null> {
     for (;;) {
       const first = await this.#pair();
       if (first === null) return null;
-      const key = copyBytes(keyOfVersion(first.key));
+      const key = keyOfVersion(first.key);
       const found = await this.#visible(key, first);
       if (found !== null) return { key, commitTs: found.commitTs, write: found.write };
     }
@@ -193,7 +207,7 @@ class WriteCursor {
     let found: Version | null = null;
     let count = 0;
     for (let pair: Pair | null = first; pair !== null; pair = await this.#pair()) {
-      if (!sameBytes(keyOfVersion(pair.key), key)) {
+      if (!isSameKey(pair.key, first.key)) {
         this.#ahead = pair;
         break;
       }

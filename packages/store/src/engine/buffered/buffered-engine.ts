@@ -5,12 +5,14 @@
  *   open layer ──full or synced──▶ sealed layers ──one atomic batch each, in order──▶ engine
  */
 import {
+  type Batch,
   type Engine,
   type EngineSnapshot,
   type EngineWrite,
   type Family,
   families,
   type KeyRange,
+  type KeyWrite,
   type Pair,
   type ScanOptions,
 } from "../engine.ts";
@@ -74,7 +76,7 @@ export class BufferedEngine implements Engine {
     return await snapshot.heads(family, ranges, limit);
   }
 
-  write(batch: Iterable<EngineWrite>, options: { readonly sync?: boolean } = {}): Promise<void> {
+  write(batch: Batch, options: { readonly sync?: boolean } = {}): Promise<void> {
     if (this.#hasFailed) return this.#queue;
     const writes = [...batch];
     if (!writes.every((write) => write.kind !== "deleteRange")) return this.#writeThrough(writes, options);
@@ -145,7 +147,7 @@ export class BufferedEngine implements Engine {
     this.#publish(locks);
   }
 
-  *#writesOf(layer: Layer): Generator<EngineWrite> {
+  *#writesOf(layer: Layer): Generator<KeyWrite> {
     for (const family of families) {
       const log = layer[family];
       const stored = family === "lock" ? this.#stored.locks : null;

@@ -71,6 +71,17 @@ export function engineContract(open: () => Promise<Engine>): void {
     expect(await engine.heads("write", [range("a", "z")], 3)).toEqual([[]]);
   });
 
+  test("short scans of one snapshot are independent of each other", async () => {
+    await using engine = await open();
+    await engine.write(["a", "b", "c"].map((key) => ({ kind: "put", family: "write", key: bytes(key), value: bytes("v") })));
+    using snapshot = engine.snapshot();
+    await engine.clear("write", range("", ""));
+    expect(await pairs(snapshot, "write", range("d", ""), { limit: 1 })).toEqual([]);
+    expect(await pairs(snapshot, "write", range("c", ""), { limit: 2 })).toEqual(["c=v"]);
+    expect(await pairs(snapshot, "write", range("a", "b"), { limit: 2 })).toEqual(["a=v"]);
+    expect(await pairs(snapshot, "write", range("", ""), { limit: 2 })).toEqual(["a=v", "b=v"]);
+  });
+
   test("a snapshot does not change, nor does a scan that has begun", async () => {
     await using engine = await filled();
     using snapshot = engine.snapshot();

@@ -30,15 +30,14 @@ export interface KeyState {
   versions: Version[] | null;
   /** The value of the newest put, if requested. */
   value?: Uint8Array | null;
-  /** Whether changes were noted. */
-  isChanged?: boolean;
 }
 
 /** A record of the family `write` among the changes. */
 export interface NotedWrite {
   readonly state: KeyState;
   readonly commitTs: bigint;
-  readonly write: Write;
+  readonly kind: Write["kind"];
+  readonly record: Uint8Array;
   /** Of a version that was there. */
   readonly isAgain: boolean;
 }
@@ -46,8 +45,6 @@ export interface NotedWrite {
 export class Changes {
   readonly writes: RegionWrite[] = [];
   readonly noted: NotedWrite[] = [];
-  /** Keys whose locks change, or that get records. */
-  readonly states: KeyState[] = [];
   /** Locks that go. */
   readonly unlocked: Uint8Array[] = [];
 
@@ -55,24 +52,15 @@ export class Changes {
   drop(): void {
     this.writes.length = 0;
     this.noted.length = 0;
-    this.states.length = 0;
     this.unlocked.length = 0;
-  }
-
-  #note(state: KeyState): void {
-    if (state.isChanged === true) return;
-    state.isChanged = true;
-    this.states.push(state);
   }
 
   putLock(state: KeyState, lock: Lock): void {
     state.lock = lock;
-    this.#note(state);
     this.writes.push({ kind: "put", family: "lock", key: state.key, value: encodeLock(lock) });
   }
   deleteLock(state: KeyState): void {
     state.lock = null;
-    this.#note(state);
     this.writes.push({ kind: "delete", family: "lock", key: state.key });
     this.unlocked.push(state.key);
   }
@@ -83,9 +71,9 @@ export class Changes {
       others.splice(at === -1 ? others.length : at, 0, { commitTs, write });
       state.versions = others;
     }
-    this.noted.push({ state, commitTs, write, isAgain });
-    this.#note(state);
-    this.writes.push({ kind: "put", family: "write", key: versionKey(state.key, commitTs), value: encodeWrite(write) });
+    const record = encodeWrite(write);
+    this.noted.push({ state, commitTs, kind: write.kind, record, isAgain });
+    this.writes.push({ kind: "put", family: "write", key: versionKey(state.key, commitTs), value: record });
   }
   deleteWrite(state: KeyState, commitTs: bigint): void {
     state.versions = state.versions?.filter((version) => version.commitTs !== commitTs) ?? null;

@@ -64,6 +64,13 @@ export function keyOfVersion(key: Uint8Array): Uint8Array {
   return key.subarray(0, Math.max(0, key.length - timestampBytes));
 }
 
+/** Whether two versions belong to one key. */
+export function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = a.length - timestampBytes - 1; i >= 0; i--) if (a[i] !== b[i]) return false;
+  return true;
+}
+
 export function timestampOf(key: Uint8Array): bigint {
   if (key.length < timestampBytes) return 0n;
   for (let i = 0; i < timestampBytes; i++) scratch.setUint8(i, ~(key[key.length - timestampBytes + i] as number));

@@ -9,7 +9,7 @@
  *
  * varint: 7 bits a byte, least first. compact: zigzag varint of the length, then the bytes. u64: big endian.
  */
-import { ByteReader, copyBytes } from "@skein/base";
+import { ShortInputError } from "@skein/base";
 import { storeErrors } from "../../errors.ts";
 
 export type LockKind = "put" | "delete" | "lock" | "pessimistic";
@@ -76,21 +76,26 @@ const F = 0x46;
 const R = 0x52;
 const S = 0x53;
 
-/** Of the writer's memory, between records. */
-const keptBytesMax = 64 * 1024;
+/** Records are cut from slabs, as memory of their own would cost more than encoding them. */
+const slabBytes = 32 * 1024;
+/** Splits and joins 64-bit numbers: arithmetic on bigints allocates at every step. */
+const halves = new DataView(new ArrayBuffer(8));
 
 /** What locks and writes have in common. */
 class RecordWriter {
-  #bytes = new Uint8Array(512);
+  #bytes = new Uint8Array(slabBytes);
   #view = new DataView(this.#bytes.buffer);
+  #start = 0;
   #length = 0;
 
   #room(count: number): void {
     if (this.#length + count <= this.#bytes.length) return;
-    const bigger = new Uint8Array(Math.max(this.#bytes.length * 2, this.#length + count));
-    bigger.set(this.#bytes.subarray(0, this.#length));
-    this.#bytes = bigger;
-    this.#view = new DataView(bigger.buffer);
+    const begun = this.#bytes.subarray(this.#start, this.#length);
+    this.#bytes = new Uint8Array(Math.max(slabBytes, 2 * begun.length + count));
+    this.#bytes.set(begun);
+    this.#view = new DataView(this.#bytes.buffer);
+    this.#start = 0;
+    this.#length = begun.length;
   }
   u8(value: number): void {
     this.#room(1);
@@ -103,12 +108,15 @@ class RecordWriter {
   }
   varint(value: bigint): void {
     this.#room(10);
-    let rest = value;
-    while (rest >= 0x80n) {
-      this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80;
-      rest >>= 7n;
+    halves.setBigUint64(0, value);
+    let high = halves.getUint32(0);
+    let low = halves.getUint32(4);
+    while (high > 0 || low >= 0x80) {
+      this.#bytes[this.#length++] = (low & 0x7f) | 0x80;
+      low = ((low >>> 7) | (high << 25)) >>> 0;
+      high >>>= 7;
     }
-    this.#bytes[this.#length++] = Number(rest);
+    this.#bytes[this.#length++] = low;
   }
   raw(data: Uint8Array): void {
     this.#room(data.length);
@@ -134,12 +142,8 @@ class RecordWriter {
   }
   /** The record, and the writer is empty again. */
   take(): Uint8Array {
-    const record = copyBytes(this.#bytes, 0, this.#length);
-    this.#length = 0;
-    if (this.#bytes.length > keptBytesMax) {
-      this.#bytes = new Uint8Array(keptBytesMax);
-      this.#view = new DataView(this.#bytes.buffer);
-    }
+    const record = this.#bytes.subarray(this.#start, this.#length);
+    this.#start = this.#length;
     return record;
   }
 }
@@ -190,29 +194,51 @@ export function encodeWrite(write: Write): Uint8Array {
   return out.take();
 }
 
-class RecordReader extends ByteReader {
+/** Not a `ByteReader`, whose DataView would cost more than reading the record. */
+class RecordReader {
+  readonly #record: Uint8Array;
+  #offset = 0;
+
+  constructor(record: Uint8Array) {
+    this.#record = record;
+  }
+  get left(): number {
+    return this.#record.length - this.#offset;
+  }
+  u8(): number {
+    if (this.left < 1) throw new ShortInputError(1, 0);
+    return this.#record[this.#offset++] as number;
+  }
+  u64Be(): bigint {
+    for (let i = 0; i < 8; i++) halves.setUint8(i, this.u8());
+    return halves.getBigUint64(0);
+  }
   uvarint(): bigint {
-    let low = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
-      const byte = this.u8();
-      low |= (byte & 0x7f) << shift;
-      if (byte < 0x80) return BigInt(low);
-    }
-    let value = BigInt(low);
-    for (let shift = 28n; shift < 70n; shift += 7n) {
-      const byte = this.u8();
-      value |= BigInt(byte & 0x7f) << shift;
-      if (byte < 0x80) return value & 0xffff_ffff_ffff_ffffn;
-    }
-    throw new RangeError("a number has more than 10 bytes");
+    this.#readHalves();
+    return halves.getBigUint64(0);
   }
   /** Up to 2^53 − 1. */
   count(): number {
-    const value = this.uvarint();
-    return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value);
+    this.#readHalves();
+    return Math.min(halves.getUint32(0) * 2 ** 32 + halves.getUint32(4), Number.MAX_SAFE_INTEGER);
+  }
+  #readHalves(): void {
+    let high = 0;
+    let low = 0;
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      if (shift >= 70) throw new RangeError("a number has more than 10 bytes");
+      byte = this.u8();
+      const bits = byte & 0x7f;
+      if (shift < 32) low |= bits << shift;
+      if (shift >= 28) high |= shift < 32 ? bits >>> (32 - shift) : bits << (shift - 32);
+    }
+    halves.setInt32(0, high);
+    halves.setInt32(4, low);
   }
   data(length: number): Uint8Array {
-    return this.copy(length);
+    if (length > this.left) throw new ShortInputError(length, this.left);
+    this.#offset += length;
+    return this.#record.subarray(this.#offset - length, this.#offset);
   }
   compact(): Uint8Array {
     const zigzag = this.count();
@@ -225,7 +251,7 @@ class RecordReader extends ByteReader {
   }
 }
 
-/** The record's bytes are borrowed; what is returned is copied. Throws `storeErrors.damagedRecord`. */
+/** Keys and values are views of the record. Throws `storeErrors.damagedRecord`. */
 export function decodeLock(record: Uint8Array): Lock {
   return read("lock", record, (reader) => {
     const kind = lockKinds.get(reader.u8());
