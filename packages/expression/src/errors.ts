@@ -58,10 +58,11 @@ export const valueErrors = {
   notJson: define(3146, "22032", () => "Invalid data type for a JSON document; a JSON string or JSON type is required"),
   jsonWildcard: define(3149, "42000", () => "This JSON path may not contain *, ** or an array range"),
   jsonRootPath: define(3153, "42000", () => "The path expression '$' is not allowed in this context"),
-  jsonOneOrAll: define(3154, "42000", (name: string) => `The second argument to ${name} must be 'one' or 'all'`),
+  jsonOneOrAll: define(3154, "42000", () => "The second argument must be 'one' or 'all'"),
   jsonTooDeep: define(3157, "22032", (depth: number) => `The JSON document exceeds the maximum depth of ${depth}`),
   jsonNullKey: define(3158, "22032", () => "JSON documents may not contain NULL member names"),
   jsonNotCell: define(3165, "42000", () => "The JSON path must end in an array position"),
   invalidPattern: define(3685, "HY000", (reason: string) => `Invalid regular expression (RE2 syntax): ${reason}`),
   patternIndex: define(3686, "HY000", () => "Index out of bounds in regular expression search"),
+  matchTooCostly: define(3699, "HY000", () => "Matching this pattern would take too long; use a shorter pattern or text"),
 };

@@ -17,14 +17,13 @@ import {
   longTextLength,
   type SqlType,
 } from "../values/sql-type.ts";
-import type { Integer, PresentValue, Row, Value } from "../values/value.ts";
+import { type Integer, type PresentValue, type Row, resultBytesMax, type Value } from "../values/value.ts";
 import { bitwiseType, divisionDigits, finite, quotientScale } from "./arithmetic.ts";
 import { call } from "./call.ts";
 import { compile, compileOperand } from "./compile.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { asJsonMember, asJsonText } from "./json-readers.ts";
 import { asBits, asDouble, converted, unrounded } from "./readers.ts";
-import { resultBytesMax } from "./result-size.ts";
 import { argument, type Operand, type SqlFunction, typeAt, typesOf } from "./sql-function.ts";
 
 /** For GROUP_CONCAT. */

@@ -1,12 +1,40 @@
 import { valueErrors } from "../errors.ts";
 import { arithmeticFunctions } from "./arithmetic.ts";
 import { comparisonFunctions } from "./comparison.ts";
+import { dateArithmeticFunctions } from "./date-arithmetic.ts";
+import { datePatternFunctions } from "./date-patterns.ts";
+import { dateFunctions } from "./dates.ts";
+import { encodingFunctions } from "./encodings.ts";
 import { type Expression, someNode } from "./expression.ts";
+import { informationFunctions } from "./information.ts";
+import { jsonEditFunctions } from "./json-edits.ts";
+import { jsonQueryFunctions } from "./json-queries.ts";
 import { logicFunctions } from "./logic.ts";
+import { mathFunctions } from "./math.ts";
+import { regexpFunctions } from "./regexp.ts";
+import { searchFunctions } from "./search.ts";
 import type { SqlFunction } from "./sql-function.ts";
+import { strToDate } from "./str-to-date.ts";
+import { stringFunctions } from "./strings.ts";
 
 const functions: ReadonlyMap<string, SqlFunction> = new Map(
-  [arithmeticFunctions, comparisonFunctions, logicFunctions].flatMap((table) => Object.entries(table)),
+  [
+    arithmeticFunctions,
+    comparisonFunctions,
+    logicFunctions,
+    mathFunctions,
+    stringFunctions,
+    searchFunctions,
+    regexpFunctions,
+    encodingFunctions,
+    informationFunctions,
+    dateFunctions,
+    datePatternFunctions,
+    dateArithmeticFunctions,
+    jsonQueryFunctions,
+    jsonEditFunctions,
+    { str_to_date: strToDate },
+  ].flatMap((table) => Object.entries(table)),
 );
 
 const synonyms: ReadonlyMap<string, string> = new Map(

@@ -30,7 +30,7 @@ export function compileOperand(expression: Expression): Operand {
     }
     case "constant": {
       const { value } = expression;
-      return { type, isFixed: true, evaluate: () => value };
+      return { type, isFixed: true, literal: value, evaluate: () => value };
     }
     case "parameter": {
       const { slot } = expression;

@@ -1,8 +1,11 @@
 import type { ByteString } from "@skein/mysql";
 import { valueErrors } from "../errors.ts";
+import { presentFormatter } from "../values/format.ts";
 import { type Json, parseJson, readJson } from "../values/json.ts";
 import { isString, jsonType } from "../values/sql-type.ts";
+import { decodeUtf8 } from "../values/value.ts";
 import type { Evaluator } from "./expression.ts";
+import { type ExactStep, isExactPath, type JsonPath, parseJsonPath } from "./json-path.ts";
 import { asText, converted, mapped } from "./readers.ts";
 import type { Operand } from "./sql-function.ts";
 
@@ -37,5 +40,19 @@ export function asJsonMember(key: Operand, value: Operand): Evaluator<ByteString
     const name = readKey(row, context);
     if (name === null) throw valueErrors.jsonNullKey();
     return `${JSON.stringify(name)}: ${readValue(row, context)}`;
+  };
+}
+
+export function asPath(operand: Operand): Evaluator<JsonPath | null> {
+  const format = presentFormatter(operand.type);
+  return mapped(operand, (value, context) => parseJsonPath(decodeUtf8(format(value, context))));
+}
+
+export function asExactPath(operand: Operand): Evaluator<readonly ExactStep[] | null> {
+  const input = asPath(operand);
+  return (row, context) => {
+    const path = input(row, context);
+    if (path === null || isExactPath(path)) return path;
+    throw valueErrors.jsonWildcard();
   };
 }

@@ -1,9 +1,7 @@
 import type { ByteString } from "@skein/mysql";
 import { valueErrors } from "../errors.ts";
 import { complain, type EvalContext } from "../values/eval-context.ts";
-
-/** MySQL's default `max_allowed_packet`. */
-export const resultBytesMax = 64 * 1024 * 1024;
+import { resultBytesMax } from "../values/value.ts";
 
 /** Functions that can make a string grow ask this before they build it, and return NULL if it does not fit. */
 export function fitsResult(bytes: number, context: EvalContext): boolean {

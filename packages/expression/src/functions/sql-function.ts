@@ -9,6 +9,8 @@ export interface Operand {
   readonly evaluate: Evaluator;
   /** It has the same value for every row. */
   readonly isFixed: boolean;
+  /** The value of a constant. */
+  readonly literal?: Value;
   /** A decimal quotient carries more digits into further arithmetic than it shows: `1 / 3 * 3` is 1.0000. */
   readonly unrounded?: Operand;
 }
@@ -83,7 +85,7 @@ export function specialized(
   return { arity, type, compile: (args, resultType) => choose(typesOf(args), resultType).compile(args, resultType) };
 }
 
-export function applying<Args>(inputs: readonly Evaluator<unknown>[], type: SqlType, body: Body<Args>): Evaluator {
+function applying<Args>(inputs: readonly Evaluator<unknown>[], type: SqlType, body: Body<Args>): Evaluator {
   return (row, context) => {
     const values: unknown[] = [];
     for (const input of inputs) {
@@ -104,5 +106,24 @@ export function oncePerContext<T>(evaluate: Evaluator<T>): Evaluator<T> {
     const result = evaluate(row, context);
     results.set(context, result);
     return result;
+  };
+}
+
+/** Like `scalar`, with any number of further arguments after the fixed ones. */
+export function withRest<Args extends unknown[], Rest>(
+  readers: { [Index in keyof Args]: Reader<Args[Index]> },
+  readRest: Reader<Rest>,
+  type: TypeRule,
+  body: Body<[...Args, ...Rest[]]>,
+): SqlFunction {
+  return {
+    arity: [readers.length + 1, Infinity],
+    type,
+    compile: (args, resultType) =>
+      applying(
+        args.map((arg, at) => (readers[at] ?? readRest)(arg, resultType)),
+        resultType,
+        body,
+      ),
   };
 }

@@ -2,7 +2,7 @@ import type { ByteString } from "@skein/mysql";
 import { compareNatively } from "../collations/text-order.ts";
 import { valueErrors } from "../errors.ts";
 import { formatDouble } from "./number-text.ts";
-import { decodeUtf8, encodeUtf8 } from "./value.ts";
+import { decodeUtf8, encodeUtf8, resultBytesMax } from "./value.ts";
 
 /** Keeps its text, so that 64-bit integers and decimals lose no digits. */
 export class JsonNumber {
@@ -44,8 +44,8 @@ export function parseJson(bytes: ByteString): Json | SyntaxError {
   }
 }
 
-/** The value of the JSON type for a document. */
-export const writeJson = (json: Json): ByteString => encodeUtf8(print(json, 1));
+/** The value of the JSON type for a document; with `indent`, the form of JSON_PRETTY. */
+export const writeJson = (json: Json, indent = ""): ByteString => encodeUtf8(print(json, 1, indent));
 
 /** MySQL lists shorter keys first. */
 export function sortedEntries(object: JsonObject): [string, Json][] {
@@ -88,11 +88,17 @@ function checkDepth(text: string): void {
   }
 }
 
-function print(json: Json, depth: number): string {
+function print(json: Json, depth: number, indent: string): string {
   if (json instanceof JsonNumber) return json.text;
   if (json === null || typeof json !== "object") return JSON.stringify(json);
   if (depth > jsonDepthMax) throw valueErrors.jsonTooDeep(jsonDepthMax);
-  if (Array.isArray(json)) return `[${json.map((item) => print(item, depth + 1)).join(", ")}]`;
-  const members = sortedEntries(json).map(([key, item]) => `${JSON.stringify(key)}: ${print(item, depth + 1)}`);
-  return `{${members.join(", ")}}`;
+  const lineStart = indent === "" ? "" : `\n${indent.repeat(depth)}`;
+  let items = "";
+  for (const [key, item] of Array.isArray(json) ? json.entries() : sortedEntries(json)) {
+    items += items === "" ? lineStart : `,${lineStart || " "}`;
+    items += (typeof key === "string" ? `${JSON.stringify(key)}: ` : "") + print(item, depth + 1, indent);
+    if (items.length > resultBytesMax) throw valueErrors.resultTooLarge(resultBytesMax);
+  }
+  if (items !== "") items += lineStart.slice(0, -indent.length);
+  return Array.isArray(json) ? `[${items}]` : `{${items}}`;
 }

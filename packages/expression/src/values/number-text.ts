@@ -23,7 +23,7 @@ export const numberPrefix = (text: ByteString): NumberPrefix => prefixMatching(n
 export const integerPrefix = (text: ByteString): NumberPrefix => prefixMatching(integerStart, text);
 
 /** More than any type holds. It bounds the work for input such as `1e999999999`. */
-const digitsMax = 160;
+const digitsMax = 400;
 
 /** A well-formed or empty number, rounded to `scale` digits and scaled. */
 export function parseExact(number: string, scale: number): Integer {

@@ -22,6 +22,9 @@ export type Row = readonly Value[];
 /** A number whenever it is a safe integer, otherwise a bigint. */
 export type Integer = number | bigint;
 
+/** The longest string that a function returns: MySQL's default `max_allowed_packet`. */
+export const resultBytesMax = 64 * 1024 * 1024;
+
 const nonAscii = /[\u0080-\uffff]/;
 
 export const isAscii = (text: string): boolean => !nonAscii.test(text);
