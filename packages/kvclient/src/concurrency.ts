@@ -1,5 +1,6 @@
 /** Processes at most `limit` items at a time. After the first failure, waits for those in flight and rejects. */
-export async function forEachOf<T>(items: Iterable<T>, limit: number, run: (item: T) => Promise<void>): Promise<void> {
+export async function forEachOf<T>(items: readonly T[], limit: number, run: (item: T) => Promise<void>): Promise<void> {
+  if (items.length === 1) return run(items[0] as T);
   const iterator = items[Symbol.iterator]();
   const failures: unknown[] = [];
   const work = async () => {
@@ -11,6 +12,6 @@ export async function forEachOf<T>(items: Iterable<T>, limit: number, run: (item
       }
     }
   };
-  await Promise.all(Array.from({ length: limit }, work));
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, work));
   if (failures.length > 0) throw failures[0];
 }

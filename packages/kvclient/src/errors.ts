@@ -117,4 +117,12 @@ export const kvErrors = {
     message: (what: string) => `it is not known whether ${what} was done`,
     workaround: "Read the keys before you retry.",
   }),
+  commitTooLate: define({
+    code: 73015,
+    class: "kvclient",
+    scope: "internal",
+    level: "low",
+    message: (startTs: bigint) => `transaction ${startTs} missed its deadline and was rolled back`,
+    workaround: "Retry the transaction.",
+  }),
 };

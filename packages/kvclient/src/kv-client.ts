@@ -5,12 +5,14 @@ import { tikvpb } from "@skein/store/wire";
 import { requireBytes } from "./core/require-bytes.ts";
 import { kvErrors } from "./errors.ts";
 import { eitherOf, Patience } from "./patience.ts";
-import { createRawClient, type RawClient, type RawOptions } from "./raw/raw-client.ts";
+import { createRawClient, type RawClient, type RawOptions, type ScanRange } from "./raw/raw-client.ts";
 import { sendByRegion, wholeKeys } from "./regions/by-region.ts";
 import { RegionCache } from "./regions/region-cache.ts";
 import { moved, RegionRequests } from "./regions/region-requests.ts";
 import type { StoreConnection } from "./regions/store-connection.ts";
 import type { CommitTools } from "./txn/committer.ts";
+import { Coordinator, type CoordinatorOptions } from "./txn/coordinator.ts";
+import { destroyRange } from "./txn/destroy-range.ts";
 import { LockResolver } from "./txn/lock-resolver.ts";
 import { RegionSnapshot, type Snapshot } from "./txn/snapshot.ts";
 import { KvTransaction, type Transaction, type TransactionOptions } from "./txn/transaction.ts";
@@ -79,9 +81,14 @@ export interface KvStoreClient extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** Also exposes the placement driver's client. */
+/** Also exposes the placement driver's client, and the parts from which the SQL server builds its transactions. */
 export interface KvClient extends KvStoreClient {
   readonly pd: PdClient;
+  /** `interrupt` ends reads between their tries. */
+  readAt(timestamp: bigint, interrupt?: AbortSignal): RegionSnapshot;
+  coordinate(startTs: bigint, options: CoordinatorOptions): Coordinator;
+  /** Removes all versions and locks of a bounded range, regardless of transactions. */
+  destroyRange(range: ScanRange): Promise<void>;
 }
 
 /**
@@ -135,6 +142,9 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
 
   return {
     pd,
+    readAt: (at, interrupt) => new RegionSnapshot(world, requests, resolver, at, { signal: controller.signal, interrupt }),
+    coordinate: (startTs, coordination) => new Coordinator(tools, startTs, coordination),
+    destroyRange: (range) => destroyRange(tools, range),
     raw: (raw = {}) => createRawClient(world, rawRequests, controller.signal, raw),
     begin,
     transact: async (run, transact = {}) => {

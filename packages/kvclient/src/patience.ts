@@ -31,12 +31,15 @@ export class Patience {
   private readonly what: string;
   private readonly budgetMs: number;
   private readonly signal: AbortSignal;
+  private readonly interrupt: AbortSignal | undefined;
   private readonly startMs: number;
   private readonly tries = new Map<BackoffKind, number>();
   private count = 0;
   private immediate = 0;
 
-  constructor(world: World, what: string, budgetMs: number, signal: AbortSignal) {
+  /** `interrupt` is only checked between tries, so it costs a request that succeeds nothing. */
+  constructor(world: World, what: string, budgetMs: number, signal: AbortSignal, interrupt?: AbortSignal) {
+    this.interrupt = interrupt;
     this.world = world;
     this.what = what;
     this.budgetMs = budgetMs;
@@ -83,6 +86,7 @@ export class Patience {
   /** Rejects with `timedOut` when the budget is spent, `cause` being the last reason; with the signal's reason when it aborts. */
   async wait(kind: BackoffKind, cause: unknown, atLeastMs = 0): Promise<void> {
     this.signal.throwIfAborted();
+    this.interrupt?.throwIfAborted();
     const tries = this.tries.get(kind) ?? 0;
     this.tries.set(kind, tries + 1);
     this.count++;

@@ -10,8 +10,8 @@ export interface RegionWork<T> {
   readonly sizeOf?: (item: T) => number;
   /** Batches in flight; 16 by default. */
   readonly concurrencyMax?: number;
-  /** Returns the items to send again in the next round. `isOnly`: this round has no other batch. */
-  readonly send: (region: CachedRegion, batch: readonly T[], isOnly: boolean) => Promise<readonly T[]>;
+  /** Returns the items to send again in the next round. */
+  readonly send: (region: CachedRegion, batch: readonly T[]) => Promise<readonly T[]>;
   readonly afterRound?: () => Promise<void>;
 }
 
@@ -32,7 +32,7 @@ export async function sendByRegion<T>(regions: RegionCache, items: readonly T[],
       (sizeOf === undefined ? [group] : batchesOf(group, sizeOf)).map((batch) => ({ region, batch })),
     );
     await forEachOf(batches, concurrencyMax, async ({ region, batch }) => {
-      for (const item of await send(region, batch, batches.length === 1)) again.push(item);
+      for (const item of await send(region, batch)) again.push(item);
     });
     if (afterRound !== undefined) await afterRound();
     left = again;

@@ -17,6 +17,8 @@ interface Pending {
 
 /** The limit per message; further requests go into the next one. */
 const batchRequestsMax = 1024;
+/** Well below the size of message that a store accepts. */
+const batchBytesMax = 8 * 1024 * 1024;
 const pendingMax = 100_000;
 const sweepMs = 500;
 
@@ -31,6 +33,7 @@ export class StoreConnection implements Disposable {
   private isFlushing = false;
   private isSwept = false;
   private isClosed = false;
+  private queuedBytes = 0;
   private lastId = 0;
   private failures = 0;
 
@@ -59,8 +62,11 @@ export class StoreConnection implements Disposable {
       const id = ++this.lastId;
       const deadlineMs = this.world.clock.monotonicMs() + timeoutMs;
       this.pending.set(id, { kind, deadlineMs, resolve: resolve as (value: unknown) => void, reject });
-      this.requests.push({ kind, value } as unknown as tikvpb.BatchRequest);
+      const request = { kind, value } as unknown as tikvpb.BatchRequest;
+      this.requests.push(request);
       this.ids.push(id);
+      this.queuedBytes += payloadBytes(request);
+      if (this.ids.length >= batchRequestsMax || this.queuedBytes >= batchBytesMax) return this.flush();
       if (this.isFlushing) return;
       this.isFlushing = true;
       this.world.clock.afterTurn(() => this.flush());
@@ -89,14 +95,8 @@ export class StoreConnection implements Disposable {
     this.isFlushing = false;
     if (this.isClosed || this.ids.length === 0) return;
     const stream = (this.stream ??= this.open());
-    for (let from = 0; from < this.ids.length; from += batchRequestsMax) {
-      const to = from + batchRequestsMax;
-      const isAll = from === 0 && to >= this.ids.length;
-      stream.send({
-        requests: isAll ? this.requests : this.requests.slice(from, to),
-        request_ids: isAll ? this.ids : this.ids.slice(from, to),
-      });
-    }
+    stream.send({ requests: this.requests, request_ids: this.ids });
+    this.queuedBytes = 0;
     this.requests = [];
     this.ids = [];
     if (!this.isSwept) this.sweep();
@@ -154,4 +154,19 @@ export class StoreConnection implements Disposable {
     this.ids = [];
     for (const { reject } of waiting) reject(error);
   }
+}
+
+/** Counts only the fields that can be large. */
+function payloadBytes({ value }: tikvpb.BatchRequest): number {
+  const request = value as Payload;
+  let bytes = (request.value ?? request.data)?.length ?? 0;
+  for (const item of request.mutations ?? request.pairs ?? []) bytes += item.value?.length ?? 0;
+  return bytes;
+}
+
+interface Payload {
+  readonly value?: Uint8Array;
+  readonly data?: Uint8Array;
+  readonly mutations?: readonly Payload[];
+  readonly pairs?: readonly Payload[];
 }

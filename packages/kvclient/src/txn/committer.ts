@@ -7,7 +7,7 @@
  *
  * A store may say no to the first two ways; then it is the third.
  */
-import { compareBytes, type World } from "@skein/base";
+import { compareBytes, keyText, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import type { Input } from "@skein/rpc";
 import type { kvrpcpb } from "@skein/store/wire";
@@ -34,11 +34,22 @@ export interface CommitPlan {
   readonly mutations: readonly Mutation[];
   readonly primary: Uint8Array;
   readonly lockTtlMs: number;
-  readonly tryAsyncCommit: boolean;
-  readonly tryOnePhase: boolean;
-  readonly patienceMs: number;
-  /** The caller's signal, or the client's. It does not cancel background work after the commit returns. */
-  readonly signal: AbortSignal;
+}
+
+export interface CommitOptions {
+  /** Both default to true. */
+  readonly asyncCommit?: boolean;
+  readonly onePhase?: boolean;
+  /** Default 60 000. */
+  readonly patienceMs?: number;
+  /** Replaces the client's signal. It does not cancel background work after the commit returns. */
+  readonly signal?: AbortSignal;
+  /** The latest physical time that the commit timestamp may have. A commit that would be later fails with `commitTooLate`. */
+  readonly deadlineMs?: (() => number) | undefined;
+  /** For pessimistic transactions: keys written without a lock are protected by the locks of other keys, and never conflict. */
+  readonly trustsLocks?: boolean;
+  /** Fails with `writeConflict` instead of waiting long for a lock. No deadlock detector sees the waits of a commit. */
+  readonly yieldsToLocks?: boolean;
 }
 
 export interface CommitTools {
@@ -54,8 +65,10 @@ export interface CommitTools {
 const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
 /** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
-const commitWindowMs = 2000n;
+const commitWindowMs = 2000;
 const physicalShift = 18n;
+/** Enough for the locks of a transaction that has just committed to disappear. */
+const yieldAfterMs = 250;
 
 interface Prewritten {
   isAsync: boolean;
@@ -67,16 +80,18 @@ interface Prewritten {
 export class Committer {
   private readonly tools: CommitTools;
   private readonly plan: CommitPlan;
+  private readonly options: CommitOptions;
   private readonly patience: Patience;
   /** Whether a prewrite may have arrived without an answer. */
   private isUnknown = false;
   /** The errors with which stores definitively rejected the transaction; one attempt may get several. */
   private readonly verdicts = new Set<unknown>();
 
-  constructor(tools: CommitTools, plan: CommitPlan) {
+  constructor(tools: CommitTools, plan: CommitPlan, options: CommitOptions) {
     this.tools = tools;
     this.plan = plan;
-    this.patience = new Patience(tools.world, "a commit", plan.patienceMs, plan.signal);
+    this.options = options;
+    this.patience = new Patience(tools.world, "a commit", options.patienceMs ?? 60_000, options.signal ?? tools.closing);
   }
 
   /**
@@ -90,7 +105,8 @@ export class Committer {
       state = await this.prewriteAll();
     } catch (error) {
       if (kvErrors.resultUndetermined.is(error)) throw error;
-      const mayBeCommitted = this.isUnknown && (plan.tryAsyncCommit || plan.tryOnePhase) && !this.verdicts.has(error);
+      const mayBeCommitted =
+        this.isUnknown && (this.options.asyncCommit !== false || this.options.onePhase !== false) && !this.verdicts.has(error);
       if (mayBeCommitted) throw kvErrors.resultUndetermined([plan.startTs], error);
       tools.background(this.rollback());
       throw error;
@@ -109,7 +125,7 @@ export class Committer {
 
   /** Releases the locks taken for the commit. */
   async rollback(): Promise<void> {
-    const patience = new Patience(this.tools.world, "a rollback", 20_000, this.tools.closing);
+    const patience = new Patience(this.tools.world, "a rollback", 20_000 + this.plan.mutations.length, this.tools.closing);
     await this.settle(this.keys(), patience, (region, keys) => {
       const request = { start_version: this.plan.startTs, keys };
       return this.tools.requests.command(region, "BatchRollback", request, patience);
@@ -125,13 +141,15 @@ export class Committer {
     const { plan, tools, patience } = this;
     const groups = await tools.requests.regions.group(plan.mutations, ({ key }) => key, patience);
     const keyBytes = plan.mutations.reduce((sum, { key }) => sum + key.length, 0);
-    const tryOnePhase = plan.tryOnePhase && groups.size === 1 && batchesOf(plan.mutations, sizeOf).length === 1;
+    const tryOnePhase = this.options.onePhase !== false && groups.size === 1 && batchesOf(plan.mutations, sizeOf).length === 1;
     // Readers treat an async commit as committed once all its locks exist. A check leaves no lock, yet may have failed.
     const hasChecks = plan.mutations.some(({ op }) => op === "CheckNotExists");
-    const tryAsync = plan.tryAsyncCommit && !hasChecks && plan.mutations.length <= asyncKeysMax && keyBytes <= asyncKeyBytesMax;
+    const tryAsync =
+      this.options.asyncCommit !== false && !hasChecks && plan.mutations.length <= asyncKeysMax && keyBytes <= asyncKeyBytesMax;
     let minCommitTs = (plan.forUpdateTs > plan.startTs ? plan.forUpdateTs : plan.startTs) + 1n;
     // Anything committed before this commit began, on any store, must have an earlier timestamp.
     if (tryAsync || tryOnePhase) minCommitTs = (await patience.race(tools.pd.tso())) + 1n;
+    const maxCommitTs = this.latestCommitTs(minCommitTs);
     const state: Prewritten = { isAsync: tryAsync, minCommitTs: 0n, onePhaseTs: 0n };
     const common: Input<kvrpcpb.PrewriteRequest> = {
       primary_lock: plan.primary,
@@ -139,17 +157,28 @@ export class Committer {
       lock_ttl: plan.lockTtlMs,
       for_update_ts: plan.forUpdateTs,
       min_commit_ts: minCommitTs,
-      ...(tryAsync || tryOnePhase ? { max_commit_ts: minCommitTs + (commitWindowMs << physicalShift) } : {}),
+      max_commit_ts: tryAsync || tryOnePhase ? maxCommitTs : 0n,
       use_async_commit: tryAsync,
       try_one_pc: tryOnePhase,
     };
     await sendByRegion(tools.requests.regions, plan.mutations, patience, {
       keyOf: ({ key }) => key,
       sizeOf,
-      send: async (region, batch, isOnly) =>
-        (await this.prewrite(region, batch, { ...common, try_one_pc: tryOnePhase && isOnly }, state)) ? [] : batch,
+      send: async (region, batch) => {
+        // After a split, the last batch to be retried is alone in its round, but is only a part of the transaction.
+        const isWhole = batch.length === plan.mutations.length;
+        return (await this.prewrite(region, batch, { ...common, try_one_pc: tryOnePhase && isWhole }, state)) ? [] : batch;
+      },
     });
     return state;
+  }
+
+  /** The latest timestamp that a store may choose. Throws if even the earliest one misses the deadline. */
+  private latestCommitTs(earliestTs: bigint): bigint {
+    const earliestMs = Number(earliestTs >> physicalShift);
+    const latestMs = Math.min(earliestMs + commitWindowMs, Math.floor(this.options.deadlineMs?.() ?? Infinity));
+    if (latestMs < earliestMs) throw kvErrors.commitTooLate([this.plan.startTs]);
+    return (BigInt(latestMs + 1) << physicalShift) - 1n;
   }
 
   /** False when the region moved. */
@@ -165,11 +194,11 @@ export class Committer {
     const request = {
       ...common,
       mutations: batch.map(({ op, key, value }) => ({ op, key, value })),
-      pessimistic_actions: plan.forUpdateTs === 0n ? [] : batch.map(pessimisticAction),
+      pessimistic_actions: plan.forUpdateTs === 0n ? [] : batch.map((mutation) => pessimisticAction(mutation, this.options)),
       txn_size: batch.length,
       secondaries: common.use_async_commit === true && hasPrimary ? this.keys().filter((key) => compareBytes(key, plan.primary) !== 0) : [],
     };
-    for (;;) {
+    for (let blockedAtMs: number | undefined; ; ) {
       const answer = await tools.requests.command(region, "Prewrite", request, patience, {
         context,
         onUnknown: () => {
@@ -184,28 +213,44 @@ export class Committer {
         else if (answer.min_commit_ts > state.minCommitTs) state.minCommitTs = answer.min_commit_ts;
         return true;
       }
-      const locks: kvrpcpb.LockInfo[] = [];
-      let failure: Error | null = null;
-      for (const error of answer.errors) {
-        // This is our own commit, from a prewrite whose response was lost.
-        if (this.isUnknown && error.conflict?.conflict_ts === plan.startTs && error.conflict.reason !== "SelfRolledBack")
-          throw kvErrors.resultUndetermined([plan.startTs], keyError(error, plan.startTs));
-        if (error.locked !== null) {
-          locks.push(error.locked);
-          continue;
-        }
-        const refusal = this.refused(error);
-        if (this.verdicts.has(refusal) || !this.isUnknown) throw refusal;
-        failure = refusal;
-      }
-      if (failure !== null) {
-        await patience.wait("store", failure);
+      const conflict = answer.errors[0]?.conflict;
+      if (this.options.trustsLocks === true && conflict?.reason === "Optimistic" && conflict.conflict_ts !== plan.startTs) {
+        // Typically the rollback record of a commit that yielded to this transaction.
+        request.for_update_ts = await tools.pd.tso();
+        await patience.again(kvErrors.writeConflict([conflict.key, plan.startTs, conflict.conflict_commit_ts]));
         continue;
       }
-      const { waitMs } = await tools.resolver.resolve(locks, 0n, patience);
-      const first = locks[0];
-      if (waitMs > 0 && first !== undefined) await patience.wait("lock", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
+      blockedAtMs ??= patience.waitedMs;
+      await this.overcome(answer.errors, patience.waitedMs - blockedAtMs);
     }
+  }
+
+  /** Returns when a refused prewrite is worth sending again. */
+  private async overcome(errors: readonly kvrpcpb.KeyError[], blockedMs: number): Promise<void> {
+    const { plan, tools, patience } = this;
+    const locks: kvrpcpb.LockInfo[] = [];
+    let failure: Error | null = null;
+    for (const error of errors) {
+      // This is our own commit, from a prewrite whose response was lost.
+      if (this.isUnknown && error.conflict?.conflict_ts === plan.startTs && error.conflict.reason !== "SelfRolledBack")
+        throw kvErrors.resultUndetermined([plan.startTs], keyError(error, plan.startTs));
+      if (error.locked !== null) {
+        locks.push(error.locked);
+        continue;
+      }
+      const refusal = this.refused(error);
+      if (this.verdicts.has(refusal) || !this.isUnknown) throw refusal;
+      failure = refusal;
+    }
+    if (failure !== null) return patience.wait("store", failure);
+    const { waitMs } = await tools.resolver.resolve(locks, 0n, patience);
+    const first = locks[0];
+    if (waitMs === 0 || first === undefined) return;
+    // After a lost answer, only a store's verdict settles the outcome.
+    const mayYield = this.options.yieldsToLocks === true && !this.isUnknown;
+    if (mayYield && (first.lock_version > plan.startTs || blockedMs >= yieldAfterMs))
+      throw aboutKey(first.key, kvErrors.writeConflict([first.key, plan.startTs, first.lock_version]));
+    await patience.wait(mayYield ? "lockFast" : "lock", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
   }
 
   /** The commit point of a two-phase transaction. */
@@ -216,7 +261,7 @@ export class Committer {
       isUnknown = true;
     };
     try {
-      for (let commitTs = await patience.race(tools.pd.tso()); ; ) {
+      for (let commitTs = await this.newCommitTs(); ; ) {
         const region = await tools.requests.regions.locate(plan.primary, patience);
         const request = { start_version: plan.startTs, keys: [plan.primary], commit_version: commitTs };
         const answer = await tools.requests.command(region, "Commit", request, patience, { onUnknown });
@@ -225,7 +270,7 @@ export class Committer {
         if (answer.error.commit_ts_expired !== null) {
           // A reader moved the earliest time of this commit past the one that was asked for: nothing was written yet.
           isUnknown = false;
-          commitTs = await patience.race(tools.pd.tso());
+          commitTs = await this.newCommitTs();
           continue;
         }
         const error = this.refused(answer.error);
@@ -243,6 +288,12 @@ export class Committer {
     }
   }
 
+  private async newCommitTs(): Promise<bigint> {
+    const commitTs = await this.patience.race(this.tools.pd.tso());
+    this.latestCommitTs(commitTs);
+    return commitTs;
+  }
+
   /** A store failure looks like a rejection but decides nothing: the outcome of an earlier attempt stays unknown until a retry succeeds. */
   private refused(error: kvrpcpb.KeyError): Error {
     const refusal = keyError(error, this.plan.startTs);
@@ -252,7 +303,7 @@ export class Committer {
 
   /** Leftover locks are resolved by the next transaction that meets them. */
   private async commitKeys(keys: readonly Uint8Array[], commitTs: bigint): Promise<void> {
-    const patience = new Patience(this.tools.world, "the commit of secondaries", 20_000, this.tools.closing);
+    const patience = new Patience(this.tools.world, "the commit of secondaries", 20_000 + this.plan.mutations.length, this.tools.closing);
     await this.settle(keys, patience, (region, batch) => {
       const request = { start_version: this.plan.startTs, keys: batch, commit_version: commitTs };
       return this.tools.requests.command(region, "Commit", request, patience);
@@ -280,18 +331,32 @@ export class Committer {
 }
 
 /** What was written without its lock is checked as in an optimistic transaction: nobody may have changed it since the start. */
-const pessimisticAction = ({ isLocked }: Mutation): "DO_PESSIMISTIC_CHECK" | "DO_CONSTRAINT_CHECK" =>
-  isLocked ? "DO_PESSIMISTIC_CHECK" : "DO_CONSTRAINT_CHECK";
+function pessimisticAction({ isLocked }: Mutation, { trustsLocks }: CommitOptions): kvrpcpb.PrewriteRequestPessimisticAction {
+  if (isLocked) return "DO_PESSIMISTIC_CHECK";
+  return trustsLocks === true ? "SKIP_PESSIMISTIC_CHECK" : "DO_CONSTRAINT_CHECK";
+}
+
 const sizeOf = ({ key, value }: Mutation) => key.length + value.length;
 
 /** Converts a store's key error to a client error. */
 export function keyError(error: kvrpcpb.KeyError, startTs: bigint): Error {
   const { conflict, already_exist, deadlock, txn_not_found, assertion_failed } = error;
-  if (conflict !== null) return kvErrors.writeConflict([conflict.key, startTs, conflict.conflict_commit_ts || conflict.conflict_ts]);
-  if (already_exist !== null) return kvErrors.alreadyExists([already_exist.key]);
+  if (conflict !== null)
+    return aboutKey(conflict.key, kvErrors.writeConflict([conflict.key, startTs, conflict.conflict_commit_ts || conflict.conflict_ts]));
+  if (already_exist !== null) return aboutKey(already_exist.key, kvErrors.alreadyExists([already_exist.key]));
   if (deadlock !== null) return kvErrors.deadlock([deadlock.lock_key, deadlock.lock_ts]);
   if (txn_not_found !== null) return kvErrors.transactionLost([startTs, "its primary is gone"]);
   if (assertion_failed !== null) return kvErrors.refused(["a write", "an assertion failed"]);
   if (error.retryable !== "") return kvErrors.transactionLost([startTs, error.retryable]);
   return kvErrors.transactionLost([startTs, error.abort || "the store gave no reason"]);
 }
+
+const failedKeys = new WeakMap<Error, string>();
+
+function aboutKey(key: Uint8Array, error: Error): Error {
+  failedKeys.set(error, keyText(key));
+  return error;
+}
+
+/** The whole key, as `keyText`, of a commit's `writeConflict` or `alreadyExists`; their messages shorten it. */
+export const failedKeyOf = (error: Error): string => failedKeys.get(error) ?? "";

@@ -7,6 +7,7 @@ import { encodeKey } from "@skein/store/wire";
 import { expect, test } from "vitest";
 import { kvErrors } from "../errors.ts";
 import { createSimulatedCluster } from "../testing/simulated-cluster.ts";
+import type { Coordinator } from "./coordinator.ts";
 import type { KvTransaction, TransactionOptions } from "./transaction.ts";
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
@@ -20,7 +21,7 @@ type Recorded = { -readonly [K in "reads" | "writes"]: RecordedTransaction[K][nu
 
 /** When a key was locked: what is read and written under the lock is based on that. */
 const lockedAt = (transaction: KvTransaction, key: string): bigint | undefined =>
-  (transaction as unknown as { locks: Map<string, { forUpdateTs: bigint }> }).locks.get(key)?.forUpdateTs;
+  (transaction as unknown as { coordinator: Coordinator }).coordinator.held.get(key)?.forUpdateTs;
 
 async function run(seed: number) {
   const simulation = new Simulation({ seed, timeMaxMs: 1e9 });

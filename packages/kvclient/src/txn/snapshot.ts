@@ -1,6 +1,6 @@
 /** All data as it was at one timestamp. */
 import { compareBytes, keyText, type World } from "@skein/base";
-import type { kvrpcpb } from "@skein/store/wire";
+import { coprocessor, type kvrpcpb } from "@skein/store/wire";
 import { earlierEnd, laterKey, nextKey } from "../core/keys.ts";
 import { requireBytes } from "../core/require-bytes.ts";
 import { kvErrors } from "../errors.ts";
@@ -34,12 +34,26 @@ export interface Snapshot {
 export interface SnapshotReads {
   /** Cancels reads, which reject with its reason. */
   readonly signal: AbortSignal;
+  /** Like `signal`, but only checked between tries. */
+  readonly interrupt?: AbortSignal | undefined;
   /** Default 40 000. */
   readonly patienceMs?: number;
   readonly byReplica?: boolean;
 }
 
+export interface Page {
+  readonly pairs: readonly KeyValue[];
+  /** What is left of the range; null at its end. */
+  readonly rest: ScanRange | null;
+}
+
+export interface ComputedPage {
+  readonly output: Uint8Array;
+  readonly rest: ScanRange | null;
+}
+
 const pageMax = 256;
+const computeMs = 20_000;
 
 export class RegionSnapshot implements Snapshot {
   readonly timestamp: bigint;
@@ -81,6 +95,12 @@ export class RegionSnapshot implements Snapshot {
         const request = { keys: part, version: this.timestamp };
         const answer = await this.requests.command(region, "BatchGet", request, patience, this.options());
         if (answer === moved) return part;
+        if (mayBeTooLarge(answer.error) && part.length > 1) {
+          const middle = part.length >> 1;
+          for (const half of [part.slice(0, middle), part.slice(middle)])
+            for (const pair of await this.batchGet(half)) found.set(keyText(pair.key), pair);
+          return [];
+        }
         if (answer.error !== null) {
           errors.push(answer.error);
           return part;
@@ -104,54 +124,78 @@ export class RegionSnapshot implements Snapshot {
 
   async *scan({ start, end, limit = Number.MAX_SAFE_INTEGER, reverse = false, keysOnly = false }: SnapshotScan): AsyncGenerator<KeyValue> {
     requireBytes(start, end);
-    let left = limit;
-    let from = start;
-    let to = end;
-    let patience = this.patience("a scan");
-    while (left > 0 && (to.length === 0 || compareBytes(from, to) < 0)) {
-      const { regions } = this.requests;
-      const region = reverse ? await regions.locateBefore(to, patience) : await regions.locate(from, patience);
-      const lower = laterKey(from, region.startKey);
-      const upper = earlierEnd(to, region.endKey);
-      const pageLimit = Math.min(left, pageMax);
+    let range = nonEmpty({ start, end });
+    for (let left = limit; left > 0 && range !== null; ) {
+      const { pairs, rest } = await this.page(range, Math.min(left, pageMax), reverse, keysOnly);
+      for (const { key, value } of pairs) yield { key, value };
+      left -= pairs.length;
+      range = rest;
+    }
+  }
+
+  /** The first pairs of a range that is not empty. They come from one region, so there may be none although the range has more. */
+  async page(range: ScanRange, pairsMax: number, reverse: boolean, keysOnly = false): Promise<Page> {
+    const patience = this.patience("a scan");
+    for (let limit = pairsMax; ; ) {
+      const { region, inside, beyond } = await this.firstRegion(range, reverse, patience);
       const request = {
-        start_key: reverse ? upper : lower,
-        end_key: reverse ? lower : upper,
-        limit: pageLimit,
+        start_key: reverse ? inside.end : inside.start,
+        end_key: reverse ? inside.start : inside.end,
+        limit,
         version: this.timestamp,
         key_only: keysOnly,
         reverse,
       };
       const answer = await this.requests.command(region, "Scan", request, patience, this.options());
       if (answer === moved) continue;
-      if (answer.error !== null) {
-        await this.pass([answer.error], patience);
-        continue;
-      }
-      const errors = answer.pairs.flatMap((pair) => pair.error ?? []);
-      if (errors.length > 0) {
-        await this.pass(errors, patience);
-        continue;
-      }
-      patience = this.patience("a scan");
-      for (const { key, value } of answer.pairs) yield { key, value };
-      left -= answer.pairs.length;
-      const last = answer.pairs.at(-1);
-      if (last !== undefined && answer.pairs.length >= pageLimit) {
-        if (reverse) to = last.key;
-        else from = nextKey(last.key);
-      } else if (reverse) {
-        if (region.startKey.length === 0 || compareBytes(region.startKey, start) <= 0) return;
-        to = region.startKey;
-      } else {
-        if (region.endKey.length === 0) return;
-        from = region.endKey;
+      const { error, pairs } = answer;
+      if (mayBeTooLarge(error) && limit > 1) limit = Math.ceil(limit / 8);
+      else if (error !== null) await this.pass([error], patience);
+      else if (pairs.some((pair) => pair.error !== null))
+        await this.pass(
+          pairs.flatMap((pair) => pair.error ?? []),
+          patience,
+        );
+      else {
+        const last = pairs[limit - 1];
+        if (last === undefined) return { pairs, rest: beyond };
+        return { pairs, rest: nonEmpty(reverse ? { start: range.start, end: last.key } : { start: nextKey(last.key), end: range.end }) };
       }
     }
   }
 
+  /** Has a store run an encoded scan task over the first part of a range. Null if it declines; `page` can read that part instead. */
+  async compute(range: ScanRange, task: Uint8Array, reverse: boolean): Promise<ComputedPage | null> {
+    const patience = this.patience("a scan");
+    for (;;) {
+      const { region, inside, beyond } = await this.firstRegion(range, reverse, patience);
+      const request = { tp: coprocessor.scanTaskType, data: task, start_ts: this.timestamp, ranges: [inside] };
+      const answer = await this.requests.command(region, "Coprocessor", request, patience, { ...this.options(), timeoutMs: computeMs });
+      if (answer === moved) continue;
+      if (answer.other_error !== "") return null;
+      const done = answer.range;
+      if (done === null) return { output: answer.data, rest: beyond };
+      return {
+        output: answer.data,
+        rest: nonEmpty(reverse ? { start: range.start, end: done.start } : { start: done.end, end: range.end }),
+      };
+    }
+  }
+
+  /** Divides a range at the boundary of the region where its scan begins. */
+  private async firstRegion({ start, end }: ScanRange, reverse: boolean, patience: Patience) {
+    const { regions } = this.requests;
+    const region = reverse ? await regions.locateBefore(end, patience) : await regions.locate(start, patience);
+    const boundary = reverse ? region.startKey : region.endKey;
+    return {
+      region,
+      inside: { start: laterKey(start, region.startKey), end: earlierEnd(end, region.endKey) },
+      beyond: boundary.length === 0 ? null : nonEmpty(reverse ? { start, end: boundary } : { start: boundary, end }),
+    };
+  }
+
   private patience(what: string): Patience {
-    return new Patience(this.world, what, this.reads.patienceMs ?? 40_000, this.reads.signal);
+    return new Patience(this.world, what, this.reads.patienceMs ?? 40_000, this.reads.signal, this.reads.interrupt);
   }
 
   private options(): SendOptions {
@@ -174,3 +218,9 @@ export class RegionSnapshot implements Snapshot {
     if (waitMs > 0 && first !== undefined) await patience.wait("lockFast", kvErrors.lockWaitTimedOut([first.key, first.lock_version]));
   }
 }
+
+const nonEmpty = (range: ScanRange): ScanRange | null =>
+  range.end.length === 0 || compareBytes(range.start, range.end) < 0 ? range : null;
+
+/** The protocol has no code for an answer that exceeds the store's limit. Other aborts recur when less is asked for. */
+const mayBeTooLarge = (error: kvrpcpb.KeyError | null): boolean => error !== null && error.abort !== "";

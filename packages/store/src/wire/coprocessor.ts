@@ -1,7 +1,10 @@
-/** Pushed-down computation: known so far that it can be refused. */
+/** Pushed-down computation: only the scan tasks of Skein's SQL server are served. */
 import { big, bool, bytes, embed, i64, many, message, text, u64 } from "@skein/rpc";
 import * as errorpb from "./errorpb.ts";
 import * as kvrpcpb from "./kvrpcpb.ts";
+
+/** The `tp` of a scan task. Its response has a `range` if only that part of the requested range was read. */
+export const scanTaskType = 7301;
 
 export type KeyRange = { readonly start: Uint8Array; readonly end: Uint8Array };
 export const KeyRange = message<KeyRange>("coprocessor.KeyRange", { start: bytes(1), end: bytes(2) });
