@@ -19,7 +19,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   placement: { imports: ["base", "rpc", "metastore"] },
   store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
   kvclient: { imports: ["base", "rpc", "placement", "store"] },
-  sql: { imports: ["base", "rpc", "mysql", "expression", "placement", "store", "kvclient"] },
+  sql: { imports: ["base", "rpc", "mysql", "expression", "metastore", "placement", "store", "kvclient"] },
   "shared-disk": { imports: ["base", "rpc", "sql"] },
   operator: { imports: ["base", "rpc"] },
   dashboard: { imports: ["base", "rpc"] },

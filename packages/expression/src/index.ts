@@ -1,5 +1,6 @@
 /** SQL values, expressions and row scans. Pure, so that the SQL server and the stores can share it. */
 
+export { keyPartEncoder } from "./codec/key-parts.ts";
 export {
   type Handle,
   handleOfRecord,
@@ -19,6 +20,7 @@ export {
   recordSpaceOfKey,
   spaceOfKey,
   tableIdOfKey,
+  tablePrefixOfKey,
 } from "./codec/keys.ts";
 export { encodeIndexValue, encodeRow, handleColumnId, handleOfEntry, type RowDecoder, rowDecoder, type StoredColumn } from "./codec/row.ts";
 export { fromCharset, toCharset } from "./collations/charset.ts";
@@ -49,6 +51,8 @@ export {
 export { bitsLiteral, numberLiteral, stringLiteral, temporalLiteral } from "./functions/literals.ts";
 export { printExpression } from "./functions/print-expression.ts";
 export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";
+export { canRunOnStore, decodeScanOutput, decodeScanTask, encodeScanOutput, encodeScanTask, type ScanTask } from "./scan/scan-task.ts";
+export { type RunningScan, startScan } from "./scan/start-scan.ts";
 export { defineSqlError, notSupported, SqlError, type SqlErrorDefinition } from "./sql-error.ts";
 export { assigner, characterPrefix, zeroValue } from "./values/assign.ts";
 export { columnTypeOf, sqlTypeOf, typeKey } from "./values/column-type.ts";

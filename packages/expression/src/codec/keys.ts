@@ -35,8 +35,9 @@ export const indexSpace = (tableId: number, indexId: number): KeySpace => `t${in
 
 export const isIndexKey = (key: ByteString): boolean => key[0] === "t" && key[recordPrefixLength - 1] === "i";
 export const handleOfRecord = (key: ByteString): Handle => key.slice(recordPrefixLength);
+export const tablePrefixOfKey = (key: ByteString): ByteString => key.slice(0, tablePrefixLength);
 /** The records of the table that a record or an index entry belongs to. */
-export const recordSpaceOfKey = (key: ByteString): KeySpace => `${key.slice(0, tablePrefixLength)}_r`;
+export const recordSpaceOfKey = (key: ByteString): KeySpace => `${tablePrefixOfKey(key)}_r`;
 
 export function spaceOfKey(key: ByteString): KeySpace {
   if (key[0] !== "t") return metaSpace;

@@ -23,8 +23,8 @@ export const handleColumnId = -1;
 
 const formatByte = 0x81;
 const tags = { null: 0, positive: 1, negative: 2, double: 3, bigint: 4, bytes: 5 } as const;
-/** Room for a column's id, its header, and the longest number. */
-const columnBytesMax = 128;
+/** Room for a column's id, its header, and a double. */
+const columnBytesMax = 16;
 /** Shorter strings are copied faster by a loop than by a native call. */
 const nativeCopyMin = 24;
 const sharedOutput = Buffer.allocUnsafeSlow(64 * 1024);
@@ -69,10 +69,33 @@ const decodeHandle = rowDecoder([{ id: handleColumnId }]);
 
 export const handleOfEntry = (value: ByteString): Handle => decodeHandle("", value)[0] as Handle;
 
+/** A plain list, without the format byte and column ids. */
+export function encodeValues(values: readonly Value[]): ByteString {
+  const output = outputFor(values, 0);
+  let at = 0;
+  for (const value of values) at = writeValue(output, at, value);
+  return output.toString("latin1", 0, at);
+}
+
+export function decodeValues(bytes: ByteString): Value[] {
+  const values: Value[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    const header = readVarint(bytes, at);
+    const start = at + varintLength(header);
+    at = start + (header >>> 3);
+    values.push(readPayload(bytes, header & 7, start, at));
+  }
+  return values;
+}
+
+function outputFor(values: readonly Value[], extraBytes: number): Buffer {
+  let bytesMax = (values.length + 1) * columnBytesMax + extraBytes;
+  for (const value of values) if (typeof value === "string" || typeof value === "bigint") bytesMax += String(value).length;
+  return bytesMax <= sharedOutput.length ? sharedOutput : Buffer.allocUnsafe(bytesMax);
+}
+
 function encode(handle: Handle | null, columnIds: readonly number[], values: readonly Value[]): ByteString {
-  let bytesMax = (columnIds.length + 1) * columnBytesMax + (handle?.length ?? 0);
-  for (const value of values) if (typeof value === "string") bytesMax += value.length;
-  const output = bytesMax <= sharedOutput.length ? sharedOutput : Buffer.allocUnsafe(bytesMax);
+  const output = outputFor(values, handle?.length ?? 0);
   output[0] = formatByte;
   let at = handle === null ? 1 : writeColumn(output, 1, handleColumnId, handle);
   for (let index = 0; index < columnIds.length; index++) at = writeColumn(output, at, columnIds[index] as number, values[index] ?? null);
@@ -81,7 +104,10 @@ function encode(handle: Handle | null, columnIds: readonly number[], values: rea
 
 /** Like the other writers, returns the offset after what it wrote. */
 function writeColumn(output: Buffer, start: number, id: number, value: Value): number {
-  const at = writeVarint(output, start, id + 1);
+  return writeValue(output, writeVarint(output, start, id + 1), value);
+}
+
+function writeValue(output: Buffer, at: number, value: Value): number {
   if (value === null) return writeVarint(output, at, tags.null);
   if (typeof value === "string") return writeBytes(output, at, tags.bytes, value);
   if (typeof value === "bigint") return writeBytes(output, at, tags.bigint, value.toString());

@@ -57,7 +57,7 @@ export interface Transaction {
 
   /** For plain reads: the snapshot, and the writes that this transaction made before this call. */
   snapshot(): Reader;
-  /** For writes and locking reads: like `snapshot`, but as of this statement. Optimistic transactions read their snapshot. */
+  /** For writes and locking reads: like `snapshot`, but as of this statement and its locks, unless the transaction is optimistic. */
   latest(): Reader;
 
   /** Locks keys, present or not, until the transaction ends. Returns their current values in order, own writes included. */
@@ -68,7 +68,7 @@ export interface Transaction {
    */
   lockUnchanged(keys: readonly ByteString[], options?: LockOptions): Promise<void>;
 
-  /** A pessimistic transaction must hold the lock of the key or, for an index entry, of its row. */
+  /** A pessimistic transaction must hold the lock of the key or, for an entry of a non-unique index, of its row. */
   put(key: ByteString, value: ByteString): void;
   delete(key: ByteString): void;
   /** Writes a key that must not exist, without a round trip. This call, `finishStatement` or `commit` throws the duplicate error. */

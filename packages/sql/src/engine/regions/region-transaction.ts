@@ -1,0 +1,266 @@
+/** Writes are buffered until the commit. Timestamps are fetched only when a read or a lock needs one. */
+import { assert, type World } from "@skein/base";
+import { type Coordinator, failedKeyOf, type KvClient, kvErrors, type Mutation } from "@skein/kvclient";
+import type { ByteString } from "@skein/mysql";
+import { engineErrors } from "../errors.ts";
+import {
+  type CommitOptions,
+  type DuplicateError,
+  defaultLockWaitMs,
+  type LockOptions,
+  type Reader,
+  type Savepoint,
+  type StatementOptions,
+  type Transaction,
+  type TransactionOptions,
+} from "../storage.ts";
+import { bytesOf, textOrNull } from "./bytes.ts";
+import { throwAsSqlError } from "./client-errors.ts";
+import { RegionReader, type View } from "./region-reader.ts";
+import { firstWrite, type Write, WriteBuffer } from "./write-buffer.ts";
+
+export interface TransactionTools {
+  readonly world: World;
+  readonly client: KvClient;
+  readonly bytesMax: number;
+  /** The start timestamps of this server's open transactions, which garbage collection must not pass. */
+  readonly open: Set<bigint>;
+}
+
+/** Reads the newest committed version. */
+const endOfTime = 0xffff_ffff_ffff_ffffn;
+const noBytes = new Uint8Array(0);
+/** A large transaction lets other sessions run after so many keys. */
+const keysPerTurn = 16_384;
+/** So many of the largest rows fit in the answer to a lock request. */
+const valuesWithLocksMax = 8;
+const commitMs = 60_000;
+
+export class RegionTransaction implements Transaction {
+  readonly #tools: TransactionTools;
+  readonly #isOptimistic: boolean;
+  /** Whether plain reads use an older timestamp than writes. */
+  readonly #hasOwnSnapshot: boolean;
+  readonly #writes: WriteBuffer;
+  readonly #lockedAtCommit = new Set<ByteString>();
+  #mayReadNewest: boolean;
+  #coordinator: Coordinator | undefined;
+  #statement: StatementOptions = {};
+  #snapshotTs: Promise<bigint> | undefined;
+  /** The statement's first timestamp. */
+  #statementTs: Promise<bigint> | undefined;
+  /** For `latest`; dropped when a lock finds a newer version. */
+  #latestTs: Promise<bigint> | undefined;
+  /** Inserts before this point have been checked. */
+  #checked: Savepoint = 0;
+  #isOver = false;
+
+  constructor(tools: TransactionTools, options: TransactionOptions) {
+    this.#tools = tools;
+    this.#isOptimistic = options.isOptimistic ?? false;
+    this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
+    this.#mayReadNewest = options.isSingleRead ?? false;
+    this.#writes = new WriteBuffer(tools.bytesMax);
+  }
+
+  async takeSnapshot(): Promise<void> {
+    await this.#snapshotTimestamp();
+  }
+
+  startStatement(options: StatementOptions = {}): Savepoint {
+    this.#statement = options;
+    if (!this.#isOptimistic) {
+      this.#statementTs = undefined;
+      this.#latestTs = undefined;
+    }
+    return this.savepoint();
+  }
+
+  async finishStatement(): Promise<void> {
+    if (this.#isOptimistic || this.#checked === this.savepoint()) return;
+    const keys = this.#writes.since(this.#checked).flatMap(({ key, duplicate }) => (duplicate === null ? [] : key));
+    await this.#acquire(keys);
+    const existing = keys.find((key) => this.#coordinator?.held.get(key)?.exists === true);
+    if (existing !== undefined) throw this.#writes.duplicateOf(existing) as Error;
+    this.#checked = this.savepoint();
+  }
+
+  snapshot(): Reader {
+    const timestamp = this.#hasOwnSnapshot ? () => this.#snapshotTimestamp() : once(() => this.#latestTimestamp());
+    return this.#reader(this.#hasOwnSnapshot && this.savepoint() > 0, (isOneKey) => {
+      const needsNoSnapshot = isOneKey && this.#mayReadNewest;
+      this.#mayReadNewest = false;
+      return needsNoSnapshot ? endOfTime : timestamp();
+    });
+  }
+
+  latest(): Reader {
+    return this.#reader(
+      false,
+      once(() => this.#latestTimestamp()),
+    );
+  }
+
+  async lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]> {
+    await this.#acquire(keys, options);
+    if (this.#isOptimistic) return this.latest().getMany(keys);
+    const coordinator = this.#coordinator;
+    if (coordinator !== undefined && keys.some((key) => coordinator.held.get(key)?.exists === true && this.#lockedValue(key) === null))
+      return this.#reader(false, () => coordinator.newestTs).getMany(keys);
+    return keys.map((key) => {
+      const own = this.#writes.get(key);
+      return own === undefined ? textOrNull(this.#lockedValue(key)) : own.value;
+    });
+  }
+
+  async lockUnchanged(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    const readTs = await (this.#statementTs ?? this.#latestTimestamp());
+    await this.#acquire(keys, options);
+    if (keys.some((key) => (this.#coordinator?.held.get(key)?.forUpdateTs ?? 0n) > readTs)) throw engineErrors.staleRead();
+  }
+
+  put(key: ByteString, value: ByteString): void {
+    this.#writes.add(key, value);
+  }
+
+  delete(key: ByteString): void {
+    this.#writes.add(key, null);
+  }
+
+  insert(key: ByteString, value: ByteString, duplicate: DuplicateError): void {
+    const own = this.#writes.get(key);
+    if (own !== undefined && own.value !== null) throw duplicate(key, value);
+    this.#writes.add(key, value, false, own === undefined ? duplicate : null);
+  }
+
+  keep(key: ByteString, value: ByteString): void {
+    if (this.#hasOwnSnapshot && this.#writes.get(key) === undefined) this.#writes.add(key, value, true);
+  }
+
+  savepoint(): Savepoint {
+    return this.#writes.savepoint;
+  }
+
+  rollbackTo(savepoint: Savepoint): void {
+    this.#writes.rollbackTo(savepoint);
+    this.#checked = Math.min(this.#checked, savepoint);
+  }
+
+  async commit({ deadlineMs }: CommitOptions = {}): Promise<void> {
+    assert(!this.#isOver, "a transaction commits only once");
+    try {
+      this.#coordinator?.requireLocks();
+      const changes = this.#writes.changes();
+      if (changes.length === 0) return;
+      await this.finishStatement();
+      const coordinator = await this.#start();
+      const mutations = await this.#mutations(changes, coordinator);
+      this.#isOver = true;
+      const patienceMs = commitMs + mutations.length;
+      await coordinator.commit(mutations, { deadlineMs, patienceMs, trustsLocks: !this.#isOptimistic, yieldsToLocks: this.#isOptimistic });
+    } catch (error) {
+      throwAsSqlError(kvErrors.alreadyExists.is(error) ? (this.#writes.duplicateOf(failedKeyOf(error)) ?? error) : error);
+    } finally {
+      await this.rollback();
+    }
+  }
+
+  async rollback(): Promise<void> {
+    const coordinator = this.#coordinator;
+    const mustRelease = !this.#isOver;
+    this.#isOver = true;
+    if (coordinator === undefined) return;
+    this.#tools.open.delete(coordinator.startTs);
+    if (!mustRelease) return;
+    await coordinator.release().catch((error: unknown) => this.#tools.world.log.warn("cannot release locks; they will expire", { error }));
+  }
+
+  #reader(hidesOldEntries: boolean, timestamp: View["timestamp"]): Reader {
+    const { client } = this.#tools;
+    const { signal } = this.#statement;
+    return new RegionReader({ client, timestamp, writes: this.#writes, savepoint: this.savepoint(), hidesOldEntries, signal });
+  }
+
+  #snapshotTimestamp(): Promise<bigint> {
+    this.#snapshotTs ??= this.#latestTimestamp();
+    return this.#snapshotTs;
+  }
+
+  #latestTimestamp(): Promise<bigint> {
+    this.#latestTs ??= this.#fetchTimestamp();
+    this.#statementTs ??= this.#latestTs;
+    return this.#latestTs;
+  }
+
+  async #fetchTimestamp(): Promise<bigint> {
+    const { client, open } = this.#tools;
+    const timestamp = await client.timestamp().catch((error: unknown) => {
+      // The next statement must ask again.
+      if (this.#snapshotTs === this.#latestTs) this.#snapshotTs = undefined;
+      this.#latestTs = undefined;
+      this.#statementTs = undefined;
+      throwAsSqlError(error);
+    });
+    if (this.#coordinator === undefined && !this.#isOver) {
+      this.#coordinator = client.coordinate(timestamp, { isPessimistic: !this.#isOptimistic });
+      open.add(timestamp);
+    }
+    this.#coordinator?.observe(timestamp);
+    return timestamp;
+  }
+
+  async #start(): Promise<Coordinator> {
+    if (this.#coordinator === undefined) await this.#latestTimestamp();
+    assert(this.#coordinator !== undefined, "a transaction is not used after it has ended");
+    return this.#coordinator;
+  }
+
+  #lockedValue(key: ByteString): Uint8Array | null {
+    return this.#coordinator?.held.get(key)?.value ?? null;
+  }
+
+  async #acquire(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    const missing = keys.filter((key) => !this.#lockedAtCommit.has(key) && this.#coordinator?.held.has(key) !== true);
+    for (let at = 0; at < missing.length; at += keysPerTurn) {
+      const part = missing.slice(at, at + keysPerTurn);
+      if (this.#isOptimistic) for (const key of part) this.#lockedAtCommit.add(key);
+      else await this.#lockInStores(part, options);
+      for (const key of part) this.#writes.charge(key.length + (this.#lockedValue(key)?.length ?? 0));
+    }
+  }
+
+  async #lockInStores(keys: readonly ByteString[], options?: LockOptions): Promise<void> {
+    const coordinator = await this.#start();
+    const { newestTs } = coordinator;
+    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
+    const call = { waitMs: options?.waitMs ?? lockWaitMs, signal, skipsValues: keys.length > valuesWithLocksMax };
+    await coordinator.lock(keys.map(bytesOf), call).catch(throwAsSqlError);
+    if (coordinator.newestTs > newestTs) this.#latestTs = undefined;
+  }
+
+  async #mutations(changes: readonly Write[], { held }: Coordinator): Promise<Mutation[]> {
+    const mutations: Mutation[] = [];
+    for (const write of changes) {
+      const { key, value } = write;
+      const op = operationOf(write, this.#isOptimistic);
+      mutations.push({ op, key: bytesOf(key), value: value === null ? noBytes : bytesOf(value), isLocked: held.has(key) });
+      if (mutations.length % keysPerTurn === 0) await new Promise<void>((resolve) => this.#tools.world.clock.afterTurn(resolve));
+    }
+    for (const key of this.#isOptimistic ? this.#lockedAtCommit : held.keys()) {
+      const isWritten = this.#writes.get(key)?.isKept === false;
+      if (!isWritten) mutations.push({ op: "Lock", key: bytesOf(key), value: noBytes, isLocked: !this.#isOptimistic });
+    }
+    return mutations;
+  }
+}
+
+/** A pessimistic transaction has already checked its inserts under their locks. */
+function operationOf(write: Write, isOptimistic: boolean): Mutation["op"] {
+  if (isOptimistic && firstWrite(write).duplicate !== null) return write.value === null ? "CheckNotExists" : "Insert";
+  return write.value === null ? "Del" : "Put";
+}
+
+function once<T>(make: () => T): () => T {
+  let made: T | undefined;
+  return () => (made ??= make());
+}

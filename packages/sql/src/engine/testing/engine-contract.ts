@@ -1,0 +1,12 @@
+import { describe } from "vitest";
+import { testCluster } from "./cluster-contract.ts";
+import type { EnginePair } from "./sample-table.ts";
+import { testScans } from "./scan-contract.ts";
+import { testTransactions } from "./transaction-contract.ts";
+
+/** What every engine promises the SQL layer. */
+export function describeEngineContract(engines: EnginePair, split?: (keys: readonly string[]) => Promise<void>): void {
+  describe("transactions", () => testTransactions(engines));
+  describe("scans", () => testScans(engines, split));
+  describe("cluster", () => testCluster(engines));
+}
