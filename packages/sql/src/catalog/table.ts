@@ -1,6 +1,6 @@
 /** Tables as statements see them. They are immutable: a schema change makes a new value, so a `WeakMap` can cache what is derived from one. */
 import type { SqlType, Value } from "@skein/expression";
-import type { CheckDefinition, ColumnDefinition, TableDefinition } from "@skein/mysql";
+import type { Ast, CheckDefinition, ColumnDefinition, TableDefinition } from "@skein/mysql";
 
 export interface Table {
   readonly kind: "table";
@@ -76,6 +76,8 @@ export interface View {
   readonly querySql: string;
   /** The database of unqualified table names in the query. */
   readonly defaultDatabase: string | undefined;
+  readonly definer: Ast.Account;
+  readonly security: "definer" | "invoker";
 }
 
 /** Names of databases, tables, columns and indexes keep their case and compare without it. */

@@ -1,0 +1,78 @@
+/**
+ * A server uses its copy of the schema under a lease. A schema change waits for every lease record, and may delete only those that have
+ * expired. No commit takes effect after its lease's expiry, so a frozen server cannot write under a schema that the others have left.
+ */
+import type { Clock } from "@skein/base";
+import type { Engine } from "../engine/engine.ts";
+import { transact } from "../engine/transact.ts";
+import { encodeRecord, readFolder, recordKey } from "./records.ts";
+
+const leaseFolder = "catalog/leases";
+
+export interface ServerReport {
+  /** The server's address, for messages. */
+  readonly server: string;
+  /** The catalog version that new statements use. */
+  readonly version: number;
+  /** Tables that open transactions still use in an older form. */
+  readonly busyTables: readonly number[];
+}
+
+export interface LeaseRecord extends ServerReport {
+  readonly id: number;
+  readonly expiresMs: number;
+}
+
+export class Lease {
+  readonly id: number;
+  /** On the cluster's clock. */
+  expiresMs = 0;
+  /** The record was deleted, so schema changes no longer wait for this lease. */
+  isLost = false;
+  readonly #engine: Engine;
+  readonly #clock: Clock;
+  #validUntilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(id: number, engine: Engine, clock: Clock) {
+    this.id = id;
+    this.#engine = engine;
+    this.#clock = clock;
+  }
+
+  get isValid(): boolean {
+    return !this.isLost && this.#clock.monotonicMs() < this.#validUntilMs;
+  }
+
+  /** An expired lease can be renewed as long as its record exists: no schema change has skipped it. Returns the cluster's time. */
+  async renew(report: ServerReport, durationMs: number, signal: AbortSignal): Promise<number> {
+    const askedAtMs = this.#clock.monotonicMs();
+    const nowMs = await this.#engine.cluster.now();
+    const record: LeaseRecord = { ...report, id: this.id, expiresMs: nowMs + durationMs };
+    const key = recordKey(leaseFolder, this.id);
+    await transact(this.#engine.storage, async (transaction) => {
+      transaction.startStatement({ signal });
+      if (this.expiresMs > 0 && (await transaction.snapshot().get(key)) === null) this.isLost = true;
+      else transaction.put(key, encodeRecord(record));
+    });
+    if (this.isLost) return nowMs;
+    this.expiresMs = record.expiresMs;
+    // The margin covers a cluster clock that lags or advances in steps.
+    this.#validUntilMs = askedAtMs + durationMs * 0.9;
+    return nowMs;
+  }
+
+  async resign(): Promise<void> {
+    this.isLost = true;
+    await transact(this.#engine.storage, (transaction) => transaction.delete(recordKey(leaseFolder, this.id)));
+  }
+}
+
+/** Deletes the expired leases and returns the others. A deletion and a renewal conflict, so only one of them succeeds. */
+export async function liveLeases(engine: Engine): Promise<LeaseRecord[]> {
+  const nowMs = await engine.cluster.now();
+  return transact(engine.storage, async (transaction) => {
+    const leases = await readFolder<LeaseRecord>(transaction.snapshot(), leaseFolder);
+    for (const { id, expiresMs } of leases) if (expiresMs < nowMs) transaction.delete(recordKey(leaseFolder, id));
+    return leases.filter(({ expiresMs }) => expiresMs >= nowMs);
+  });
+}
