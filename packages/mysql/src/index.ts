@@ -77,6 +77,7 @@ export type {
 } from "./core/table.ts";
 export { type TypeFacts, type TypeFamily, type TypeName, typeFacts } from "./core/type-facts.ts";
 export type { ByteString, Row, Value } from "./core/value.ts";
+export { alterTable, renamedTable } from "./ddl/core/alter-table.ts";
 export type {
   AlterChange,
   AlterTable,
@@ -93,7 +94,7 @@ export type {
   TypeSpec,
 } from "./ddl/core/ast.ts";
 export { type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
-export { ddlErrors } from "./ddl/core/errors.ts";
+export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";
 export {
   type NameInText,
@@ -125,6 +126,7 @@ export {
   statementTables,
   withDefaultSchema,
 } from "./ddl/core/statement-operations.ts";
+export { type BuildContext, buildTable } from "./ddl/core/table-builder.ts";
 export {
   definitionToStatement,
   type TargetOptions,

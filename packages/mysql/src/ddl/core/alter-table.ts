@@ -7,7 +7,7 @@ import { isStringType } from "../../core/type-facts.ts";
 import type { AlterChange, CheckSpec, ColumnSpec, ForeignKeySpec, IndexSpec, Position } from "./ast.ts";
 import { charsetOfCollation } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
-import { ddlErrors } from "./errors.ts";
+import { refuseStructure } from "./errors.ts";
 import { createLexer, type ServerFlavor, type Token, tokensSql } from "./lexer.ts";
 import { changePartitions, isPartitionChange } from "./partitions.ts";
 import {
@@ -30,13 +30,12 @@ import {
   sortIndexes,
 } from "./table-builder.ts";
 
+type Refuse = typeof refuseStructure;
 type Change<K extends AlterChange["kind"]> = Extract<AlterChange, { kind: K }>;
 
 export function alterTable(table: TableDefinition, changes: readonly AlterChange[], context: BuildContext): TableDefinition {
   const draft = draftOf(table);
-  const refuse = (what: string): never => {
-    throw ddlErrors.track([`${what} (table ${table.schema}.${table.name})`]);
-  };
+  const refuse: Refuse = (problem, subject, what) => refuseStructure(problem, subject, `${what} (table ${table.schema}.${table.name})`);
   const of = <K extends AlterChange["kind"]>(kind: K) => changes.filter((change): change is Change<K> => change.kind === kind);
   const has = (name: string) => findColumn(draft.columns, name) !== undefined;
 
@@ -92,7 +91,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     const from = change.kind === "changeColumn" ? change.from : change.column.name;
     if (!has(from)) {
       if (change.ifExists) continue;
-      refuse(`unknown column ${from}`);
+      refuse("unknownColumn", from, `unknown column ${from}`);
     }
     const old = findColumn(draft.columns, from) as ColumnDefinition;
     // MODIFY keeps the name's letters as they were.
@@ -102,7 +101,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   }
   for (const change of of("renameColumn")) {
     if (has(change.from)) renames.set(change.from.toLowerCase(), change.to);
-    else if (!change.ifExists) refuse(`unknown column ${change.from}`);
+    else if (!change.ifExists) refuse("unknownColumn", change.from, `unknown column ${change.from}`);
   }
   const columns: ColumnDefinition[] = [];
   for (const old of draft.columns) {
@@ -122,7 +121,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     columns.push(column);
   }
   for (const change of [...of("alterColumnDefault"), ...of("alterColumnVisibility")]) {
-    if (!has(change.name) && !("ifExists" in change)) refuse(`unknown column ${change.name}`);
+    if (!has(change.name) && !("ifExists" in change)) refuse("unknownColumn", change.name, `unknown column ${change.name}`);
   }
 
   // Added and moved ones, in the order written: each sees what the ones before it did.
@@ -130,7 +129,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     if (change.kind === "addColumn") {
       if (columns.some((column) => sameName(column.name, change.column.name))) {
         if (change.ifNotExists) continue;
-        refuse(`column ${change.column.name} exists`);
+        refuse("duplicateColumn", change.column.name, `column ${change.column.name} exists`);
       }
       place(columns, built(change.column), change.position, refuse);
     } else if ((change.kind === "modifyColumn" || change.kind === "changeColumn") && change.position !== undefined) {
@@ -139,11 +138,11 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
       if (column !== undefined) place(columns, column, change.position, refuse);
     }
   }
-  if (columns.length === 0) refuse("a table cannot lose all columns");
+  if (columns.length === 0) refuse("noColumns", table.name, "a table cannot lose all columns");
   const oldColumns = draft.columns;
   draft.columns = columns;
-  const names = new Set(columns.map((column) => column.name.toLowerCase()));
-  if (names.size !== columns.length) refuse("duplicate column name");
+  const repeated = columns.find((column) => findColumn(columns, column.name) !== column);
+  if (repeated !== undefined) refuse("duplicateColumn", repeated.name, "duplicate column name");
 
   // A check that is about one dropped column only goes with it.
   if (gone.size > 0) {
@@ -176,7 +175,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     const position = draft.indexes.findIndex((index) => sameName(index.name, change.name));
     const index = draft.indexes[position];
     if (index === undefined) {
-      if (!change.ifExists) refuse(`unknown key ${change.name}`);
+      if (!change.ifExists) refuse("unknownKey", change.name, `unknown key ${change.name}`);
       continue;
     }
     const { invisible: _, ...rest } = index;
@@ -206,17 +205,12 @@ export function renamedTable(
   return { ...table, schema: to.schema, name: to.name, foreignKeys, checks };
 }
 
-function place(
-  columns: ColumnDefinition[],
-  column: ColumnDefinition,
-  position: Position | undefined,
-  refuse: (what: string) => never,
-): void {
+function place(columns: ColumnDefinition[], column: ColumnDefinition, position: Position | undefined, refuse: Refuse): void {
   if (position === undefined) columns.push(column);
   else if (position.kind === "first") columns.unshift(column);
   else {
     const after = columns.findIndex((one) => sameName(one.name, position.column));
-    if (after === -1) refuse(`unknown column ${position.column} in AFTER`);
+    if (after === -1) refuse("unknownColumn", position.column, `unknown column ${position.column} in AFTER`);
     columns.splice(after + 1, 0, column);
   }
 }
@@ -244,7 +238,7 @@ function withInvisible(column: ColumnDefinition, invisible: boolean): ColumnDefi
   return invisible ? { ...rest, invisible: true } : rest;
 }
 
-function dropConstraints(draft: Draft, changes: readonly AlterChange[], refuse: (what: string) => never): void {
+function dropConstraints(draft: Draft, changes: readonly AlterChange[], refuse: Refuse): void {
   for (const change of changes) {
     if (change.kind === "dropForeignKey") draft.foreignKeys = draft.foreignKeys.filter((key) => !sameName(key.name, change.name));
     else if (change.kind === "dropCheck") draft.checks = draft.checks.filter((check) => !sameName(check.name, change.name));
@@ -253,7 +247,7 @@ function dropConstraints(draft: Draft, changes: readonly AlterChange[], refuse: 
       if (draft.checks.some(named)) draft.checks = draft.checks.filter((one) => !named(one));
       else if (draft.foreignKeys.some(named)) draft.foreignKeys = draft.foreignKeys.filter((one) => !named(one));
       else if (draft.indexes.some(named)) draft.indexes = draft.indexes.filter((one) => !named(one));
-      else if (!change.ifExists) refuse(`unknown constraint ${change.name}`);
+      else if (!change.ifExists) refuse("unknownConstraint", change.name, `unknown constraint ${change.name}`);
     }
   }
 }
@@ -266,13 +260,7 @@ interface ColumnChanges {
 }
 
 /** Keys that stay: without parts whose column is gone, with new names and fitting prefixes. A dropped key that is not there is no error. */
-function keepKeys(
-  draft: Draft,
-  context: BuildContext,
-  changes: readonly AlterChange[],
-  columns: ColumnChanges,
-  refuse: (what: string) => never,
-): void {
+function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterChange[], columns: ColumnChanges, refuse: Refuse): void {
   const dropped = new Set(changes.flatMap((change) => (change.kind === "dropIndex" ? [change.name.toLowerCase()] : [])));
   const newName = (column: string) => columns.renames.get(column.toLowerCase()) ?? column;
   draft.indexes = draft.indexes.filter((index) => !dropped.has(index.name.toLowerCase()));
@@ -286,7 +274,9 @@ function keepKeys(
         continue;
       }
       if (columns.gone.has(part.column.toLowerCase())) continue;
-      const column = findColumn(draft.columns, newName(part.column)) ?? refuse(`key ${index.name} lost its column ${part.column}`);
+      const column =
+        findColumn(draft.columns, newName(part.column)) ??
+        refuse("unknownKeyColumn", part.column, `key ${index.name} lost its column ${part.column}`);
       const fitted: Mutable<IndexPart> = { ...part, column: column.name };
       if (columns.replaced.has(part.column.toLowerCase())) {
         fitPrefix(fitted, column.type);
@@ -300,14 +290,14 @@ function keepKeys(
   draft.foreignKeys = draft.foreignKeys.map((key) => ({ ...key, columns: key.columns.map(newName) }));
 }
 
-function renameIndex(draft: Draft, change: { from: string; to: string; ifExists?: true }, refuse: (what: string) => never): void {
+function renameIndex(draft: Draft, change: { from: string; to: string; ifExists?: true }, refuse: Refuse): void {
   const position = draft.indexes.findIndex((index) => sameName(index.name, change.from));
   const index = draft.indexes[position];
   if (index !== undefined) {
     // A key that someone names is no longer the server's own.
     const { generated: _, ...rest } = index;
     draft.indexes[position] = { ...rest, name: change.to };
-  } else if (!change.ifExists) refuse(`unknown key ${change.from}`);
+  } else if (!change.ifExists) refuse("unknownKey", change.from, `unknown key ${change.from}`);
 }
 
 /** Generated columns, checks, defaults and keys on expressions name columns. */

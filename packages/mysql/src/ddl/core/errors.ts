@@ -33,6 +33,19 @@ export const ddlErrors = {
   }),
 };
 
+export type StructureProblem =
+  | ("duplicateColumn" | "duplicateKeyName" | "duplicateCheck" | "duplicateForeignKey" | "multiplePrimaryKeys")
+  | ("unknownColumn" | "unknownKey" | "unknownKeyColumn" | "unknownConstraint" | "noColumns");
+
+/** Throws `ddlErrors.track`, with what a SQL server needs to answer with MySQL's error instead. */
+export function refuseStructure(problem: StructureProblem, subject: string, what: string): never {
+  throw Object.assign(ddlErrors.track([what]), { problem, subject });
+}
+
+export function isStructureError(error: unknown): error is CodedError & { readonly problem: StructureProblem; readonly subject: string } {
+  return ddlErrors.track.is(error) && "problem" in error;
+}
+
 /** Where in the text parsing stopped. */
 class DdlSyntaxError extends Error {
   /** Characters from the start of the text, from 0. */

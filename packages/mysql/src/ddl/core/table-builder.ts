@@ -22,7 +22,7 @@ import {
   defaultCollation,
 } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
-import { ddlErrors } from "./errors.ts";
+import { refuseStructure as refuse } from "./errors.ts";
 import type { ServerFlavor } from "./lexer.ts";
 
 export interface BuildContext {
@@ -48,10 +48,6 @@ export const sameName = (left: string, right: string) => left.toLowerCase() === 
 export function findColumn(columns: readonly ColumnDefinition[], name: string): ColumnDefinition | undefined {
   return columns.find((column) => sameName(column.name, name));
 }
-
-const refuse = (what: string): never => {
-  throw ddlErrors.track([what]);
-};
 
 /** Charset and collation of a table or schema from its options; the parent's where nothing is said. */
 export function resolveCharset(
@@ -242,7 +238,8 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
     // Both ends of a period take no NULL.
     const inPeriod = create.periods?.some((period) => sameName(period.start, written.name) || sameName(period.end, written.name)) ?? false;
     const spec = inPeriod ? { ...written, nullable: false } : written;
-    if (findColumn(draft.columns, spec.name) !== undefined) refuse(`duplicate column ${spec.name} in table ${schema}.${create.table.name}`);
+    if (findColumn(draft.columns, spec.name) !== undefined)
+      refuse("duplicateColumn", spec.name, `duplicate column ${spec.name} in table ${schema}.${create.table.name}`);
     const built = buildColumn(spec, base, context, { inPrimaryKey: primary.has(spec.name.toLowerCase()), firstTimestamp });
     if (built.column.type.name === "timestamp") firstTimestamp = false;
     draft.columns.push(built.column);
@@ -300,7 +297,8 @@ export function addChecks(draft: Draft, specs: readonly CheckSpec[], context: Bu
     }
     name ??= freeCheckName(draft);
     const taken = name;
-    if (draft.checks.some((check) => sameName(check.name, taken))) refuse(`duplicate check ${name} in table ${draft.schema}.${draft.name}`);
+    if (draft.checks.some((check) => sameName(check.name, taken)))
+      refuse("duplicateCheck", name, `duplicate check ${name} in table ${draft.schema}.${draft.name}`);
     draft.checks.push({ name, expression: spec.expression, enforced: spec.enforced !== false });
   }
 }
@@ -414,11 +412,12 @@ function buildIndex(
     later.some(({ index }) => index.name !== undefined && sameName(index.name, name));
   let name = "PRIMARY";
   if (spec.kind === "primary") {
-    if (draft.indexes.some((index) => index.kind === "primary")) refuse(`multiple primary keys of table ${draft.schema}.${draft.name}`);
+    if (draft.indexes.some((index) => index.kind === "primary"))
+      refuse("multiplePrimaryKeys", name, `multiple primary keys of table ${draft.schema}.${draft.name}`);
   } else if (spec.name !== undefined) {
     name = spec.name;
     if (draft.indexes.some((index) => sameName(index.name, name)))
-      refuse(`duplicate key name ${name} in table ${draft.schema}.${draft.name}`);
+      refuse("duplicateKeyName", name, `duplicate key name ${name} in table ${draft.schema}.${draft.name}`);
   } else {
     const [first] = spec.parts;
     const base =
@@ -430,7 +429,8 @@ function buildIndex(
     if (part.column === null) return part;
     const position = draft.columns.findIndex((column) => sameName(column.name, part.column as string));
     const column = draft.columns[position];
-    if (column === undefined) return refuse(`key column ${part.column} is not in table ${draft.schema}.${draft.name}`);
+    if (column === undefined)
+      return refuse("unknownKeyColumn", part.column, `key column ${part.column} is not in table ${draft.schema}.${draft.name}`);
     if (spec.kind === "primary" && column.nullable) {
       const { defaultSql, ...rest } = column;
       draft.columns[position] =
@@ -493,10 +493,11 @@ export function implicitPrefix(part: Mutable<IndexPart>, type: ColumnType, kind:
 
 function addForeignKey(draft: Draft, spec: ForeignKeySpec, name: string, context: BuildContext): void {
   if (draft.foreignKeys.some((key) => sameName(key.name, name)))
-    refuse(`duplicate foreign key ${name} in table ${draft.schema}.${draft.name}`);
+    refuse("duplicateForeignKey", name, `duplicate foreign key ${name} in table ${draft.schema}.${draft.name}`);
   const columns = spec.columns.map(
     (column) =>
-      findColumn(draft.columns, column)?.name ?? refuse(`foreign key column ${column} is not in table ${draft.schema}.${draft.name}`),
+      findColumn(draft.columns, column)?.name ??
+      refuse("unknownKeyColumn", column, `foreign key column ${column} is not in table ${draft.schema}.${draft.name}`),
   );
   const { table } = spec.references;
   const referencedSchema = table.schema === undefined || table.schema === draft.schema ? null : table.schema;
