@@ -8,7 +8,7 @@ import { versionText } from "./version.ts";
 const stopMsMax = 10_000;
 
 /** The exit code: 0 after a signal, 1 when it cannot start or cannot continue. */
-export function runTikvServer(argv: readonly string[]): Promise<never> {
+export function runTikvServer(argv: readonly string[], scanThreadEntry?: URL): Promise<never> {
   const what = launch(argv, {
     get versionText() {
       return versionText(process.version);
@@ -25,6 +25,7 @@ export function runTikvServer(argv: readonly string[]): Promise<never> {
       world.log.info("tikv-server starts", { "data-dir": config.dataDir, addr: config.addr, pd: config.pdEndpoints.join(",") });
       return startTikvServer(world, config, {
         tls: readTls(config.tls, readPemFile),
+        scanThreadEntry,
         facts: {
           memory: () => process.memoryUsage(),
           cpuSeconds: () => {

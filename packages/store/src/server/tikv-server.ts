@@ -11,6 +11,7 @@
 import { TaskGroup, type TlsFiles, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
 import { createServer } from "@skein/rpc";
+import { ScanThread } from "../pushdown/scan-thread.ts";
 import { createPdLink } from "../raftstore/pd-link.ts";
 import { RaftStore } from "../raftstore/raft-store.ts";
 import { AddressBook } from "../raftstore/transport/address-book.ts";
@@ -51,7 +52,7 @@ const retryMs = 200;
 export async function startTikvServer(
   world: World,
   config: ServerConfig,
-  options: { readonly tls: TlsFiles | null; readonly facts: ProcessFacts },
+  options: { readonly tls: TlsFiles | null; readonly facts: ProcessFacts; readonly scanThreadEntry?: URL | undefined },
 ): Promise<TikvServer> {
   const { log } = world;
   for (const warning of config.warnings) log.warn(warning);
@@ -133,6 +134,10 @@ export async function startTikvServer(
     wakeDelayMs: config.integer("pessimistic-txn.wake-up-delay-duration"),
   });
   const raw = new RawKv({ kv, leads: transactions.leads, clock: world.clock, enableTtl: config.enableTtl });
+  const { scanThreadEntry: entry } = options;
+  const scans =
+    entry &&
+    stack.use(new ScanThread(world, { entry, engineFolder: folder.engineFolder, flush: (range) => folder.engine.flushRange(range) }));
   const notServing = () => (phase === "serving" ? null : phase);
   const parts: StoreParts = { config, folder, pd, store, concurrency, detector, transactions, raw, notServing, end };
   const metrics = metricsOf(world, parts, options.facts, startTimeS);
@@ -153,6 +158,7 @@ export async function startTikvServer(
       kv,
       transactions,
       raw,
+      runScan: scans?.run,
       log,
       clock: world.clock,
       storeId: () => store.storeId,

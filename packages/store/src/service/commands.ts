@@ -4,6 +4,8 @@
  */
 import { type Clock, isAbort, isCodedError, type Logger } from "@skein/base";
 
+import { scanCommand } from "../pushdown/scan-command.ts";
+import type { ScanRunner } from "../pushdown/scan-job.ts";
 import type { RawKv } from "../raw/raw-kv.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv } from "../region-kv.ts";
 import { encodeKey, sameBytes } from "../txn/core/keys.ts";
@@ -16,6 +18,8 @@ export interface CommandServices {
   readonly kv: RegionKv;
   readonly transactions: Transactions;
   readonly raw: RawKv;
+  /** Without it, scan tasks are declined. */
+  readonly runScan?: ScanRunner | undefined;
   readonly log: Logger;
   readonly storeId: () => number;
   readonly clock: Clock;
@@ -131,9 +135,7 @@ const rows: readonly Row[] = [
   row("RawCompareAndSwap", null, "text", (s, q: kvrpcpb.RawCASRequest, c) => s.raw.compareAndSwap(q, c)),
   row("RawChecksum", null, "text", (s, q: kvrpcpb.RawChecksumRequest, c) => s.raw.checksum(q, c), scans),
   row("UnsafeDestroyRange", null, "text", (s, q: kvrpcpb.UnsafeDestroyRangeRequest) => s.transactions.unsafeDestroyRange(q), long),
-  row("Coprocessor", "Coprocessor", "other", () => ({
-    other_error: "the store has no coprocessor: read the rows, and compute in the client",
-  })),
+  row("Coprocessor", "Coprocessor", "other", scanCommand, scans),
   row("SplitRegion", null, "errors", splitRegion, long),
   row("MvccGetByKey", null, "text", (s, q: kvrpcpb.MvccGetByKeyRequest, c) => s.transactions.mvccByKey(q, c)),
   // Stale reads are not supported, so no timestamp is reported as safe.

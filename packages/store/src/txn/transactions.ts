@@ -159,6 +159,16 @@ export class Transactions {
     return "error" in pairs ? { error: pairs.error, pairs: [pairs] } : { pairs };
   }
 
+  /** The checks of `scan`, for a reader that goes to the engine itself. Null if a scan would fail, or the range leaves the region. */
+  async admitRangeRead(range: KeyRange, ts: bigint, wire: kvrpcpb.Context | null, context: RegionContext): Promise<ReadOptions | null> {
+    const options = readOptions(wire, ts);
+    if (this.concurrency.isBeyond(ts)) await this.#present.learn(ts);
+    if ((this.#beginRead(options) ?? this.concurrency.checkRange(range, options)) !== null) return null;
+    using snapshot = await this.#kv.snapshot(context);
+    const { start, end } = clip(range, snapshot.region);
+    return start === range.start && end === range.end && this.#isCollected(options) === null ? options : null;
+  }
+
   /** At the leader: from now on no commit chooses a time at or before it, and what has chosen one is waited for. */
   #readAtReplica({ startKey, endKey }: RegionDescription, ts: bigint): Promise<void> | null {
     const range = { start: startKey, end: endKey };
