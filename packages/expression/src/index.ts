@@ -62,7 +62,7 @@ export { complain, defaultEvalSettings, type EvalContext, type EvalSettings, typ
 export { toInteger } from "./values/exact.ts";
 export { formatter } from "./values/format.ts";
 export { type KeyBound, keyBound } from "./values/key-bound.ts";
-export { comparator, sortKey, sortKeyPrefix } from "./values/order.ts";
+export { comparator, isNativelyOrdered, sortKey, sortKeyPrefix } from "./values/order.ts";
 export {
   bigintType,
   booleanType,

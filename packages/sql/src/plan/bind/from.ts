@@ -1,0 +1,112 @@
+import { call, type Expression, notSupported } from "@skein/expression";
+import type { Ast } from "@skein/mysql";
+import { sameName } from "../../catalog/table.ts";
+import { planErrors } from "../errors.ts";
+import { termsOf } from "../expressions.ts";
+import { type Logical, oneRow, outputsOf } from "../logical.ts";
+import type { Block } from "./block.ts";
+import { bindScalar } from "./scalar.ts";
+import { type Field, findField } from "./scope.ts";
+import { bindNamedTable, renamed, type Source, type SourceOptions, sourceOf } from "./table.ts";
+
+const joinedTablesMax = 61;
+
+export function bindFrom(ast: Ast.TableReference | undefined, block: Block, options: SourceOptions): Source {
+  if (ast === undefined) return { node: oneRow, fields: [], tables: [] };
+  checkAliases(ast, block.environment.planning.database, options.locking);
+  return bindReference(ast, block, options);
+}
+
+function checkAliases(from: Ast.TableReference, currentDatabase: string | null, locking: Ast.Locking | undefined): void {
+  const seen: { alias: string; database: string }[] = [];
+  const references = [from];
+  for (const reference of references) {
+    if (reference.kind === "join") {
+      references.push(reference.left, reference.right);
+      continue;
+    }
+    const { schema, name } = reference.kind === "table" ? reference.table : { schema: undefined, name: reference.alias };
+    const [alias, database] = [reference.alias ?? name, schema ?? currentDatabase ?? ""];
+    if (seen.some((other) => sameName(other.alias, alias) && sameName(other.database, database))) throw planErrors.duplicateAlias(alias);
+    if (seen.push({ alias, database }) > joinedTablesMax) throw planErrors.tooManyTables(joinedTablesMax);
+  }
+  const unknown = locking?.tables.find(({ name }) => !seen.some(({ alias }) => sameName(alias, name)));
+  if (unknown !== undefined) throw planErrors.unknownLockedTable(unknown.name);
+}
+
+function bindReference(ast: Ast.TableReference, block: Block, options: SourceOptions): Source {
+  const { environment } = block;
+  switch (ast.kind) {
+    case "table":
+      return bindNamedTable(ast, environment, options);
+    case "derived":
+      return sourceOf(renamed(environment.bindQuery(ast.query, environment), ast.columns, ast.alias), ast.alias);
+    case "join":
+      return bindJoin(ast, block, options);
+  }
+}
+
+function bindJoin(ast: Ast.Join, block: Block, options: SourceOptions): Source {
+  const left = bindSide(ast.left, ast.type === "right", block, options);
+  const right = bindSide(ast.right, ast.type === "left", block, options);
+  const [kept, other] = ast.type === "right" ? [right, left] : [left, right];
+  const sharedNames = ast.natural ? commonNames(kept.fields, other.fields) : ast.using;
+  const { fields, conditions } =
+    sharedNames === undefined
+      ? bindOn(ast.on, [...left.fields, ...right.fields], block)
+      : bindUsing(sharedNames, kept.fields, other.fields);
+  const tables = [...left.tables, ...right.tables];
+  if (ast.type !== "inner") return { node: outerJoin(kept.node, other.node, conditions, block), fields, tables };
+  const isStraight = ast.straight ?? options.isStraight ?? false;
+  const product: Logical = { kind: "join", type: "inner", left: left.node, right: right.node, conditions: [], isStraight };
+  return { node: block.filter(product, conditions), fields, tables };
+}
+
+function bindSide(ast: Ast.TableReference, isOptional: boolean, block: Block, options: SourceOptions): Source {
+  const source = bindReference(ast, block, options);
+  if (!isOptional) return source;
+  return { ...source, fields: source.fields.map((field) => ({ ...field, origin: field.origin && { ...field.origin, isNotNull: false } })) };
+}
+
+interface JoinCondition {
+  readonly fields: readonly Field[];
+  readonly conditions: readonly Expression[];
+}
+
+function bindOn(on: Ast.Expression | undefined, fields: readonly Field[], block: Block): JoinCondition {
+  return { fields, conditions: on === undefined ? [] : termsOf(bindScalar(on, block.site(fields, "on clause")), "and") };
+}
+
+function commonNames(left: readonly Field[], right: readonly Field[]): string[] {
+  const namesOf = (fields: readonly Field[]) =>
+    fields.filter((field) => !field.isMerged && !field.isInvisible).map((field) => field.name.toLowerCase());
+  const rightNames = new Set(namesOf(right));
+  return namesOf(left).filter((name) => rightNames.has(name));
+}
+
+/** The shared columns come first in `*`, once, with the values of the side whose rows are all kept. */
+function bindUsing(names: readonly string[], kept: readonly Field[], other: readonly Field[]): JoinCondition {
+  const merged = new Set<Field>();
+  const merge = (fields: readonly Field[], name: string) => {
+    const field = findField(fields, { kind: "column", name }, "from clause");
+    if (field === undefined) throw planErrors.unknownColumn(name, "from clause");
+    merged.add(field);
+    return field.expression;
+  };
+  const conditions = names.map((name) => call("=", [merge(kept, name), merge(other, name)]));
+  const shared = kept.filter((field) => merged.has(field)).map(({ name, expression, origin }) => ({ name, expression, origin }));
+  const own = [...kept, ...other].map((field) => (merged.has(field) ? { ...field, isMerged: true } : field));
+  return { fields: [...shared, ...own], conditions };
+}
+
+/** A subquery in ON is evaluated before the join, on the side whose columns it uses. */
+function outerJoin(kept: Logical, optional: Logical, conditions: readonly Expression[], block: Block): Logical {
+  let [left, right] = [kept, optional];
+  for (const step of block.steps.take(conditions)) {
+    const uses = (side: Logical) => outputsOf(side).some((id) => step.needs.has(id));
+    if (!uses(right)) left = step.attach(left);
+    else if (!uses(left)) right = step.attach(right);
+    else throw notSupported("a subquery in the ON clause of an outer join that uses columns of both sides");
+  }
+  return { kind: "join", type: "left", left, right, conditions };
+}

@@ -1,0 +1,157 @@
+/** Replaces subqueries in expressions by columns, or by joins where a whole WHERE condition allows it. */
+import {
+  aggregate,
+  booleanType,
+  type ColumnExpression,
+  call,
+  cast,
+  comparisonType,
+  type Expression,
+  notSupported,
+} from "@skein/expression";
+import type { Ast } from "@skein/mysql";
+import { planErrors } from "../errors.ts";
+import {
+  allOf,
+  anyOf,
+  type ColumnId,
+  columnsIn,
+  integer,
+  isNotNull,
+  not,
+  split,
+  sqlNull,
+  sqlTrue,
+  termsOf,
+  usesAny,
+} from "../expressions.ts";
+import { columnsUsedBy, filtered, isPure, type JoinNode, type Logical, limited } from "../logical.ts";
+import { plainCall } from "../nodes.ts";
+import { compareRows } from "./compare-rows.ts";
+import { type Environment, valuesOf } from "./environment.ts";
+import { bindRow, reusable, type Site, type Subquery, single } from "./scalar.ts";
+import type { Steps } from "./steps.ts";
+
+/** The query that contains a subquery. */
+export interface Parent {
+  readonly environment: Environment;
+  readonly steps: Steps;
+  /** Its columns have this id or a higher one. */
+  readonly firstId: ColumnId;
+}
+
+export interface BoundSubquery {
+  readonly ast: Subquery;
+  readonly node: Logical;
+  readonly values: readonly ColumnExpression[];
+  /** The left side of IN, ANY or ALL. */
+  readonly operand: readonly Expression[];
+  /** The columns of the parent that it uses. */
+  readonly outer: ReadonlySet<ColumnId>;
+  readonly guards: readonly Expression[];
+}
+
+const opposites = { "=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<" } as const;
+
+export function bindSubquery(ast: Subquery, site: Site, { environment, firstId }: Parent): BoundSubquery {
+  const operand = ast.kind === "quantified" ? bindRow(ast.operand, site).map((value) => reusable(value, 2, site)) : [];
+  const ownFirstId = environment.statement.nextId;
+  const relation = environment.bindQuery(ast.query, { ...environment, outer: site.scope });
+  const values = valuesOf(relation);
+  if (ast.kind === "quantified" && operand.length !== values.length) throw planErrors.operandWidth(operand.length);
+  const outer = new Set(columnsUsedBy(relation.node).filter((id) => id >= firstId && id < ownFirstId));
+  return { ast, node: relation.node, values, operand, outer, guards: site.guards?.() ?? [] };
+}
+
+export function subqueryValues(subquery: BoundSubquery, parent: Parent): readonly Expression[] {
+  const { ast } = subquery;
+  if (ast.kind === "subquery") return evaluate(subquery, parent);
+  if (ast.kind === "exists") return [exists(subquery, parent)];
+  if (ast.operator === "<=>") throw notSupported("<=> with ANY or ALL");
+  return [
+    ast.quantifier === "any" ? matchesAny(subquery, ast.operator, parent) : not(matchesAny(subquery, opposites[ast.operator], parent)),
+  ];
+}
+
+/** The join that keeps the rows for which EXISTS or IN is true (or, if negated, false), if there is one. */
+export function asSemiJoin(subquery: BoundSubquery, isNegated: boolean): Omit<JoinNode, "left"> | undefined {
+  const { ast, outer, operand, values } = subquery;
+  const isIn = ast.kind === "quantified" && ast.operator === "=" && ast.quantifier === "any";
+  const isCorrelated = outer.size > 0;
+  // An independent EXISTS is evaluated once, and an independent NOT IN of single values has a join of its own.
+  const suitsJoin = isIn ? isCorrelated || !isNegated || values.length > 1 : ast.kind === "exists" && isCorrelated;
+  if (!suitsJoin || !isPure(subquery.node)) return undefined;
+  const conditions: Expression[] = [];
+  const right = withoutCorrelation(subquery.node, outer, conditions);
+  if (columnsUsedBy(right).some((id) => outer.has(id))) return undefined;
+  if (isIn) {
+    const equal = compareRows("=", operand, values);
+    conditions.push(...(isNegated ? [not(call("isfalse", [equal]))] : termsOf(equal, "and")));
+  }
+  return { kind: "join", type: isNegated ? "anti" : "semi", right, conditions };
+}
+
+/** Moves the topmost conditions that use `outer` to `removed`. */
+function withoutCorrelation(node: Logical, outer: ReadonlySet<ColumnId>, removed: Expression[]): Logical {
+  if (node.kind === "sort") return withoutCorrelation(node.input, outer, removed);
+  if (node.kind === "compute") return { ...node, input: withoutCorrelation(node.input, outer, removed) };
+  if (node.kind !== "filter") return node;
+  const [correlated, own] = split(node.conditions, (condition) => usesAny(condition, outer));
+  for (const condition of correlated) removed.push(condition);
+  return filtered(withoutCorrelation(node.input, outer, removed), own);
+}
+
+function evaluate({ node, values, outer, guards }: BoundSubquery, { steps }: Parent): readonly ColumnExpression[] {
+  const apply = { kind: "apply", subquery: node, columns: values, outer: [...outer], guards, isPure: isPure(node) } as const;
+  if (outer.size === 0 && guards.length === 0 && apply.isPure) steps.runFirst(node, values);
+  else steps.add({ gives: values, needs: columnsIn(guards, new Set(outer)), attach: (input) => ({ ...apply, input }) });
+  return values;
+}
+
+function exists(subquery: BoundSubquery, parent: Parent): Expression {
+  const found = parent.environment.statement.newColumn(booleanType);
+  const input = limited(subquery.node, { count: integer(1) });
+  const node: Logical = { kind: "compute", input, values: [{ id: found.index, expression: sqlTrue }] };
+  return isNotNull(single(evaluate({ ...subquery, node, values: [found] }, parent)));
+}
+
+function matchesAny(subquery: BoundSubquery, operator: Ast.Comparison, parent: Parent): Expression {
+  const { operand, values, outer, node } = subquery;
+  if (operator !== "=") return matchesExtremes(subquery, operator, parent);
+  const equal = compareRows("=", operand, values);
+  if (outer.size === 0 && values.length === 1) {
+    const mark = parent.environment.statement.newColumn(booleanType);
+    const join = { kind: "join", type: "in", right: node, conditions: [equal], mark: mark.index } as const;
+    parent.steps.add({ gives: [mark], needs: columnsIn(operand), attach: (left) => ({ ...join, left }) });
+    return mark;
+  }
+  const correlated = { ...subquery, outer: columnsIn(operand, new Set(outer)) };
+  return summarize(correlated, equal, parent, (_least, greatest) => [greatest]);
+}
+
+/** An inequality holds for some value exactly if it holds for the least or the greatest. */
+function matchesExtremes(subquery: BoundSubquery, operator: Ast.Comparison, parent: Parent): Expression {
+  const [operand, value] = [single(subquery.operand), single(subquery.values)];
+  const type = comparisonType(operand.type, value.type);
+  const compare = (extreme: Expression) => call(operator, [cast(operand, type), extreme]);
+  return summarize(subquery, cast(value, type), parent, (least, greatest) => [compare(least), compare(greatest)]);
+}
+
+/** False without rows. Otherwise true if one of `tests` is, and unknown instead of false if `value` is ever NULL. */
+function summarize(
+  subquery: BoundSubquery,
+  value: Expression,
+  parent: Parent,
+  tests: (least: Expression, greatest: Expression) => Expression[],
+): Expression {
+  const aggregates = [aggregate("min", [value]), aggregate("max", [value]), aggregate("max", [call("isnull", [value])])];
+  const values = aggregates.map(({ type }) => parent.environment.statement.newColumn(type));
+  const calls = aggregates.map((each, at) => plainCall((values[at] as ColumnExpression).index, each));
+  const node: Logical = { kind: "aggregate", input: subquery.node, keys: [], calls };
+  const [least, greatest, hasNull] = evaluate({ ...subquery, node, values }, parent) as [
+    ColumnExpression,
+    ColumnExpression,
+    ColumnExpression,
+  ];
+  return allOf([isNotNull(hasNull), anyOf([...tests(least, greatest), allOf([hasNull, sqlNull])])]);
+}

@@ -1,0 +1,138 @@
+/** Resolves a name in FROM: a common table, a virtual table, a view or a table. */
+import { stringType } from "@skein/expression";
+import { type Ast, parseSqlQuery } from "@skein/mysql";
+import { type Column, type Index, publicKeys, sameName, type Table, type View } from "../../catalog/table.ts";
+import type { VirtualTable } from "../../context/context.ts";
+import { databaseOf } from "../../context/database-of.ts";
+import { contextErrors } from "../../context/errors.ts";
+import type { ColumnOrigin } from "../../context/result.ts";
+import { planErrors } from "../errors.ts";
+import { indexesOf, type Logical, type TableNode } from "../logical.ts";
+import type { Environment, Relation } from "./environment.ts";
+import { emptyScope, type Field, repeatedName } from "./scope.ts";
+
+/** All or part of a FROM clause. */
+export interface Source {
+  readonly node: Logical;
+  readonly fields: readonly Field[];
+  /** The tables that it names directly. */
+  readonly tables: readonly TableNode[];
+}
+
+export interface SourceOptions {
+  readonly locking?: Ast.Locking | undefined;
+  readonly isStraight?: boolean;
+  /** The caller checks the SELECT privilege of `Source.tables`. */
+  readonly defersPrivileges?: boolean;
+}
+
+const handleType = stringType(255, "binary");
+
+export const isLocked = (alias: string, locking: Ast.Locking | undefined): locking is Ast.Locking =>
+  locking !== undefined && (locking.tables.length === 0 || locking.tables.some(({ name }) => sameName(name, alias)));
+
+export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { locking, defersPrivileges }: SourceOptions): Source {
+  const { planning } = environment;
+  const { name, schema } = ast.table;
+  const alias = ast.alias ?? name;
+  const withoutKeys = (relation: Relation, database?: string) => {
+    hintedKeys([], ast.indexHints, alias);
+    return sourceOf(relation, alias, database);
+  };
+  const common = schema === undefined ? environment.commonTables.get(name.toLowerCase()) : undefined;
+  if (common !== undefined) return withoutKeys(common(environment));
+  const database = databaseOf(ast.table, planning);
+  const virtual = planning.virtualTable(database, name);
+  const found = virtual === undefined ? planning.schema.table(database, name) : undefined;
+  if (!(defersPrivileges && found?.kind === "table" && planning.access.canSee(database, name)))
+    planning.access.require("SELECT", database, name);
+  if (virtual !== undefined) return withoutKeys(bindVirtual(virtual, name, environment), database);
+  if (found === undefined) throw contextErrors.noSuchTable(database, name);
+  const ownLocking = isLocked(alias, locking) ? { ...locking, tables: [] } : undefined;
+  if (found.kind === "view") return withoutKeys(bindView(found, environment, ownLocking), database);
+  return bindTable(found, alias, ast.indexHints, { ...environment, readsLatest: environment.readsLatest || ownLocking !== undefined });
+}
+
+export function sourceOf({ node, fields }: Relation, alias: string, database?: string): Source {
+  const repeated = repeatedName(fields.map((field) => field.name));
+  if (repeated !== undefined) throw planErrors.duplicateColumn(repeated);
+  const qualify = (field: Field) => ({ ...field, table: alias, database, origin: field.origin && { ...field.origin, tableAlias: alias } });
+  return { node, fields: fields.map(qualify), tables: [] };
+}
+
+export function renamed(relation: Relation, names: readonly string[] | undefined, owner: string): Relation {
+  if (names === undefined) return relation;
+  if (names.length !== relation.fields.length) throw planErrors.columnListWidth(owner);
+  return { ...relation, fields: relation.fields.map((field, at) => ({ ...field, name: names[at] as string })) };
+}
+
+function bindVirtual(table: VirtualTable, name: string, { statement }: Environment): Relation {
+  const fields = table.columns.map((each) => ({ name: each.name, expression: statement.newColumn(each.type, each.name) }));
+  return { node: { kind: "virtual", name, table, columns: indexesOf(fields.map((field) => field.expression)) }, fields };
+}
+
+function bindView(view: View, user: Environment, locking: Ast.Locking | undefined): Relation {
+  const name = `${view.database}.${view.name}`;
+  if (user.views.includes(view.id)) throw planErrors.recursiveView(name);
+  const access = view.security === "definer" ? user.planning.access.of(view.definer) : user.planning.access;
+  const planning = { ...user.planning, access, database: view.defaultDatabase ?? null };
+  const environment = { ...user, planning, outer: emptyScope, commonTables: new Map(), views: [...user.views, view.id] };
+  const query = parseSqlQuery(view.querySql);
+  try {
+    return renamed(user.bindQuery({ ...query, locking: locking ?? query.locking }, environment), view.columnNames, name);
+  } catch (error) {
+    const causes = [contextErrors.noSuchTable, planErrors.unknownColumn, planErrors.columnListWidth];
+    throw causes.some((cause) => cause.is(error)) ? planErrors.invalidView(name, (error as Error).message) : error;
+  }
+}
+
+function bindTable(table: Table, alias: string, hints: readonly Ast.IndexHint[], environment: Environment): Source {
+  const { statement, readsLatest } = environment;
+  const all = table.columns.map((column) => ({
+    name: column.name,
+    table: alias,
+    database: table.database,
+    expression: statement.newColumn(column.type, `${alias}.${column.name}`),
+    origin: originOf(table, column, alias),
+    isInvisible: column.invisible === true,
+  }));
+  const node: TableNode = {
+    kind: "table",
+    table,
+    alias,
+    columns: all.map((field) => field.expression),
+    handle: statement.newColumn(handleType),
+    readsLatest,
+    ...hintedKeys(
+      publicKeys(table).filter((key) => !key.invisible),
+      hints,
+      alias,
+    ),
+  };
+  return { node, fields: all.filter((_, at) => table.columns[at]?.state === "public"), tables: [node] };
+}
+
+function originOf(table: Table, column: Column, tableAlias: string): ColumnOrigin {
+  return {
+    database: table.database,
+    table: table.name,
+    tableAlias,
+    column: column.name,
+    isNotNull: !column.nullable,
+    isPrimaryKey: table.primaryKey?.parts.some((part) => part.column.id === column.id) ?? false,
+    isAutoIncrement: column.autoIncrement === true,
+  };
+}
+
+function hintedKeys(all: readonly Index[], hints: readonly Ast.IndexHint[], alias: string): Pick<TableNode, "keys" | "isKeyForced"> {
+  const keysOf = (hint: Ast.IndexHint) =>
+    hint.indexes.map((name) => {
+      const key = all.find((each) => sameName(each.name, name));
+      if (key === undefined) throw planErrors.unknownKey(name, alias);
+      return key;
+    });
+  const ignored = hints.filter((hint) => hint.kind === "ignore").flatMap(keysOf);
+  const choices = hints.filter((hint) => hint.kind !== "ignore");
+  const keys = (choices.length === 0 ? all : choices.flatMap(keysOf)).filter((key) => !ignored.includes(key));
+  return { keys, isKeyForced: choices.length > 0 && keys.length > 0 };
+}
