@@ -52,7 +52,7 @@ export const benchmark: Benchmark = {
   },
 };
 
-/** Reading the file and taking a checksum of its bytes: what nobody who checks can leave out. */
+/** The ceiling: the rate of only reading and checksumming the file. */
 async function checksumRate({ world }: BenchContext, path: string): Promise<number> {
   await using file = await world.disk.open(path);
   const blockBytes = 1024 * 1024;
@@ -113,7 +113,7 @@ async function timed(
   says?: string,
 ): Promise<Record<string, number>> {
   const startedMs = world.clock.monotonicMs();
-  // Output goes to /dev/null, so that nobody waits for the one who measures; ours prints a line that is checked.
+  // Output goes to /dev/null so that no pipe slows a contender; ours prints one line, which is checked.
   const result =
     says === undefined
       ? await world.processes.run("sh", ["-c", 'exec "$0" "$@" > /dev/null', ...command], { signal })

@@ -122,7 +122,7 @@ async function fill(source: DatabaseServer, context: BenchContext): Promise<numb
   return tables * narrow + wide;
 }
 
-/** How fast the target's own sessions insert such rows, two of them without a client that sends any: nobody copies faster. */
+/** The ceiling: how fast two sessions insert such rows when the target generates them itself. */
 async function serverAlone(target: DatabaseServer, context: BenchContext): Promise<number> {
   const rows = Math.max(10_000, Math.round(200_000 * context.scale));
   await target.sql("CREATE DATABASE bench_ceiling CHARACTER SET utf8mb4");
@@ -172,7 +172,7 @@ async function measure(
   return { wall: seconds, rows: rows / seconds, cpu, ...(rssMiB === null ? {} : { "rss peak": rssMiB }) };
 }
 
-/** Of both servers, and of every contender's processes that have ended: unlike the wall time, little changed by a busy machine. */
+/** CPU time of both servers and of all finished contenders. Unlike wall time, it varies little on a busy machine. */
 async function cpuSeconds(world: BenchContext["world"], ...servers: readonly DatabaseServer[]): Promise<number> {
   return (
     (await cpuSecondsOf(

@@ -128,7 +128,7 @@ async function underLoad(
     const beats = await asking.query(
       `SELECT id, TIMESTAMPDIFF(MICROSECOND, at, SYSDATE(6)) AS lag_us FROM lag.beat WHERE id > ${seen} ORDER BY id`,
     );
-    // Rows may become visible out of their order between two looks: each is counted when the ones before it are there, too.
+    // Rows may become visible out of order between two polls. Each counts once all earlier ones have arrived.
     for (const row of beats) {
       if (Number(row["id"]) !== seen + 1) break;
       seen++;

@@ -71,7 +71,7 @@ async function run(context: BenchContext, regionCount: number): Promise<Record<s
   let later = 0;
   for (let round = 1; round <= roundsMore; round++) later += (await heartbeats(round)) / roundsMore;
   const rss = (await driver.metric("process_resident_memory_bytes")) / mib;
-  // What is gathered for the disk is written within a second.
+  // Buffered regions are flushed within a second.
   await context.world.clock.sleep(2000, context.signal);
   const restart = await driver.restart();
   const known = await driver.metric('pd_cluster_status{type="region_count",namespace="global"}');
@@ -108,7 +108,7 @@ async function bootstrap({ world }: BenchContext, driver: PlacementDriver): Prom
     await client.putStore(store(id));
     await client.storeHeartbeat({ stats: { store_id: id, capacity: 1 << 30, available: 1 << 29 } });
   }
-  // Nothing is to be moved: heartbeats are what is measured.
+  // Only heartbeats are measured, so nothing may move.
   const answer = await fetch(`${driver.url}/pd/api/v1/config`, { method: "POST", body: '{"halt-scheduling":"true"}' });
   if (!answer.ok) throw new Error(await answer.text());
   return await client.clusterId();
@@ -141,7 +141,7 @@ async function sendRound(
 
 const encodedPd = service(pdpb.pd.name, { RegionHeartbeat: duplex(rawBytes, rawBytes) });
 
-/** Those of one store's leaders, as fast as they are taken. */
+/** Sends the heartbeats of one store's leaders as fast as they are accepted. */
 async function sendStore(client: RpcClient, messages: readonly Uint8Array[]): Promise<void> {
   const state = { drained: Promise.withResolvers<void>() };
   const over = Promise.withResolvers<void>();

@@ -111,7 +111,7 @@ async function setLeaderMoves(cluster: RegionCluster, { limit, batch }: { readon
   }
 }
 
-/** Until all regions have three replicas, nobody moves anything, and the processes work no less than before in three windows running. */
+/** Waits until all regions have three replicas, no operator runs, and CPU use has not fallen for three windows. */
 async function untilRest(context: BenchContext, cluster: RegionCluster, count: number): Promise<void> {
   const { world, signal } = context;
   const windowMs = 15_000;

@@ -64,7 +64,7 @@ export const benchmark: Benchmark = {
   },
 };
 
-/** What was taken in the time, and by what the driver says that it gave as much. */
+/** Counts the timestamps received, and checks the count against the placement driver's. */
 async function measured(
   { world, scale, signal }: BenchContext,
   driver: PlacementDriver,

@@ -19,7 +19,7 @@ const clients = 64;
 const keys = 64_000;
 const regions = 6;
 const seconds = 5;
-/** Transactions of so many keys are few: all of them count. */
+/** Transactions of this size are so few that all are counted, without a warm-up. */
 const bigKeys = 10_000;
 const bigSeconds = 15;
 const settleMs = 8000;

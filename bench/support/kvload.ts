@@ -7,7 +7,7 @@ export interface LoadOptions {
   readonly kind: "etcd" | "tikv";
   /** `127.0.0.1:2379` */
   readonly endpoints: readonly string[];
-  /** `txn`: a put on the condition that nobody has put since; etcd only. */
+  /** `txn` is a compare-and-put; etcd only. */
   readonly op: "put" | "get" | "txn";
   readonly clients: number;
   readonly seconds: number;

@@ -5,7 +5,7 @@ import type { DatabaseServer } from "@skein/servers";
 
 export interface Migration extends AsyncDisposable {
   readonly worker: ClusterProcess;
-  /** Starts the task; what was written at or after the position is followed when there is one, else the schemas are copied. */
+  /** Starts the task: it replicates from the position if one is given, and otherwise copies the schemas. */
   startTask(schemas: readonly string[], from: { readonly file: string; readonly offset: number } | null): Promise<void>;
   /** The task's state in words, `Running` or `Finished`; throws when it is paused by an error or its worker has ended. */
   stage(): Promise<string>;

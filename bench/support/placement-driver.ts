@@ -1,4 +1,4 @@
-/** A placement driver as a process of its own, and what benches ask it. */
+/** A placement driver process for benchmarks. */
 import { join } from "node:path";
 import { type Child, freePort } from "@skein/base";
 import type { BenchContext } from "@skein/cli";
@@ -6,7 +6,7 @@ import { checkoutFolder } from "@skein/servers";
 
 export interface PlacementDriver extends AsyncDisposable {
   readonly url: string;
-  /** A figure of its metrics page, by its name and labels as they stand there; 0 when it is not there. */
+  /** The value of a metric, by its exact name and labels; 0 if it is missing. */
   metric(line: string): Promise<number>;
   get(path: string): Promise<string>;
   /** Ends the process without a word and starts it on the same data; milliseconds until it answers for the cluster. */

@@ -5,7 +5,7 @@ import { type EtcdServer, whyNotEtcd } from "@skein/servers";
 import { startEtcdMembers } from "./etcd-members.ts";
 import { buildLoad } from "./kvload.ts";
 
-/** In a folder of its own; ready. */
+/** Starts a cluster in a new folder and waits until it is ready. */
 export async function startRegionStore(
   { world, folder, signal }: BenchContext,
   name: string,
@@ -32,7 +32,7 @@ export interface BesideEtcd extends AsyncDisposable {
   readonly cluster: RegionCluster;
   /** None when it, or the program that asks it, cannot be had here. */
   readonly etcd: readonly EtcdServer[];
-  /** Why the program that asks both is not there, and why etcd is not. */
+  /** Why the load generator or etcd is unavailable. */
   readonly missing: { readonly load: string | null; readonly etcd: string | null };
 }
 

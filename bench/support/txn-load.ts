@@ -26,7 +26,7 @@ export interface TxnLoadResult {
   readonly perSecond: number;
   readonly p50us: number;
   readonly p99us: number;
-  /** Of this process, while it measured. */
+  /** CPU time of this process during the measurement. */
   readonly cpuSeconds: number;
   readonly repeats: number;
 }
@@ -76,7 +76,7 @@ async function work(world: World, options: TxnLoadOptions): Promise<TxnLoadResul
     const value = Buffer.from(draws.bytes(valueBytes));
     for (let round = 0; clock.monotonicMs() < endMs; round++) {
       value.writeUInt32LE(round, 0);
-      // Of each client's keys every `clients`th is its own, so that a transaction of several keys is spread over the regions.
+      // The clients' keys are interleaved, so that a transaction of several keys spans regions.
       const first = draws.below(own);
       const chosen = Array.from({ length: keysOfTxn }, (_, n) =>
         txnKey(((first + Math.floor((n * own) / keysOfTxn)) % own) * clients + at),

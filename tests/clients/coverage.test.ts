@@ -19,7 +19,7 @@ const rowsOf = (table: string) =>
       : [],
   );
 
-/** Of the services that the four clients call. */
+/** Methods of the services that the four clients call. */
 const placementCalls = [
   "GetMembers",
   "GetClusterInfo",
@@ -38,7 +38,7 @@ const placementCalls = [
   "AcquireTokenBuckets",
   "Check",
 ];
-/** Of a store, what only newer clients, tidb-server or stores among themselves call. */
+/** Store methods called only by newer clients, tidb-server or other stores. */
 const otherCalls = new Set(
   [
     "Coprocessor CoprocessorStream ReadIndex MvccGetByKey MvccGetByStartTs CheckLeader GetLockWaitInfo GetLockWaitHistory",

@@ -1,4 +1,4 @@
-/** What a driver does to a region store while a client works: splits, leaders that move, a store that is killed and comes back. */
+/** Faults injected while a client works: splits, leader transfers, and a store that is killed and restarted. */
 import type { Random, World } from "@skein/base";
 import type { RegionCluster } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";

@@ -1,4 +1,4 @@
-/** The stock clients as programs: what they are built with, where the results are kept, and how their reports are read. */
+/** Builds and caches the programs that use standard clients, and reads their reports. */
 import { join } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, findProgram, serverErrors } from "@skein/servers";
@@ -64,7 +64,7 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
     await once(world, "python", requirements, async () => {
       const made = await world.processes.run("nice", ["-n", "10", python, "-m", "venv", "--clear", inCache("python")]);
       if (made.code !== 0) throw serverErrors.programMissing([`python3-venv (${oneLine(made.stdout + made.stderr)})`]);
-      // there are wheels for some versions and processors; what it is built from otherwise is not published
+      // wheels exist only for some versions and processors, and no source package is published
       const install = ["-m", "pip", "install", "-q", "--only-binary=:all:", "-r", requirements];
       const { code, stderr } = await world.processes.run(interpreter, install);
       if (code !== 0) throw serverErrors.programMissing([`tikv-client 0.0.4 for this Python (${oneLine(stderr).slice(-300)})`]);

@@ -1,4 +1,4 @@
-/** What every stock client has to show; the files beside this one run it, so that they can run side by side. */
+/** The suite for every standard client. Each has its own test file, so that they run in parallel. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -162,7 +162,7 @@ describe("connections", () => {
 });
 
 describe("answers about keys", () => {
-  test("T6: an absent key is reported as absent; a key with an empty value is there", async () => {
+  test("T6: a missing key is reported as missing; a key with an empty value exists", async () => {
     const context = await atRaw("t6");
     expect((await toStore.request(kv.RawPut, { context, key: bytes("t6-empty"), value: bytes(""), for_cas: true })).error).toBe("");
     const raw = (key: string) => toStore.request(kv.RawGet, { context, key: bytes(key) });
@@ -261,7 +261,7 @@ describe("answers about keys", () => {
       const current = refused.region_error?.epoch_not_match?.current_regions ?? [];
       const own = current.find(({ id }) => id === old.region_id);
       expect(own?.region_epoch?.version).toBeGreaterThan(old.region_epoch?.version ?? 0);
-      // The parts beside it come along: who fills its cache from them asks nobody else.
+      // Neighbouring regions are included, so a client can fill its cache without another request.
       expect(current.map(({ end_key }) => Buffer.from(end_key).toString("hex"))).toContain(
         Buffer.from(encodeKey(bytes(`${key}-h`))).toString("hex"),
       );
@@ -271,7 +271,7 @@ describe("answers about keys", () => {
     }
   });
 
-  test("T12: what is too large is refused in words or as such, not as a store that is busy, and the next write is not held up", async () => {
+  test("T12: an oversized write is refused as such, not as a busy store, and does not block the next one", async () => {
     const context = await atRaw("t12");
     const large = await toStore.request(kv.RawPut, { context, key: bytes("t12"), value: Buffer.alloc(9 * 1024 * 1024) });
     expect([large.region_error, large.error]).toEqual([null, expect.stringContaining("over the limit")]);
@@ -335,7 +335,7 @@ describe("requests", () => {
   test("T14: fields of a context that are not known are ignored, and so is a cluster id", async () => {
     const { region } = await locate(encodeKey(bytes("t14")));
     const known = kvrpcpb.Context.encode(contextOf(region));
-    // trace_context (a message at 16), cluster_id (100), and a field that nobody has
+    // trace_context (a message at 16), cluster_id (100), and an unknown field
     const more = Buffer.from([0x82, 0x01, 0x03, 0x0a, 0x01, 0x78, 0xa0, 0x06, 0x2a, 0xfa, 0x3e, 0x02, 0x68, 0x69]);
     const context = Buffer.concat([known, more]);
     const key = bytes("t14");
@@ -447,7 +447,7 @@ describe("requests", () => {
     await toStore.request(kv.KVPessimisticRollback, { context, keys: [bytes("t16")], start_version: waiter, for_update_ts: newer });
   });
 
-  test("T18: scattering with fewer stores than replicas says so in a status; a region without an operator is not found", async () => {
+  test("T18: scattering with fewer stores than replicas returns an error status; a region without an operator is not found", async () => {
     const { region } = await locate(encodeKey(bytes("t18")));
     const refused = await toPd.request(pd.ScatterRegion, { header, region_id: region.id }).catch((error: unknown) => error);
     expect(isRpcError(refused) && [refused.status, refused.text]).toEqual(["unknown", `region ${region.id} is not fully replicated`]);
@@ -460,7 +460,7 @@ describe("requests", () => {
     });
   });
 
-  test("T19: a primary that is not written yet is an error of its own; when the time is over the client's question rolls it back", async () => {
+  test("T19: an unwritten primary has its own error; after its TTL, a status check rolls it back", async () => {
     const context = await at("t19");
     const start = await timestamp();
     const secondary = await toStore.request(kv.KvPrewrite, {

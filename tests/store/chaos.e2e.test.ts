@@ -18,11 +18,11 @@ import { mountSmallDisks } from "./small-disks.ts";
 import { audit, bankSum, lostTransfers, prepareTransactions, splitPoints, workOnTransactions } from "./transactions.ts";
 
 const world = nodeWorld();
-/** Of the harm: in the long run three times this, ten minutes and more; starting and checking take a quarter of a minute each. */
+/** How long faults are injected. Starting and checking add a quarter of a minute each. */
 const workMs = isLong ? 3.5 * 60_000 : 30_000;
 const pace = isLong ? { harmMs: 6_000, restMs: 1_500 } : { harmMs: 2_400, restMs: 500 };
 
-/** Elections of 2.5 to 5 s instead of four times that, in a short run of 0.8 to 1.6 s: several within a harm, or nobody leads beside one who is cut off. */
+/** Short elections (2.5 to 5 s, or 0.8 to 1.6 s in the default run), so that a new leader emerges while the old one is cut off. */
 const storeConfig = isLong
   ? '[raftstore]\nraft-base-tick-interval = "250ms"\nraft-store-max-leader-lease = "2s"\n'
   : '[raftstore]\nraft-base-tick-interval = "80ms"\nraft-store-max-leader-lease = "600ms"\n';
@@ -76,7 +76,7 @@ async function chaos(seed: number, stores: number, pds: number, actions: readonl
     expect(await audit(client), story).toBe(bankSum);
     await expectNone((await lostTransfers(client, history)).map((key) => `the acknowledged ${key} is lost`));
 
-    // the work was work, and the harm was harm
+    // Enough work and enough faults must have happened for the checks to mean something.
     const committed = history.transactions.filter(({ outcome }) => outcome === "committed").length;
     const summary = `${registers.length} calls on raw keys, ${committed} recorded transactions, ${history.transfers.size} transfers, ${history.sums.length} audits`;
     process.stdout.write(`${summary}\n${story}\n`);

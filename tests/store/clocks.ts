@@ -6,7 +6,7 @@ import { checkoutFolder } from "@skein/servers";
 import { descendants, setProcessClock, whyNoProcessClocks } from "./process-clock.ts";
 
 export interface Clocks {
-  /** What processes are to be started with. */
+  /** The environment for a process. */
   readonly env: (name: string) => Readonly<Record<string, string>>;
   /** From the true time; a process that is started later has it, too. */
   set(name: string, offsetMs: number): Promise<void>;

@@ -42,7 +42,7 @@ afterAll(async () => {
   await opened?.[Symbol.asyncDispose]();
 });
 
-/** Waits until the process has ended by itself. */
+/** Waits until the process exits. */
 async function untilEnded(store: RegionProcess, ms = 30_000): Promise<void> {
   for (const endMs = world.clock.monotonicMs() + ms; store.state !== "dead"; await world.clock.sleep(50))
     if (world.clock.monotonicMs() > endMs) throw new Error(`${store.name} still runs\n${await cluster.logs()}`);
@@ -64,7 +64,7 @@ const isReady = async ({ statusAddress }: RegionProcess) =>
 const regionsNow = async () =>
   ((await cluster.ask("/pd/api/v1/regions")) as { readonly regions?: readonly RegionAnswer[] } | null)?.regions ?? [];
 
-/** Of the replicas on a store. */
+/** The ids of the replicas on a store. */
 async function peerIdsOn(store: RegionProcess): Promise<Set<number>> {
   const answer = (await cluster.ask("/pd/api/v1/stores")) as { readonly stores: { readonly store: { id: number; address: string } }[] };
   const id = answer.stores.find((each) => each.store.address === store.address)?.store.id;

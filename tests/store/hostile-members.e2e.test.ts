@@ -26,7 +26,7 @@ const large = Buffer.alloc(32 * 1024, "v");
 
 let opened: OpenCluster;
 let cluster: RegionCluster;
-/** Of all processes, etcds too. */
+/** All processes, including etcd. */
 let pids: readonly number[];
 let ports: ReadonlyMap<number, readonly number[]>;
 
@@ -103,7 +103,7 @@ function ask(session: ClientHttp2Session, path: string, message: Uint8Array): vo
   stream.end(framed(message));
 }
 
-test("answers that nobody reads: scans of a store, ranges and watches of metadata, pages of both", async () => {
+test("unread responses: store scans, metadata ranges and watches, and HTTP pages", async () => {
   const [pd] = cluster.pds;
   const [store] = cluster.stores;
   const region = await opened.client.pd.getRegion(row(0));

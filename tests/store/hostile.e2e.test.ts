@@ -23,11 +23,11 @@ import { type OpenCluster, openCluster } from "../support/region-cluster.ts";
 const world = nodeWorld();
 const random = seededRandom(4);
 const mib = 1024 * 1024;
-/** Of a process, whatever it was sent. A body or message may be 64 MiB, and is held a few times while it is read. */
+/** The limit per process for any input. A message may have 64 MiB and is copied a few times while it is read. */
 const residentMibMax = 1024;
 const largest = 0xffff_ffff_ffff_ffffn;
 const rowCount = 200;
-/** What a machine needs at most that has ten times the work of its cores. */
+/** Generous enough for a machine that is overloaded tenfold. */
 const lateMs = 10_000;
 
 let opened: OpenCluster;
@@ -88,7 +88,7 @@ afterEach(async () => {
     processes().map(({ pid }) => pid),
     await cluster.logs(),
   ).toEqual(pids);
-  // A transaction and its reading back, raw rows, and what was there before.
+  // Checks a transaction, raw keys and the existing data.
   await client.transact(async (transaction) => {
     expect(Buffer.from((await transaction.get(Buffer.from("txn/7"))) ?? "").toString()).toBe(String(row(7)));
     transaction.put(Buffer.from("txn/7"), row(7));
@@ -246,7 +246,7 @@ describe("malformed messages", () => {
             }),
           );
       });
-    // What is over the limit of headers may end the connection.
+    // Oversized headers may close the connection.
     for (const address of [pd.address, store.address])
       await withSession(address, (session) =>
         Promise.all(
@@ -559,7 +559,7 @@ describe("a placement driver's HTTP", () => {
 
 // ── stores ────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** What a mistake of the program sounds like. */
+/** Messages that indicate a bug in the server. */
 const inner = /Cannot |undefined|is not a (function|constructor)|RangeError|TypeError|Invalid |call stack|out of range|BigInt/;
 
 describe("a store's services", () => {
@@ -790,7 +790,7 @@ describe("a store's port for other stores", () => {
     bytes.writeBigUInt64LE(77n, 14);
     return bytes;
   };
-  /** Region, from, to, epoch and the rest as numbers, to a region that is not there. */
+  /** Region, sender, receiver, epoch and the rest as numbers, addressed to a missing region. */
   const envelope = (kind: number, ...rest: number[]) =>
     framed(Buffer.from([kind, ...[9_000 + kind, 1, 77, 500, storeId, 1, 1, ...rest].flatMap(varint)]));
   const huge = Number.MAX_SAFE_INTEGER;

@@ -1,4 +1,4 @@
-/** What happens to a cluster while it works; every action is undone before the next one, and at the end. */
+/** Injects faults into a working cluster. Each is undone before the next one, and at the end. */
 import type { Random, World } from "@skein/base";
 import type { RegionCluster, RegionProcess } from "@skein/cli";
 import type { KvClient } from "@skein/kvclient";
@@ -6,7 +6,7 @@ import type { Clocks } from "./clocks.ts";
 import { whyNoProcessClocks } from "./process-clock.ts";
 import type { SmallDisks } from "./small-disks.ts";
 
-/** What can be harmed besides processes and their network. */
+/** Fault targets besides processes and the network. */
 export interface Harmful {
   readonly clocks: Clocks;
   readonly disks: SmallDisks;
@@ -27,13 +27,13 @@ export type NemesisAction =
   | "pause"
   | "pause two"
   | "pause pd"
-  /** Those who are cut off see each other. */
+  /** The processes that are cut off still reach each other. */
   | "partition"
   | "partition two"
   | "partition pd"
-  /** What a store says to the others, the placement drivers among them, is lost; clients reach it, and it hears all. */
+  /** A store's outgoing traffic to other servers is lost. Clients still reach it. */
   | "mute"
-  /** What the others say to a store is lost. */
+  /** A store's incoming traffic from other servers is lost. */
   | "deaf"
   /** Two stores lose each other; all others see both. */
   | "part ways"
@@ -180,7 +180,7 @@ export async function nemesis(
   return done;
 }
 
-/** By name and with the reason: harms that this machine cannot do. */
+/** The faults that this machine cannot inject, with reasons. */
 function whatIsLeftOut(actions: readonly NemesisAction[], cluster: RegionCluster, disks: SmallDisks): string[] {
   const reasons: readonly (readonly [RegExp, string | null])[] = [
     [/^(partition|mute|deaf|part ways)/, cluster.network.whyNoPartition],
@@ -214,7 +214,7 @@ async function regionsOf(cluster: RegionCluster): Promise<readonly RegionAnswer[
   return answer?.regions ?? []; // the placement driver may be away
 }
 
-/** Stores in the order in which they are harmed. Who leads is harmed most: what it acknowledged alone would be lost, what it reads old. */
+/** Stores in the order in which they are hit. Leaders come first, as they could lose writes or serve stale reads. */
 async function victims(cluster: RegionCluster, random: Random): Promise<RegionProcess[]> {
   const some = shuffled(random, cluster.stores);
   const isLeader = random.chance(0.75);

@@ -1,4 +1,4 @@
-/** Data folders of earlier versions: opened whole, and brought up to date by themselves. */
+/** Data folders of earlier versions open completely and are upgraded automatically. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

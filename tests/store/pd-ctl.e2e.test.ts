@@ -70,7 +70,7 @@ test("pd-ctl manages operators, schedulers and hot regions through a follower", 
       async () => shape(await regionAt(at)),
       (now) => now === wanted,
     );
-  /** A region has one operator at a time, and one that has added a peer is over when the peer has caught up, not when it is listed. */
+  /** A region has one operator at a time. One that adds a peer ends when the peer has caught up, not when it is listed. */
   const untilOver = async (regionId: number, line: string) => {
     const answer = await until(
       `${line}: over`,
@@ -179,7 +179,7 @@ test("pd-ctl manages operators, schedulers and hot regions through a follower", 
   }
 
   await done(`scheduler add evict-leader-scheduler ${free}`);
-  // What one scheduler holds paused does not hold up another; the evicting one was added after the pause.
+  // The pause does not affect the evicting scheduler, which was added later.
   await until(
     "no leader on it",
     () => ctl(`store ${free} --jq=.status.leader_count`),

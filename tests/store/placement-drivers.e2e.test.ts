@@ -53,7 +53,7 @@ class Series {
     }
   }
 
-  /** When so many more have been written. */
+  /** Waits for `count` more writes. */
   async advance(count: number): Promise<void> {
     const wanted = this.written + count;
     for (const endMs = world.clock.monotonicMs() + 2 * gapMsMax; this.written < wanted; await world.clock.sleep(20))

@@ -25,7 +25,7 @@ export function whyNoProcessClocks(): string | null {
   return process.getuid?.() === 0 ? null : "setting another program's clock takes root";
 }
 
-/** Sets the wall clock of a process by so many seconds from the true time; 0 makes it right. The process is stopped for a moment. */
+/** Offsets the wall clock of a process in seconds; 0 restores it. The process is stopped for a moment. */
 export async function setProcessClock(world: World, pid: number, seconds: number): Promise<void> {
   const maps = await readFile(`/proc/${pid}/maps`, "utf8");
   const [, from = "", to = ""] = /^([0-9a-f]+)-([0-9a-f]+) .*\[vdso\]$/m.exec(maps) ?? [];

@@ -203,7 +203,7 @@ function ok(answer: { readonly error?: string }, output: RegisterOutput): Regist
   return answer.error === undefined || answer.error === "" ? output : null;
 }
 
-/** The same region at another peer; when that does not lead either, the placement driver is asked. */
+/** Tries another peer of the region, and then the placement driver. */
 function turn(route: Route, to: { readonly id: number; readonly storeId: number }): Route {
   return {
     context: { ...route.context, peer: { id: to.id, store_id: to.storeId } },

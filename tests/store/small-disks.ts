@@ -16,7 +16,7 @@ export interface SmallDisks extends AsyncDisposable {
 
 const mib = 1024 * 1024;
 
-/** In `folder`, one for each name. What is synced to them is in memory: they outlive a killed process, not a machine. */
+/** Mounts one per name in `folder`. They are in memory, so they survive a killed process but not a reboot. */
 export async function mountSmallDisks(world: World, folder: string, names: readonly string[], sizeMib: number): Promise<SmallDisks> {
   const mounts = new Map<string, string>();
   const full = new Set<string>();

@@ -23,7 +23,7 @@ export const bankSum = accounts * initialBalance;
 const keyCount = 8;
 const groupKeys = 4;
 const pairs = 3;
-/** A group is written and read by all workers until its keys are there; then the next one is. */
+/** All workers write and read a group until its keys exist, and then move to the next. */
 const roundsPerGroup = 30;
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text);

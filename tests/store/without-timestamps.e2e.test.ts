@@ -49,7 +49,7 @@ async function leaderOf(cluster: RegionCluster): Promise<RegionProcess> {
   throw new Error(`nobody leads\n${await cluster.logs()}`);
 }
 
-/** Until all members see one leader and each answers: the next harm begins from peace. */
+/** Waits until all members are healthy, so that the next fault hits a stable cluster. */
 async function untilPeace(cluster: RegionCluster): Promise<void> {
   for (const endMs = world.clock.monotonicMs() + 60_000; world.clock.monotonicMs() < endMs; await world.clock.sleep(200)) {
     const health = (await cluster.ask("/pd/api/v1/health").catch(() => null)) as { readonly health: boolean }[] | null;
@@ -98,7 +98,7 @@ test("timestamps resume within seconds and keep increasing", { timeout: 60_000 +
       const leader = await leaderOf(cluster);
       gaps.restart();
       await harm(cluster, leader);
-      // the harm is felt a moment later, so one timestamp is not enough
+      // the fault takes a moment to show, so one timestamp is not enough
       for (let calmMs = 0; calmMs < 1_500; await Promise.race([world.clock.sleep(50), taking])) {
         if (gaps.longestMs > 4 * gapMsMax) break;
         calmMs = gaps.longestMs > 1_000 && gaps.sinceMs < 300 ? calmMs + 50 : 0;

@@ -1,4 +1,4 @@
-/** What peers send that do not speak what a port speaks, that lie about lengths, or that never end. */
+/** Input from peers that speak the wrong protocol, lie about lengths, or never finish. */
 import type { Random } from "@skein/base";
 import { preface } from "./raw-bytes.ts";
 

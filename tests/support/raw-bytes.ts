@@ -2,7 +2,7 @@
 import type { Duplex } from "node:stream";
 import type { World } from "@skein/base";
 
-/** What HTTP/2 begins with. */
+/** The HTTP/2 connection preface. */
 export const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /** Being thrown out is what such tests expect, and no error. */

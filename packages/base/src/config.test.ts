@@ -189,7 +189,7 @@ describe("a problem names the file, line, key, value and correction", () => {
       't.yaml:1: list: {"password":"******"} is a table, not a list; write `- ` before it; t.yaml:2: password: is not a string; put it in quotes',
     );
   });
-  test("the line of a key can be asked for", () => {
+  test("reports the line of a key", () => {
     expect(["list[1].text", "list[1].none", "none"].map((path) => lineOf("list:\n- {}\n- a: 1\n  text: b", path))).toEqual([
       4,
       3,

@@ -20,7 +20,7 @@ export interface Leadership {
   proclaim(value: string | Uint8Array): Promise<void>;
 }
 
-/** The present leader's item, or null when nobody leads. */
+/** The current leader's item, or null if there is no leader. */
 export async function electionLeader(store: Metastore, prefix: string): Promise<KeyValue | null> {
   const { items } = await store.range({ prefix: folder(prefix) }, { sortBy: "createRevision", limit: 1 });
   return items[0] ?? null;

@@ -2,7 +2,7 @@ import { define } from "@skein/base";
 
 const metastore = { class: "metastore", scope: "internal", level: "high" } as const;
 
-/** All errors of the metadata store. Products wrap them into their own codes where their table says so. */
+/** All errors of the metadata store. Products map some of them to their own codes. */
 export const metastoreErrors = {
   /** The history that a read or a watch needs was dropped. */
   compacted: define({
@@ -71,7 +71,7 @@ export const metastoreErrors = {
     workaround: "Please check the disk for space and errors, then restart this process.",
   }),
   invalidRequest: define({ ...metastore, code: 61013, message: (why: string) => `the metadata request is refused: ${why}` }),
-  /** The store answered with an error that has no case of its own here. */
+  /** Any other error from the store. */
   refused: define({
     ...metastore,
     code: 61014,

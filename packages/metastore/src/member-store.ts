@@ -27,10 +27,10 @@ export interface MemberStoreOptions {
   readonly advertisePeerUrls: readonly string[];
   /** This member's own port, which serves etcd's protocol too: what others see. */
   readonly advertiseClientUrls: readonly string[];
-  /** Of a transaction. */
+  /** Per transaction. */
   readonly operationsMax: number;
   readonly requestBytesMax: number;
-  /** What the files hold, and where they are. */
+  /** The contents and paths of the TLS files. */
   readonly tls: { readonly files: TlsFiles; readonly ca: string; readonly cert: string; readonly key: string } | null;
   /** Common names allowed for other members; etcd uses only the first. */
   readonly allowedCommonNames: readonly string[];
@@ -154,7 +154,7 @@ async function joinCluster(world: World, options: MemberStoreOptions): Promise<s
       if (members.some((member) => member.name === name)) problem = takenText;
       else if (!unfinished.every((member) => member.peerUrls.some((url) => advertisePeerUrls.includes(url)))) problem = unfinishedText;
       else {
-        // The answer to an earlier try may have been lost on its way.
+        // The response to an earlier attempt may have been lost.
         const { added, members: all } =
           unfinished[0] === undefined ? await cluster.addMember(advertisePeerUrls) : { added: unfinished[0], members };
         return initialClusterOf(all, { id: added.id, name });

@@ -32,7 +32,7 @@ export type KeySelection = { readonly key: string } | { readonly prefix: string 
 
 /** How a range is read. */
 export interface RangeOptions {
-  /** At most so many; `more` means that there were others. */
+  /** The maximum number of items; `more` indicates that the result was cut off. */
   readonly limit?: number;
   /** As the store was then; throws `compacted` when that is gone. */
   readonly revision?: Revision;
@@ -43,7 +43,7 @@ export interface RangeOptions {
   readonly keysOnly?: boolean;
 }
 
-/** What a range holds, all of one revision. */
+/** The items of a range at one revision. */
 export interface RangeResult {
   readonly items: readonly KeyValue[];
   /** All that match, whatever the limit. */
@@ -53,7 +53,7 @@ export interface RangeResult {
   readonly revision: Revision;
 }
 
-/** What must hold for a transaction to take its `success` side. A missing key has version 0 and revisions 0, and no value. */
+/** A condition for the `success` branch of a transaction. A missing key has version 0, revisions 0 and no value. */
 export type Comparison =
   | { readonly key: string; readonly target: "value"; readonly is: CompareOperator; readonly value: Uint8Array | string }
   | {
@@ -86,7 +86,7 @@ export interface Transaction {
   readonly failure?: readonly Operation[];
 }
 
-/** What a transaction did; its revision is the store's, also when nothing was written. */
+/** The outcome of a transaction. Its revision is the store's, even if nothing was written. */
 export interface TransactionResult {
   /** Whether the `success` side ran. */
   readonly succeeded: boolean;
@@ -113,7 +113,7 @@ export interface WatchOptions {
   /** Puts into each event what the key held before. */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
-  /** Called once the store has taken the watch: what is written from then on is delivered. */
+  /** Called once the watch is registered: all later writes are delivered. */
   readonly onReady?: (revision: Revision) => void;
 }
 
@@ -164,7 +164,7 @@ export interface Metastore extends AsyncDisposable {
   leaseState(id: LeaseId): Promise<LeaseState | null>;
   leases(): Promise<readonly LeaseId[]>;
   status(): Promise<MetastoreStatus>;
-  /** Ends watches and connections. What was acknowledged stays. */
+  /** Closes watches and connections. Acknowledged writes are kept. */
   close(): Promise<void>;
 }
 

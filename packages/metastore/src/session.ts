@@ -17,7 +17,7 @@ export interface Session extends AsyncDisposable {
   readonly deadlineMs: number;
   /** Aborts when the lease is gone, may be gone, or is about to be revoked by `close`. Its reason is the error. */
   readonly lost: AbortSignal;
-  /** Revokes the lease, so that others need not wait for it to expire; gives up after half a second: then it ends by itself. */
+  /** Revokes the lease so that others need not wait for it. After half a second it gives up and lets the lease expire. */
   close(): Promise<void>;
 }
 

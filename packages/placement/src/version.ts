@@ -1,6 +1,6 @@
 import { builtFrom } from "@skein/base";
 
-/** What this program calls itself to stores, clients and operators. */
+/** The version reported to stores, clients and operators. */
 export const releaseVersion = "v8.5.0-skein-0.2.0";
 
 /** The text of `-V`. */

@@ -4,7 +4,7 @@ import type { Raft } from "./core/raft.ts";
 import type { Entry, Membership, PeerId } from "./core/types.ts";
 import { data, elect, logs, nothing, peer, settle, voters } from "./testing/peer.ts";
 
-test("R10: a peer that missed the news of a joint configuration's end hears it from those whose votes it asks for", () => {
+test("R10: a peer that missed the end of a joint configuration learns of it from vote responses", () => {
   // By the old half it needs 1, who has more and never votes for it; 3, who knows better, has less.
   const raft = peer(2, {
     terms: [3],
@@ -32,7 +32,7 @@ test("R10: a peer that missed the news of a joint configuration's end hears it f
 });
 
 describe("elections", () => {
-  test("a follower that hears nobody asks first whether it could win", () => {
+  test("a follower without a leader starts with a pre-vote", () => {
     const raft = peer(1);
     for (let tick = 0; tick < 10; tick++) raft.tick();
     expect(settle(raft)).toMatchObject([
@@ -61,7 +61,7 @@ describe("elections", () => {
     expect(settle(raft)).toMatchObject([{ granted: false, to: 3 }]);
   });
 
-  test("R8: a peer that hears a leader does not help to unseat it, unless the leader asks", () => {
+  test("R8: a peer in contact with a leader does not help to unseat it, except in a transfer", () => {
     const raft = peer(1);
     raft.step({ from: 2, to: 1, term: 1, kind: "heartbeat", commit: 0, context: 0 });
     settle(raft);
@@ -208,7 +208,7 @@ describe("leases", () => {
     expect(raft.mayLease).toBe(true);
   });
 
-  test("R9: a leader that told somebody to stand for election has no lease in its term any more", () => {
+  test("R9: a leader that ordered a peer to campaign has no lease for the rest of its term", () => {
     const raft = peer(1);
     elect(raft, 2);
     raft.step({ from: 2, to: 1, term: raft.term, kind: "appendAnswer", index: 1, rejected: false });
@@ -224,7 +224,7 @@ describe("leases", () => {
     expect(raft.mayLease).toBe(false);
   });
 
-  test("R9: a restarted peer votes for nobody for an election timeout, unless the leader asks", () => {
+  test("R9: a restarted peer does not vote for an election timeout, except in a transfer", () => {
     const raft = peer(1, { term: 1, draw: () => 9, isRestarted: true });
     const ask = (term: number, isTransfer: boolean) =>
       raft.step({ from: 3, to: 1, term, kind: "vote", lastIndex: 9, lastTerm: 1, isTransfer, priority: 0 });
@@ -265,7 +265,7 @@ describe("leases", () => {
     expect(settle(follower)).toHaveLength(answers);
   });
 
-  test("R9: a restarted peer that is sure that nobody leads votes and stands at once, but not for what it promised since", () => {
+  test("R9: a restarted peer that knows there is no leader votes and campaigns at once, but keeps newer promises", () => {
     const restarted = () => peer(1, { term: 1, draw: () => 1, isRestarted: true });
     const raft = restarted();
     raft.endSilence(2);
@@ -288,13 +288,13 @@ describe("leases", () => {
     expect(settle(led)).toEqual([]);
   });
 
-  test("R9: a peer that hears of a newer term keeps what it promised to the leader that it heard", () => {
+  test("R9: a peer that sees a newer term keeps its promise to the previous leader", () => {
     const raft = peer(1, { term: 1 });
     const ask = (term: number) =>
       raft.step({ from: 3, to: 1, term, kind: "vote", lastIndex: 9, lastTerm: 1, isTransfer: false, priority: 0 });
     raft.step({ from: 2, to: 1, term: 1, kind: "heartbeat", commit: 0, context: 7 });
     expect(settle(raft)).toMatchObject([{ kind: "heartbeatAnswer", to: 2, context: 7 }]);
-    // The late answer to a request that it made before it heard the leader again.
+    // A late response to a request sent before the leader reappeared.
     raft.step({ from: 3, to: 1, term: 2, kind: "preVoteAnswer", granted: false, ...nothing });
     settle(raft);
     ask(2);

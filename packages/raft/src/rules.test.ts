@@ -80,7 +80,7 @@ describe("P7: a peer whose disk went back to an earlier state", () => {
 describe("who is heard", () => {
   const joined = { ...voters(1, 2, 3), learners: [4, 5] };
 
-  test("R8: a follower that hears its leader waits", () => {
+  test("R8: a follower in contact with its leader waits", () => {
     const raft = peer(1, { term: 1 });
     for (let tick = 0; tick < 60; tick++) {
       if (tick % 8 === 0) raft.step({ from: 2, to: 1, term: 1, kind: "heartbeat", commit: 0, context: 0 });
@@ -169,7 +169,7 @@ describe("the follower's log", () => {
     expect(raft.takeReady().entries).toHaveLength(1);
     append(raft, 3, 1, 1, [entry(1, 2), entry(1, 3)]);
     expect(raft.takeReady().entries).toHaveLength(2);
-    // Of the first write: the second one, on its way, takes away what it wrote.
+    // Confirms the first write, which the second one, still in flight, overwrites.
     raft.persisted(3, 1);
     logs.get(raft)?.write([entry(2, 2)]);
     raft.persisted(2, 2);
@@ -178,7 +178,7 @@ describe("the follower's log", () => {
     expect(raft.takeReady().messagesAfterPersist).toMatchObject([{ rejected: false, index: 4 }]);
   });
 
-  test("a peer of a newer term tells whoever still leads or asks in an old one", () => {
+  test("a peer informs stale leaders and candidates of its newer term", () => {
     const raft = peer(1, { terms: [1], term: 5, commit: 1 });
     append(raft, 3, 1, 1, []);
     expect(settle(raft)).toMatchObject([{ kind: "appendAnswer", to: 2, term: 5, index: 1 }]);
@@ -194,7 +194,7 @@ describe("the follower's log", () => {
     expect(settle(raft)).toMatchObject([{ kind: "appendAnswer", index: 2, rejected: false }]);
   });
 
-  test("R1: who follows a leader of a term grants nobody a vote in it", () => {
+  test("R1: a follower grants no vote in its leader's term", () => {
     const raft = peer(1, { term: 1 });
     append(raft, 1, 0, 0, []);
     settle(raft);
@@ -207,7 +207,7 @@ describe("the follower's log", () => {
     ]);
   });
 
-  test("no more is handed out to be applied than may be on its way", () => {
+  test("limits the entries that are being applied", () => {
     const raft = peer(1, { term: 1, applyingMax: 2 });
     append(raft, 1, 0, 0, [entry(1, 1), entry(1, 2), entry(1, 3)], 2);
     expect(raft.takeReady().committed).toHaveLength(2);
@@ -282,7 +282,7 @@ describe("what a leader believes", () => {
 });
 
 describe("what a leader sends", () => {
-  test("no more appends are on their way to a peer than it may have", () => {
+  test("limits the appends in flight to a peer", () => {
     const raft = peer(1);
     elect(raft, 2);
     for (const from of [2, 3]) has(raft, from, 1);
@@ -296,7 +296,7 @@ describe("what a leader sends", () => {
     expect(settle(raft)).toContainEqual(expect.objectContaining({ to: 2, prevIndex: 9, entries: expect.any(Array) as Entry[] }));
   });
 
-  test("what was on its way to a peer whose connection broke is sent again", () => {
+  test("resends entries in flight after a connection broke", () => {
     const raft = peer(1);
     elect(raft, 2);
     for (const from of [2, 3]) has(raft, from, 1);
@@ -362,7 +362,7 @@ describe("quiet", () => {
 describe("who may stand for election", () => {
   const change: Entry = { term: 1, index: 2, kind: "change", data: encodeChange({ steps: [{ kind: "remove", peer: 3 }] }) };
 
-  test("R7: nobody with a committed change of members that is not applied", () => {
+  test("R7: no peer with a committed but unapplied membership change", () => {
     const raft = peer(1, { terms: [1], entries: [change], term: 1 });
     append(raft, 1, 2, 1, [], 2);
     for (let tick = 0; tick < 30; tick++) raft.tick();
@@ -373,7 +373,7 @@ describe("who may stand for election", () => {
     expect(raft.role).toBe("preCandidate");
   });
 
-  test("R7: nobody who is no voter, whatever the leader says", () => {
+  test("R7: no non-voter, even on the leader's order", () => {
     const raft = peer(4, { membership: { ...voters(1, 2, 3), learners: [4] }, term: 1 });
     raft.step({ from: 1, to: 4, term: 1, kind: "timeoutNow" });
     for (let tick = 0; tick < 30; tick++) raft.tick();
@@ -384,7 +384,7 @@ describe("who may stand for election", () => {
 });
 
 describe("what others are told", () => {
-  test("R10: an answer to a candidate tells what its voter knows to be committed", () => {
+  test("R10: a vote response carries the voter's commit index", () => {
     const raft = peer(1, { terms: [1, 2], term: 2, commit: 2 });
     votes(raft, 3, "preVote");
     votes(raft, 3);
@@ -394,7 +394,7 @@ describe("what others are told", () => {
     ]);
   });
 
-  test("R1: that an earlier write is durable does not make a term known that one needed nobody's vote for", () => {
+  test("R1: a sole voter does not announce its term just because an earlier write is durable", () => {
     const raft = peer(1, { membership: { ...voters(1), learners: [2] }, term: 1 });
     append(raft, 1, 0, 0, [entry(1, 1)]);
     raft.takeReady();
@@ -412,7 +412,7 @@ describe("what others are told", () => {
 });
 
 describe("a group that was just made", () => {
-  test("a peer that is to stand soon does so once nobody leads by then, and not when somebody does", () => {
+  test("a scheduled campaign starts only if there is still no leader", () => {
     const alone = peer(1, { term: 1 });
     alone.standSoon(2);
     alone.tick();
@@ -439,7 +439,7 @@ describe("promises", () => {
     expect(asked).toEqual([1, 0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  test("R9: what another log tells to be committed in a newer term ends no promise", () => {
+  test("R9: learning of a commit in a newer term from another log ends no promise", () => {
     const raft = peer(1, { terms: [1], term: 1 });
     raft.step({ from: 2, to: 1, term: 1, kind: "heartbeat", commit: 1, context: 7 });
     settle(raft);
@@ -472,7 +472,7 @@ describe("promises", () => {
     expect([raft.role, raft.term]).toEqual(["follower", 5]);
   });
 
-  test("R9: who kept still for its restart, heard a leader, and then of a newer term, keeps still for that leader", () => {
+  test("R9: a restarted peer that saw a leader and then a newer term keeps its promise to that leader", () => {
     const raft = peer(1, { term: 1, isRestarted: true });
     raft.step({ from: 2, to: 1, term: 1, kind: "heartbeat", commit: 0, context: 7 });
     raft.step({ from: 3, to: 1, term: 2, kind: "voteAnswer", granted: false, ...nothing });

@@ -12,11 +12,11 @@ import type { StreamMethod, UnaryMethod } from "./service.ts";
 /** How calls to one endpoint are made. Times are milliseconds. */
 export interface RpcClientOptions {
   readonly tls?: TlsFiles;
-  /** Of a unary call, unless it says another. Default 10 000. */
+  /** For unary calls that set none. Default 10 000. */
   readonly deadlineMs?: number;
   /** Largest answer that is taken. Default 64 MiB. */
   readonly messageBytesMax?: number;
-  /** What the client calls itself to servers. Default `skein`. */
+  /** The name sent to servers. Default `skein`. */
   readonly userAgent?: string;
 }
 
@@ -46,7 +46,7 @@ export interface ClientStream<Q> {
   cancel(): void;
 }
 
-/** What comes back on a stream. */
+/** Receives the responses of a stream. */
 export interface ClientStreamListener<A> {
   message(message: A): void;
   /** There is room again after `send` was false. */

@@ -47,7 +47,7 @@ export function isRpcError(error: unknown, status?: RpcStatus): error is RpcErro
 
 const noServer = /No connection established|ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|Name resolution failed|not yet ready/i;
 
-/** Whether the call surely reached no server: it may be made again, elsewhere. */
+/** Whether the call certainly reached no server, and may be retried elsewhere. */
 export function neverReached(error: RpcError): boolean {
   return error.status === "unavailable" && noServer.test(error.text);
 }

@@ -359,7 +359,7 @@ describe("with TLS", () => {
     expect(await client.call(service, "Say", { text: "you" })).toMatchObject({ text: "hello you" });
   });
 
-  test("a client without a certificate is not served where one is asked for", async () => {
+  test("a client without a required certificate is refused", async () => {
     const { port } = await serve({ tls: { ...tls, requestCert: true } });
     using client = createRpcClient(world, `https://localhost:${port}`, { tls: { ca: tls.ca } });
     await expect(client.call(service, "Say", { text: "you" }, { deadlineMs: 3000 })).rejects.toMatchObject({ status: "unavailable" });
@@ -385,7 +385,7 @@ describe("calls", () => {
     await expect(call).rejects.toBe(controller.signal.reason);
   });
 
-  test("fail at once when nobody listens, and work again when somebody does", async () => {
+  test("fail at once while the server is down, and work again when it returns", async () => {
     const first = await serve();
     using client = createRpcClient(world, `127.0.0.1:${first.port}`);
     await client.call(service, "Say", { text: "a" });

@@ -49,7 +49,7 @@ export interface PrefixedConnections {
   readonly onConnection: (connection: Duplex) => void;
 }
 
-/** What one server takes from all its callers. What goes beyond is refused or cut off, never queued. */
+/** Limits over all callers of a server. Excess is refused or cut off, never queued. */
 export interface ServerLimits {
   readonly connectionsMax: number;
   /** From the start of a connection to its first bytes, and between requests of an HTTP/1 connection. */
@@ -60,9 +60,9 @@ export interface ServerLimits {
   /** HTTP requests of a connection ahead of their answers. With HTTP/1, one that sends more is cut off; with HTTP/2, they are refused. */
   readonly pipelinedMax: number;
   readonly messageBytesMax: number;
-  /** gRPC calls of one connection that are under way; the other side learns of it, and waits with more. */
+  /** Concurrent gRPC calls per connection. The limit is advertised, so clients wait. */
   readonly callsPerConnectionMax: number;
-  /** Of all connections: more are refused with `resource_exhausted`. A call takes some memory, however small its message is. */
+  /** Over all connections, as every call takes memory. More are refused with `resource_exhausted`. */
   readonly callsMax: number;
 }
 
@@ -182,7 +182,7 @@ export async function createServer(world: World, options: ServerOptions): Promis
   const close = (graceMs = 0) =>
     (closing ??= (async () => {
       if (graceMs > 0) {
-        // Connections end by themselves when their last call has been answered; prefixed ones have none, and are not waited for.
+        // Connections close after their last call. Prefixed ones have no calls and are not awaited.
         const patience = new AbortController();
         const finished = new Promise<void>((resolve) => {
           onEmpty = resolve;

@@ -8,7 +8,7 @@
  */
 import type { Codec, Input } from "./codec/codec.ts";
 
-/** One method: `Q` is what is asked, `A` what is answered, both as their codecs decode them. */
+/** One method, with its decoded request type `Q` and response type `A`. */
 export interface Method<Q, A, K extends "unary" | "stream" = "unary" | "stream"> {
   readonly kind: K;
   /** `/package.Service/Method` */
@@ -19,7 +19,7 @@ export interface Method<Q, A, K extends "unary" | "stream" = "unary" | "stream">
   readonly response: Codec<A>;
 }
 export type UnaryMethod<Q, A> = Method<Q, A, "unary">;
-/** Of any kind but unary: with messages in one direction or both. */
+/** A method that streams in one or both directions. */
 export type StreamMethod<Q, A> = Method<Q, A, "stream">;
 
 /** One request, one answer. */
@@ -59,7 +59,7 @@ export function service<M extends Methods>(name: string, methods: M): Service<M>
   return { name, methods: named as M };
 }
 
-/** What a handler knows of the call besides its message. */
+/** Details of a call for its handler. */
 export interface CallContext {
   /** Aborts when the caller gave up, its deadline passed, or its connection broke. */
   readonly signal: AbortSignal;
@@ -84,25 +84,25 @@ export interface StreamCall<A> {
   end(): void;
   /** Ends with the status of an `RpcError`, or `unknown`. */
   fail(error: unknown): void;
-  /** Ends at once: what was sent and not read is dropped. For callers who do not read. */
+  /** Ends at once and drops unread messages. For callers that stopped reading. */
   cutOff(): void;
   /** Takes no more messages until `resume`. */
   pause(): void;
   resume(): void;
 }
 
-/** What throws ends the stream as `fail` does. */
+/** A callback that throws ends the stream like `fail`. */
 export interface StreamListener<Q> {
   message(message: Q): void;
   /** The caller sends no more. Without it the stream is ended. */
   end?(): void;
   /** There is room again after `send` was false. */
   drained?(): void;
-  /** The stream is over, however it came: once, last. */
+  /** Called exactly once, after the stream has ended for any reason. */
   gone?(): void;
 }
 
-/** Called when a stream opens; what it throws ends the stream as `fail` does. */
+/** Called when a stream opens. Throwing ends the stream like `fail`. */
 export type StreamStart<Q, A> = (call: StreamCall<A>) => StreamListener<Q>;
 
 /** Handlers by the names of the methods; those that are missing answer `unimplemented`. */
@@ -121,7 +121,7 @@ export interface Route {
   readonly stream: StreamStart<unknown, unknown> | null;
 }
 
-/** What a server takes: a service with its handlers. */
+/** A service with its handlers. */
 export interface Implementation {
   readonly name: string;
   readonly routes: readonly Route[];

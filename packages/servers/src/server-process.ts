@@ -10,7 +10,7 @@ export interface ServerProcess extends AsyncDisposable {
   readonly host: string;
   readonly port: number;
   readonly dataFolder: string;
-  /** What the server prints. */
+  /** The file with the server's output. */
   readonly logFile: string;
   readonly pid: number;
   readonly isRunning: boolean;

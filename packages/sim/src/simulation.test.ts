@@ -24,7 +24,7 @@ describe("virtual time", () => {
     await expect(sim.run({ until: () => false })).rejects.toThrow("seed 77");
   });
 
-  test("a node's clock may run at a rate of its own: what it measures, and its timers", async () => {
+  test("a node's clock rate affects its readings and timers", async () => {
     const sim = new Simulation({ seed: 1 });
     const { clock } = sim.world("slow");
     const [startMs, ownMs] = [sim.clock.nowMs, clock.monotonicMs()];
@@ -53,7 +53,7 @@ describe("virtual time", () => {
 });
 
 describe("virtual disk", () => {
-  test("what was synced survives every crash; what was not may be lost or torn, never mixed up", async () => {
+  test("synced data survives every crash; unsynced data may be lost or torn, but never mixed up", async () => {
     const outcomes = new Set<string>();
     for (let seed = 1; seed <= 60; seed++) {
       const sim = new Simulation({ seed });
@@ -99,7 +99,7 @@ describe("virtual disk", () => {
     expect([...seen].sort()).toEqual(["new", "old"]);
   });
 
-  test("a full disk and a failing sync say so", async () => {
+  test("a full disk and a failing sync raise errors", async () => {
     const sim = new Simulation({ seed: 3 });
     const { disk } = sim.world("a");
     const file = await disk.open("/f", { create: true });
@@ -129,7 +129,7 @@ describe("virtual network", () => {
     expect(received.join("")).toBe("01234567890123456789");
   });
 
-  test("holds what is under way during a partition, and delivers it after", async () => {
+  test("holds data during a partition and delivers it afterwards", async () => {
     const { sim, stream, received } = await echoPair(6);
     sim.network.partition(["client"], ["server"]);
     stream.write("hello");

@@ -84,7 +84,7 @@ export class Simulation {
     drift.rate = rate;
   }
 
-  /** kill -9 and a loss of power: timers never fire, streams reset, what was not synced may be gone. */
+  /** kill -9 and a power failure: timers never fire, streams reset, and unsynced data may be lost. */
   crash(name: string): void {
     const node = this.node(name);
     node.life++;

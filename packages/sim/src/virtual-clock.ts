@@ -54,7 +54,7 @@ export class VirtualClock {
    */
   forNode(options: { readonly skewMs: () => number; readonly isDead: () => boolean; readonly drift?: Drift }): Clock {
     const { drift } = options;
-    /** Of everyone's time, for so much of the node's. */
+    /** Converts the node's time to global time. */
     const real = (ms: number) => ms / (drift?.rate ?? 1);
     const guarded = (run: () => void) => () => {
       if (!options.isDead()) run();
@@ -84,7 +84,7 @@ export class VirtualClock {
   }
 }
 
-/** How fast a node's clock runs: `rate` seconds of its own in one of everyone's, since `sinceMs`, when it showed `atMs`. */
+/** A node's clock runs at `rate` times global time since `sinceMs`, when it showed `atMs`. */
 export interface Drift {
   rate: number;
   sinceMs: number;

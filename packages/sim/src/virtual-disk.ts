@@ -42,7 +42,7 @@ export class VirtualDisk implements Disk {
     this.#nowMs = nowMs;
   }
 
-  /** Power is lost: what was not durable survives, is torn at a sector, or is gone, by the seed. */
+  /** A power failure. Depending on the seed, unsynced data survives, is torn at a sector, or is lost. */
   crash(): void {
     const kept = this.#random.below(this.#changes.length + 1);
     for (const change of this.#changes.slice(0, kept)) change.apply(this.#durableNames);
@@ -62,7 +62,7 @@ export class VirtualDisk implements Disk {
     this.#names = new Map(this.#durableNames);
   }
 
-  /** The disk as one life of a node sees it: once that life is over, its calls neither do anything nor return. */
+  /** The disk for one life of a node. After a crash, its calls have no effect and never return. */
   forLife(isDead: () => boolean): Disk {
     const disk: Disk = whileAlive<Disk>(this, isDead, {
       open: async (...args) => whileAlive(await this.open(...args), isDead),

@@ -17,7 +17,7 @@ export interface RegionContext {
   readonly replicaRead: boolean;
   /** The timestamp of a transactional replica read, which the leader sees before it returns the read index. */
   readonly readTs?: bigint;
-  /** What the request is counted as in the region's load; requests that write, and the store's own, are not counted as reads. */
+  /** How the request counts in the region's read load. Writes and internal requests do not count. */
   readonly reads?: "get" | "scan" | undefined;
   /** The answer may be large: only some such are read at once. */
   readonly isLarge?: boolean;

@@ -79,7 +79,7 @@ export async function startCentres({ isLarge = false, ...options }: CentresOptio
     }
     return ms;
   };
-  /** The placement driver is in the east, unless both centres are to reach it. */
+  /** The placement driver is in the east, unless `reachesPd` lets both centres reach it. */
   const cutLink = ({ reachesPd = false } = {}) => {
     for (const west of machinesIn("west")) {
       if (!reachesPd) driver.cutOff.add(west.name);

@@ -12,7 +12,7 @@ export interface FlagDefinition {
 
 export interface ParsedFlags {
   readonly values: ReadonlyMap<string, string | boolean | number | readonly string[]>;
-  /** What is left over, in order. */
+  /** The remaining arguments, in order. */
   readonly rest: readonly string[];
 }
 

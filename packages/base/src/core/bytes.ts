@@ -220,7 +220,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** What was written so far: a view, valid until the next write. */
+  /** A view of the bytes written so far, valid until the next write. */
   view(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }

@@ -1,4 +1,4 @@
-/** What is wrong with a user's file, with its place. Products turn it into their own coded errors. */
+/** A problem in a user's file, with its location. Products turn it into their own coded errors. */
 
 export interface ConfigProblem {
   readonly file: string;

@@ -14,7 +14,7 @@ export interface ErrorDefinition<Args extends readonly unknown[]> {
   readonly class: string;
   readonly scope: ErrorScope;
   readonly level: ErrorLevel;
-  /** What happened, from the arguments that name the thing it happened to. */
+  /** Describes the failure; the arguments name the affected object. */
   readonly message: (...args: Args) => string;
   /** What the reader should do next. */
   readonly workaround?: string;

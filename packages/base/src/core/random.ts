@@ -1,6 +1,6 @@
 /** Seeded randomness: the same seed and stream name give the same numbers, regardless of other streams. */
 export interface Random {
-  /** A stream of its own: its draws do not shift those of this one. */
+  /** An independent stream: drawing from it does not affect this one. */
   fork(name: string): Random;
   /** 0 … 2^32-1. */
   u32(): number;

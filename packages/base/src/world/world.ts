@@ -45,7 +45,7 @@ export interface Disk {
   writeFileAtomic(path: string, data: Uint8Array | string, options?: { readonly mode?: number }): Promise<void>;
   /** Names in a folder, sorted. */
   list(path: string): Promise<string[]>;
-  /** Null when nothing is there. */
+  /** Null if the path does not exist. */
   stat(path: string): Promise<FileFacts | null>;
   makeFolder(path: string, options?: { readonly mode?: number }): Promise<void>;
   rename(from: string, to: string): Promise<void>;

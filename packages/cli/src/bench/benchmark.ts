@@ -26,7 +26,7 @@ export interface BenchCase {
   readonly metrics: readonly Metric[];
   /** In the order in which they run; exactly one is ours. */
   readonly contenders: readonly Contender[];
-  /** What must be reached against a peer, by its name: ours is to be this many times better. */
+  /** Goals by peer name, as the factor by which Skein should be better. */
   readonly goals?: Readonly<Record<string, { readonly must: number; readonly aim?: number }>>;
   /** Limits by metric, in its unit or as a multiple of a peer's figure: `{ "rss peak": { must: 400 }, p99: { must: 1.3, times: "etcd" } }` */
   readonly limits?: Readonly<Record<string, { readonly must: number; readonly aim?: number; readonly times?: string }>>;

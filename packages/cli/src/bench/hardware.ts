@@ -1,4 +1,4 @@
-/** What the machine can do at most, measured in a second or two: figures above it are measuring mistakes. */
+/** The machine's ceilings, measured in a second or two. A figure above them is a measurement error. */
 import { availableParallelism, cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import type { World } from "@skein/base";

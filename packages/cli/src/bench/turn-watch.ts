@@ -9,7 +9,7 @@ export const longestTurn: Metric = { name: "longest turn", unit: "ms", better: "
 
 const lookMs = 5;
 
-/** The function that is returned ends the watch and tells the milliseconds. */
+/** The returned function stops watching and returns the longest turn in milliseconds. */
 export function watchTurns(clock: World["clock"]): () => number {
   let longestMs = 0;
   let dueMs = clock.monotonicMs() + lookMs;

@@ -111,7 +111,7 @@ class Namespaces implements PlaygroundNetwork {
   static async open(world: World, wanted: string | null): Promise<Namespaces> {
     await removeAbandoned(world);
     const { stdout } = await world.processes.run("ip", ["-o", "-4", "addr"]);
-    // 198.18.0.0/15 is set aside for tests of networks (RFC 2544): nothing real is there
+    // 198.18.0.0/15 is reserved for network tests (RFC 2544), so no real host uses it.
     const start = world.random.below(512);
     for (let i = -1; i < 512; i++) {
       const number = (start + i) % 512;

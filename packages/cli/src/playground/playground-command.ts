@@ -18,7 +18,7 @@ import { type RegionCluster, startRegionCluster } from "./region-cluster.ts";
 import { twoCentresTopology } from "./two-centres.ts";
 import { type Watcher, watchCluster } from "./watcher.ts";
 
-/** What `ctl` takes. */
+/** The subcommands of `ctl`. */
 const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", ...centreVerbs, "stop"];
 const lookMs = 1_000;
 /** Without a terminal, the table is printed once per this many polls. */

@@ -98,7 +98,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
   }
 });
 
-test("three placement drivers go on with their data at the addresses they had, and so do the stores that were added", async () => {
+test("three placement drivers and the added stores resume with their data and addresses", async () => {
   const folder = await mkdtemp(join(tmpdir(), "skein-playground-test-"));
   try {
     const first = await start(folder, ["--pd", "3", "--stores", "1", "--data", "kept"], "ready: --pd ");

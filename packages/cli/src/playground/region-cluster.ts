@@ -64,7 +64,7 @@ export interface RegionCluster extends AsyncDisposable {
   ask(path: string, signal?: AbortSignal): Promise<unknown>;
   /** Sends JSON; gives status and text of the first pd-server that answers. */
   post(path: string, body: unknown): Promise<{ readonly status: number; readonly text: string }>;
-  /** Waits until so many stores are Up and the first region has its replicas. */
+  /** Waits until the stores are Up and the first region has its replicas. */
   untilReady(signal?: AbortSignal): Promise<void>;
   /** The tail of every log, for error messages. */
   logs(lines?: number): Promise<string>;

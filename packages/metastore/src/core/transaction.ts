@@ -49,7 +49,7 @@ function checkKey(key: string): void {
 
 export function holds(comparison: Comparison, item: KeyValue | null): boolean {
   if (comparison.target === "value") {
-    // A value that is not there equals nothing, not even the empty value.
+    // A missing value equals nothing, not even the empty value.
     return item !== null && compares(comparison.is, Buffer.compare(item.value, bytesOf(comparison.value)));
   }
   if (comparison.target === "lease") {

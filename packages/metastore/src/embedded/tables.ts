@@ -145,7 +145,7 @@ export class Tables {
     ) as HistoryRow[];
   }
 
-  /** What a key held before a revision; null when it did not exist, or when that is compacted. */
+  /** A key's item before a revision; null if it did not exist or has been compacted. */
   before(key: string, revision: Revision): KeyValue | null {
     const row = this.#one("SELECT * FROM history WHERE key = ? AND revision < ? ORDER BY revision DESC LIMIT 1", key, revision) as
       | HistoryRow

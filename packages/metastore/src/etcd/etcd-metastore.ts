@@ -127,7 +127,7 @@ export function openEtcdMetastore(world: World, options: EtcdOptions): Metastore
     grantLease: async (ttlSeconds, id) => {
       if (!Number.isFinite(ttlSeconds) || ttlSeconds <= 0) throw metastoreErrors.invalidRequest([`a lease of ${ttlSeconds} seconds`]);
       const answer = await connection.call(
-        // A lease whose grant got lost ends by itself; with an id of one's own a second grant would be refused.
+        // If the response is lost, the lease simply expires. With a client-chosen id, the retry would be refused.
         { service: leaseService, method: "LeaseGrant", isRepeatable: id === undefined, about: { lease: id ?? 0n } },
         { TTL: Math.ceil(ttlSeconds), ID: (id ?? 0n).toString() },
       );
@@ -166,7 +166,7 @@ export function openEtcdMetastore(world: World, options: EtcdOptions): Metastore
 
 /** Streams again from the revision after the last one delivered whenever the stream breaks. */
 function watch(world: World, connection: EtcdConnection, select: KeySelection, options: WatchOptions): AsyncIterable<WatchBatch> {
-  // The first stream starts here and not at the first pull: what is written after this call is delivered.
+  // The stream starts now rather than at the first pull, so every write after this call is delivered.
   const start = options.fromRevision === undefined ? openWatch(connection, select, 0, options) : null;
   return watchBatches(world, connection, select, options, start);
 }

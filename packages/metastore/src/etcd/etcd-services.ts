@@ -34,7 +34,7 @@ import {
 
 export interface EtcdServiceOptions {
   readonly name: string;
-  /** What MemberList tells clients to dial. */
+  /** The URLs that MemberList advertises to clients. */
   readonly clientUrls: readonly string[];
   /** Serves membership calls for a replicated store. Joining members ask here, unaware of the etcd behind it. */
   readonly cluster?: EtcdCluster | null;
@@ -158,7 +158,7 @@ function memberMessage({ id, name, peerUrls, clientUrls }: ClusterMember) {
   return { ID: id.toString(), name, peerURLs: peerUrls, clientURLs: clientUrls };
 }
 
-/** Many watches share one stream; each is a task of its own, and `send` holds back the one that is quicker than the connection. */
+/** Watches share one stream. Each runs as a separate task, and `send` applies backpressure. */
 async function serveWatches(
   store: Metastore,
   stream: ServerStream,

@@ -402,7 +402,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         await aborted(leader.lost);
         await observed;
         expect(seen[0]).toBe("m1");
-        // What a former leader tries to write under its guard does not happen.
+        // A former leader's guarded write is rejected.
         expect((await store.txn({ compare: [leader.guard], success: [{ op: "put", key: "/late", value: "x" }] })).succeeded).toBe(false);
         expect((await store.txn({ compare: [won.guard], success: [{ op: "put", key: "/now", value: "x" }] })).succeeded).toBe(true);
         await expect(leader.proclaim("late")).rejects.toSatisfy(metastoreErrors.notLeader.is);

@@ -12,7 +12,7 @@ export interface ConnectionOptions {
   readonly tls?: TlsFiles;
   /** Until a call that finds no leader gives up. Default 15 000. */
   readonly patienceMs?: number;
-  /** Of one attempt. Default 3000. */
+  /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;
 }
 
@@ -126,7 +126,7 @@ export class Connections implements Disposable {
     await this.world.clock.sleep(ms / 2 + this.world.random.float() * (ms / 2), signals);
   }
 
-  /** Of all members that are known, `host:port`. */
+  /** The `host:port` of every known member. */
   addresses(): readonly string[] {
     return [...new Set([...this.memberUrls, ...this.options.endpoints].map(plainAddress))];
   }
@@ -155,7 +155,7 @@ export class Connections implements Disposable {
     return this.leader;
   }
 
-  /** What one member says. Rejects with `RpcError` or `clusterMismatch`. */
+  /** Queries one member. Rejects with `RpcError` or `clusterMismatch`. */
   private async ask(address: string, ms: number) {
     const answer = await this.clientOf(address).request(pdpb.pd.methods.GetMembers, {}, { deadlineMs: ms, signal: this.closing });
     const clusterId = answer.header?.cluster_id ?? 0n;
@@ -176,7 +176,7 @@ const plainAddress = (url: string) => url.replace(/^https?:\/\//, "").replace(/\
 /** Whether another member, or the same one later, may answer what was refused. */
 export function isMatterOfLeader(error: unknown): boolean {
   if (!isRpcError(error)) return false;
-  // Another cluster's member at a known address: the next look for the leader says so.
+  // A member of another cluster has taken this address; the next leader lookup reports it.
   if (error.status === "failed_precondition") return /cluster id/i.test(error.text);
   return ["unavailable", "deadline_exceeded", "cancelled"].includes(error.status) || /leader/i.test(error.text);
 }

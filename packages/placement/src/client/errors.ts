@@ -1,6 +1,6 @@
 import { define } from "@skein/base";
 
-/** What users of the placement driver's client get. Codes 71901–71920. */
+/** Errors of the placement driver's client. Codes 71901–71920. */
 export const pdClientErrors = {
   unavailable: define({
     code: 71901,

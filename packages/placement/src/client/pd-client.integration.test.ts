@@ -136,7 +136,7 @@ describe("the leader", () => {
     expect(await client.allocId()).toBe(1003);
   });
 
-  test("calls wait while nobody leads", async () => {
+  test("calls wait while there is no leader", async () => {
     const { pd, client } = await start({ members: 2 });
     await client.allocId();
     pd.resign();

@@ -17,7 +17,7 @@ export interface PdClientOptions {
   readonly tls?: TlsFiles;
   /** Until a call that finds no leader gives up. Default 15 000. */
   readonly patienceMs?: number;
-  /** Of one attempt. Default 3000. */
+  /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;
 }
 
@@ -80,7 +80,7 @@ export interface PdClient extends Disposable {
   close(): void;
 }
 
-/** What all answers have. */
+/** The fields common to all responses. */
 interface Answer {
   readonly header: pdpb.ResponseHeader | null;
 }

@@ -174,7 +174,7 @@ export class TimestampStream implements Disposable {
     this.flush();
   }
 
-  /** What was under way is asked for again: nobody has seen a timestamp of it. */
+  /** Requests in flight are retried: no caller has seen their timestamps. */
   private failed(error: unknown): void {
     this.waiting = [...this.underWay.flatMap((batch) => batch.waiters), ...this.waiting];
     this.underWay = [];

@@ -124,7 +124,7 @@ describe("regions", () => {
     expect(cluster.randomRegion(1, "leader", () => 0)).toBeNull();
   });
 
-  test("a size of 0 says that nothing was measured: what is known stays, else it counts as an empty region", () => {
+  test("a size of 0 means unmeasured: a known size is kept, otherwise the region counts as empty", () => {
     const cluster = new LiveCluster(() => 0);
     cluster.heartbeat(region(1, "", "", { version: 1, size: 0 }));
     expect(cluster.region(1)?.approximateSize).toBe(1);

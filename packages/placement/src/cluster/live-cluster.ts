@@ -299,7 +299,7 @@ export function regionWithoutHeartbeat(meta: RegionMeta): RegionView {
   };
 }
 
-/** Of two ends, "" being the last. */
+/** Compares two end keys, where "" is the greatest. */
 function isBehind(end: KeyText, other: KeyText): boolean {
   return other !== "" && (end === "" || end > other);
 }

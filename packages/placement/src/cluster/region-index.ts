@@ -16,7 +16,7 @@ const blockMax = 512;
 
 export type PeerKind = "leader" | "follower" | "learner" | "pending";
 
-/** What the regions of a store add up to. */
+/** Totals over the regions of a store. */
 export class StoreSums {
   readonly leaders: RegionRecord[] = [];
   readonly followers: RegionRecord[] = [];

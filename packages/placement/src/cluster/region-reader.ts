@@ -9,7 +9,7 @@ import { pdErrors } from "../errors.ts";
 import { isKeyAt, type KeyText } from "./keys.ts";
 import { peerRoles, RegionRecord, witnessBit } from "./region-record.ts";
 
-/** Of fields 1 to 5 of the message, with their wire types. */
+/** The tags of fields 1 to 5, including their wire types. */
 const tag = { id: 8, startKey: 18, endKey: 26, epoch: 34, peer: 42 };
 
 export class RegionReader {
@@ -37,7 +37,7 @@ export class RegionReader {
       else reader.skip(field & 7);
     }
     this.#border = record.end;
-    // Of its final length: lists that grow keep room to spare.
+    // Copied to trim the spare capacity of a grown array.
     record.peers = peers.slice();
     return record;
   }

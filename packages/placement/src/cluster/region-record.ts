@@ -54,7 +54,7 @@ export function recordOf(view: RegionView): RegionRecord {
   record.end = keyText(meta.endKey);
   record.confVer = meta.epoch.confVer;
   record.version = meta.epoch.version;
-  // Of its final length at once: lists that grow keep room to spare.
+  // Allocated at its final length, as grown arrays keep spare capacity.
   const peers = Array.from({ length: meta.peers.length * peerStride }, () => 0);
   meta.peers.forEach((peer, at) => {
     peers[at * peerStride] = peer.id;
@@ -66,10 +66,10 @@ export function recordOf(view: RegionView): RegionRecord {
   return record;
 }
 
-/** Of a region of which no size was ever reported. */
+/** The size assumed for a region that never reported one. */
 export const emptyRegionMib = 1;
 
-/** What is not the region's shape: leader, sizes, flow. A leader that has not measured yet reports size 0: what was known stays. */
+/** Updates leader, sizes and flow. A leader that has not measured yet reports size 0, so the known size is kept. */
 export function takeState(record: RegionRecord, view: RegionView): void {
   record.leaderPeerId = view.leaderPeerId;
   record.term = view.term;

@@ -7,7 +7,7 @@
  */
 import type { CommandShape, World } from "@skein/base";
 
-/** What the server answered. `text` is the body as it came. */
+/** The server's response. `text` is the raw body. */
 export interface PdAnswer {
   readonly status: number;
   readonly text: string;
@@ -20,7 +20,7 @@ export interface CommandContext {
   /** The flag's value, its fallback, or "". */
   flag(name: string): string;
   isSet(name: string): boolean;
-  /** Of a flag of kind `strings`. */
+  /** The values of a `strings` flag. */
   list(name: string): readonly string[];
   /** Prints the text and a newline on stdout. */
   print(text: string): void;

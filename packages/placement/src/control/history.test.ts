@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { linesMax } from "./history.ts";
 import { runPdCtl } from "./pd-ctl.ts";
 
-/** What a person types at the prompt, line by line; resolves to the lines they could go back to, and to what was printed to stderr. */
+/** Types lines at the prompt; resolves to the history and the output on stderr. */
 async function type(sim: Simulation, lines: readonly string[], home = "/op", isTerminal = true) {
   let earlier: readonly string[] = [];
   let told = "";

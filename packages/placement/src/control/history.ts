@@ -1,4 +1,4 @@
-/** What was typed at the prompt before: kept in a file of the person's own, as shells do. */
+/** The prompt's history, kept in a per-user file as in a shell. */
 import type { Terminal, World } from "@skein/base";
 
 export const linesMax = 1000;
@@ -12,7 +12,7 @@ export interface History {
   keep(): Promise<void>;
 }
 
-/** Null where nobody types, or where there is no home folder. */
+/** Null without a terminal or a home folder. */
 export async function openHistory(world: World, io: Pick<Terminal, "isTerminal" | "env" | "stderr">): Promise<History | null> {
   const home = io.env["HOME"] ?? "";
   if (!io.isTerminal || home === "") return null;

@@ -32,7 +32,7 @@ test("an address that the environment overrides is reported, the same one is not
   expect([await told(["-u", "127.0.0.1:1"]), await told([])]).toEqual(["", ""]);
 });
 
-test("a certificate that is not there is reported, not thrown", async () => {
+test("a missing certificate is reported without a stack trace", async () => {
   const answer = await run(["-u", "127.0.0.1:1", "--cacert", "/nonexistent/ca.pem", "member"]);
   expect(answer).toMatchObject({ code: 0, stderr: "" });
   expect(answer.stdout).toContain("/nonexistent/ca.pem");

@@ -56,7 +56,7 @@ async function bootstrap(running: Running): Promise<void> {
     });
   };
   await client.bootstrap(store(1), testRegion(90, "", "", [1]));
-  // Nothing moves by itself: the transcript does all.
+  // Scheduling is halted so that only the transcript changes anything.
   await pd.http("POST", "/config", '{"halt-scheduling":"true"}');
   for (let id = 1; id <= 6; id++) {
     await client.putStore(store(id));
@@ -100,7 +100,7 @@ async function control(pd: TestPd, argv: readonly string[], input: readonly stri
   return code === 0 ? out : `${out}[exit ${code}]\n`;
 }
 
-/** What differs from run to run. */
+/** Masks the parts that differ between runs. */
 function steady(text: string, { url, folder }: TestPd): string {
   return text
     .replaceAll(url, "http://PD")
@@ -124,7 +124,7 @@ describe.each(scenarioFiles(fileURLToPath(new URL("testing", import.meta.url))))
     running = await start();
     if (!name.startsWith("before-bootstrap")) {
       await bootstrap(running);
-      // Schedulers exist some seconds after the cluster is there.
+      // Schedulers start a few seconds after the bootstrap.
       while ((await running.pd.http("GET", "/schedulers")).text === "[]\n") await running.pd.world.clock.sleep(50);
     }
   }, 30_000);

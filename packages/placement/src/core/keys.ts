@@ -29,7 +29,7 @@ export function percentBytes(text: string, isQuery: boolean): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-/** What `percentBytes` reads back as the same bytes. */
+/** The inverse of `percentBytes`. */
 export function percentText(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) {

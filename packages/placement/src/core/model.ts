@@ -18,10 +18,10 @@ export interface Label {
 
 /** As an operator sees it; `Disconnected` and `Down` are derived from the time of the last heartbeat. */
 export type StoreState = "up" | "offline" | "tombstone";
-/** What a store does for the cluster, in the words of newer clients. */
+/** A store's state, as newer clients name it. */
 export type NodeState = "preparing" | "serving" | "removing" | "removed";
 
-/** What a store says of itself once, and what is persisted. */
+/** The persistent description that a store registers. */
 export interface StoreMeta {
   readonly id: StoreId;
   readonly address: string;
@@ -41,7 +41,7 @@ export interface StoreMeta {
   readonly isPhysicallyDestroyed: boolean;
 }
 
-/** What a store finds of its own speed: latencies (cause) and throughput (result), as they are and as they change. */
+/** A store's own view of its speed: latency (cause) and throughput (result), with their rates of change. */
 export interface SlowTrend {
   readonly causeValue: number;
   readonly causeRate: number;
@@ -49,7 +49,7 @@ export interface SlowTrend {
   readonly resultRate: number;
 }
 
-/** Of the last heartbeat. Bytes. */
+/** Figures from the last heartbeat. Sizes are in bytes. */
 export interface StoreStats {
   readonly capacity: number;
   readonly available: number;
@@ -85,7 +85,7 @@ export interface StoreView {
   readonly pendingPeerCount: number;
   readonly leaderWeight: number;
   readonly regionWeight: number;
-  /** Why this store takes no leaders or gives none, by the scheduler's name that asked for it. */
+  /** The names of the schedulers that paused leader transfers to or from this store. */
   readonly pausedLeaderIn: readonly string[];
   readonly pausedLeaderOut: readonly string[];
 }
@@ -119,13 +119,13 @@ export interface DownPeer {
 
 export type RegionReplicationState = "unknown" | "simpleMajority" | "integrityOverLabel";
 
-/** What the leader's last heartbeat said. */
+/** A region as of its leader's last heartbeat. */
 export interface RegionView {
   readonly meta: RegionMeta;
   /** 0: no leader is known. */
   readonly leaderPeerId: PeerId;
   readonly term: number;
-  /** Of the Raft log; absent or 0 when the store did not report it. */
+  /** The Raft commit index; absent or 0 if the store did not report it. */
   readonly committedIndex?: number;
   readonly downPeers: readonly DownPeer[];
   readonly pendingPeers: readonly PeerId[];
@@ -146,7 +146,7 @@ export interface RegionView {
   readonly replicationStateId: number;
 }
 
-/** What the checkers and schedulers read; one implementation over the live cluster, one over a plain list for tests. */
+/** The input of checkers and schedulers, backed by the live cluster or, in tests, by a plain list. */
 export interface ClusterView {
   /** Wall time of this look. */
   readonly nowMs: number;

@@ -1,6 +1,6 @@
 /** Upstream PD's messages for invalid values: scripts look for these words. */
 
-/** What a JSON value is: `array`, `bool`, `null`, `number`, `object`, `string`. */
+/** The type of a JSON value: `array`, `bool`, `null`, `number`, `object` or `string`. */
 export function jsonKind(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
@@ -8,7 +8,7 @@ export function jsonKind(value: unknown): string {
   return typeof value === "bigint" ? "number" : typeof value;
 }
 
-/** Of text that is no whole number from 0 on. */
+/** The message for text that is not an unsigned integer. */
 export function notUint(text: string): string {
   return `strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
 }

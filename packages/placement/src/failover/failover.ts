@@ -127,7 +127,7 @@ class Failover {
     };
   }
 
-  /** What the recovery found overrules what the replication state promised. */
+  /** The findings of the recovery override the promise of the replication state. */
   async #outcome(record: FailoverRecord, other: string): Promise<string[]> {
     const { journal } = this.#term.recoveries;
     const runs = stateOf(record) === "finished" ? journal.runs.filter(({ startedMs }) => startedMs >= record.evidence.takenAtMs) : [];

@@ -1,4 +1,4 @@
-/** What the placement driver's own picture of the cluster contributes to a recovery. */
+/** Facts from the placement driver's view of the cluster that a recovery needs. */
 import type { ClusterView, RegionId, StoreId } from "../core/model.ts";
 import type { LastKnown } from "./core/losses.ts";
 import type { StoreReport, Survey } from "./core/survey.ts";

@@ -51,7 +51,7 @@ export class Journal {
   readonly #metadata: Metadata;
   /** Oldest first. */
   runs: readonly RunRecord[] = [];
-  /** Kept for ever: tombstones can be forgotten, and these stores must still not return. */
+  /** Kept permanently: tombstones can be removed, and these stores must still not return. */
   removedStores: readonly StoreId[] = [];
 
   constructor(metadata: Metadata) {

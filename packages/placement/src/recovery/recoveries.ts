@@ -42,7 +42,7 @@ export class Recoveries {
   /** The last heartbeats of running stores that a restored placement driver has forgotten. Auto-detect must not give them up. */
   readonly #unknownStores = new Map<StoreId, number>();
   #run: Run | null = null;
-  /** Of the request that is being answered. */
+  /** The exchange of the request being answered. */
   #admitted: Exchange | null = null;
 
   constructor(pd: PdServices, lead: AbortSignal, hooks: RecoveryHooks) {

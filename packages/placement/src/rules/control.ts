@@ -160,7 +160,7 @@ async function dryRunOf(
   context.print(text);
 }
 
-/** What the file holds twice, and what of the rules cannot be met: on stderr, so that scripts read the same as ever. */
+/** Warns of duplicate and unsatisfiable rules, on stderr so that scripts are unaffected. */
 async function warn(context: CommandContext, rules: readonly RuleInput[]): Promise<void> {
   for (const warning of separateTwins(rules).warnings) context.warn(`warning: ${warning}`);
   const answer = await context.request("GET", "config/rules/lint");
@@ -249,7 +249,7 @@ async function setGroup(context: CommandContext): Promise<void> {
   await context.post("config/rule_group", body);
 }
 
-/** What Go reads as a boolean. */
+/** Parses a boolean as Go does. */
 function goBool(text: string): boolean | null {
   if (["1", "t", "T", "true", "TRUE", "True"].includes(text)) return true;
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : null;

@@ -16,7 +16,7 @@ export interface Write {
   readonly value: string | null;
 }
 
-/** Of one transaction. Half of the bytes that an etcd of default limits takes, since a part holds texts within a text. */
+/** Per transaction. The size is half of etcd's default limit, because nested text is escaped. */
 const writesMax = 100;
 const bytesMax = 512 * 1024;
 
@@ -24,7 +24,7 @@ const folder = "saving/";
 const markKey = `${folder}mark`;
 const partKey = (at: number) => `${folder}part/${at}`;
 
-/** One that is rejected may have happened when it was large: `finishSave` finds out, and must come before anything else is written. */
+/** A large save may have taken effect even if it rejects. `finishSave` resolves that, and must precede any other write. */
 export async function saveAll(metadata: Metadata, writes: readonly Write[]): Promise<void> {
   const parts = partsOf(writes);
   if (parts.length <= 1) return metadata.write(writes);

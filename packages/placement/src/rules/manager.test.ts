@@ -1,4 +1,4 @@
-/** What a leader makes of the rules that it finds, and what follows the replication section. */
+/** How a leader loads stored rules, and how they follow the replication settings. */
 import { silentLogger } from "@skein/base";
 import type { KeySelection, Operation } from "@skein/metastore";
 import { Simulation } from "@skein/sim";

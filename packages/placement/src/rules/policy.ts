@@ -11,13 +11,13 @@ import { labelBorders, labelOf } from "./core/region-labels.ts";
 import { bordersIn, type RuleSet, rulesFor } from "./core/rule-set.ts";
 import type { RuleManager } from "./manager.ts";
 
-/** Layouts that need nothing are looked at again after so long, whatever happened. */
+/** Settled layouts are rechecked after this long in any case. */
 const layoutsKeptMs = 60_000;
 
 export interface RulePolicy extends PlacementPolicy {
   /** Null while placement rules are off. */
   checkerContext(): CheckerContext | null;
-  /** The operator that is under way for a region, in words; null when there is none. */
+  /** The description of a region's running operator, if any. */
   operatorText(regionId: RegionId): string | null;
 }
 
@@ -32,7 +32,7 @@ export function createRulePolicy(manager: Pick<RuleManager, "set" | "labels" | "
     readonly schedule: ScheduleContext;
   } | null = null;
 
-  /** Stores are looked at once for all regions of a moment: a patrol asks for hundreds of regions in a millisecond. */
+  /** Stores are read once per batch, as a patrol checks hundreds of regions per millisecond. */
   function moment() {
     const { set, services } = manager;
     if (set === null || services === null) return null;
@@ -108,7 +108,7 @@ export function createRulePolicy(manager: Pick<RuleManager, "set" | "labels" | "
   };
 }
 
-/** Stores as they were when they were first asked for. */
+/** Caches each store at its first lookup. */
 function frozenStores(view: Pick<ClusterView, "store" | "stores">): Pick<ClusterView, "store" | "stores"> {
   let all: readonly StoreView[] | null = null;
   const byId = new Map<StoreId, StoreView>();
@@ -163,7 +163,7 @@ function lasting(store: StoreView, nowMs: number, config: StoreConfig): Hindranc
   return isLowSpace(store, config.lowSpaceRatio) ? { reason: "low on space", isTemporary: false } : null;
 }
 
-/** What can be said without the schedulers: no limits, no paused leaders. */
+/** A context without the schedulers' state: no limits and no paused leaders. */
 function baseContext(rules: RuleSet, view: Pick<ClusterView, "store" | "stores">, nowMs: number, config: StoreConfig): CheckerContext {
   const scores = new Map<StoreId, number>();
   return {

@@ -56,7 +56,7 @@ function heartbeat(peers: string, version = confVer): void {
   services.regionHeartbeat({ ...region, meta: { ...region.meta, epoch: { ...region.meta.epoch, confVer: version } } });
 }
 
-/** What the region's leader would make of it. */
+/** The region after its leader has executed the action. */
 function carriedOut(region: RegionView, action: RegionAction): RegionView {
   if (action.kind === "transferLeader") return { ...region, leaderPeerId: action.peer.id, term: region.term + 1 };
   if (action.kind !== "changePeerV2" && action.kind !== "changePeer") throw new Error(`not expected: ${action.kind}`);

@@ -1,4 +1,4 @@
-/** What requests and turns do with operators: add them and ask the leader at once, scatter, split. */
+/** Actions on operators for requests and scheduler turns: add and dispatch, scatter, split. */
 import { compareBytes } from "@skein/base";
 import { RpcError } from "@skein/rpc";
 import type { RegionId, RegionView } from "../core/model.ts";

@@ -1,4 +1,4 @@
-/** What was hot is written down by time, found again by what it was, and forgotten in the end. */
+/** Hot regions are recorded over time, can be queried, and eventually expire. */
 import { Simulation } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
 import { createHotHistory, type HotRecord } from "./hot-history.ts";

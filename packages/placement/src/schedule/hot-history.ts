@@ -31,7 +31,7 @@ export interface HotHistory {
   write(records: readonly HotRecord[], nowMs: number): Promise<void>;
   /** Removes the files of days that ended longer ago than that. */
   prune(nowMs: number, keptDays: number): Promise<void>;
-  /** Those of a time that match, oldest first; `isCut`: there were more than `recordsMax`. */
+  /** Matching records of a period, oldest first. `isCut` means there were more than `recordsMax`. */
   read(
     fromMs: number,
     toMs: number,

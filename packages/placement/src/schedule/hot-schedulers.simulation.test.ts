@@ -1,4 +1,4 @@
-/** Schedulers of hot regions and of stores that are better left alone, over model stores: what they are for comes about, and ends. */
+/** The hot-region and eviction schedulers reach their goals on model stores, and then stop. */
 import { compareBytes } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
@@ -22,7 +22,7 @@ const unlimited = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [St
 let model: ModelCluster;
 afterEach(() => model.stop());
 
-/** Regions on stores 1 to 3 in turns of leaders; nothing is balanced by itself but what a test adds. */
+/** Regions on stores 1 to 3 with alternating leaders. Only the schedulers that a test adds are running. */
 async function start(storeCount: number, regionCount: number): Promise<{ sim: Simulation; state: SchedulingState; ids: number[] }> {
   const sim = new Simulation({ seed: 11 });
   model = await startModel(sim, { schedule: { storeLimit: unlimited, hotRegionScheduleLimit: 4 } });
@@ -124,7 +124,7 @@ test("a store that grows slow and drags others down loses its leaders until it i
   await sim.run({ until: () => model.storeView(1).leaderCount >= 2, timeMaxMs: 600_000 });
 });
 
-/** Added with what it needs; what is there already is left. */
+/** Each is added with its required arguments, unless it exists already. */
 const choices: readonly (readonly [SchedulerDefinition, Parameters<typeof addScheduler>[2]])[] = [
   [grantHotRegionScheduler, { "store-id": [1, 2, 4], "store-leader-id": 4 }],
   [shuffleHotRegionScheduler, { limit: 2 }],

@@ -89,7 +89,7 @@ export function peerJson(peer: Peer): unknown {
   };
 }
 
-/** What is answered for a region that is not known: upstream PD sends this, not a 404. */
+/** The response for an unknown region: upstream PD sends this rather than a 404. */
 export const noRegionJson = {
   id: 0,
   start_key: "",

@@ -45,7 +45,7 @@ export function pauseEvicted(state: SchedulingState, scheduler: Scheduler): void
     if (!scheduler.evicted.has(meta.id) && pausedLeaderIn.includes(scheduler.name)) stores.resumeLeader(meta.id, "in", scheduler.name);
 }
 
-/** What schedulers found is durable: the next leader resumes from it. */
+/** Persists the evicted stores, so that the next leader resumes with them. */
 export async function keepEvicted(state: SchedulingState): Promise<void> {
   for (const scheduler of state.schedulers.values()) {
     const config = evictedConfig(scheduler);
@@ -118,7 +118,7 @@ function isGivenStores(name: string): boolean {
   return definitionNamed(name)?.pausesLeaders !== undefined;
 }
 
-/** A store can be given to one scheduler at a time. One that found the store by itself (a slow store) does not count. */
+/** A store can be assigned to one scheduler at a time. Automatic evictions (of slow stores) do not count. */
 function checkStore(state: SchedulingState, storeId: StoreId, name: string): void {
   const store = state.services.cluster.store(storeId);
   if (store === null) throw refusal(500, `[PD:core:ErrStoreNotFound]store ${storeId} not found`);
@@ -137,7 +137,7 @@ export async function removeScheduler(state: SchedulingState, name: string): Pro
   const { type } = scheduler.definition;
   await keepEntries(state, (entries) => {
     const left = entries.filter((each) => !isEntryOf(each, scheduler));
-    // One that clusters start with is marked as disabled, so that it does not come back.
+    // A default scheduler is marked as disabled, so that it is not recreated.
     return initialSchedulerTypes.includes(type) ? [...left, { type, args: null, disable: true, argsPayload: "" }] : left;
   });
 }

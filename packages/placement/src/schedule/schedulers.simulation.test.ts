@@ -1,4 +1,4 @@
-/** Each scheduler over model stores: what it is for comes about, and what it must leave alone stays. */
+/** Each scheduler reaches its goal on model stores and leaves everything else alone. */
 import { Simulation } from "@skein/sim";
 import { afterEach, expect, test } from "vitest";
 import { scatterRegions, splitAt } from "./actions.ts";
@@ -60,7 +60,7 @@ test("grant-leader gathers all leads on a store, and others do not take them awa
   expect(leaders(2)).toBe(20);
 });
 
-test("a paused scheduler does nothing until its time is over", async () => {
+test("a paused scheduler does nothing until the pause expires", async () => {
   const { sim, state } = await start(3, 20);
   await sim.complete(addScheduler(state, shuffleLeaderScheduler));
   pauseScheduler(state, "shuffle-leader-scheduler", 60);
@@ -74,7 +74,7 @@ test("a paused scheduler does nothing until its time is over", async () => {
   await expect(sim.complete(removeScheduler(state, "shuffle-leader-scheduler"))).rejects.toThrow(/scheduler not found/);
 });
 
-test("shuffle-region moves for ever and never breaks a region", async () => {
+test("shuffle-region keeps moving peers and never breaks a region", async () => {
   const { sim, state } = await start(5, 10);
   await sim.complete(addScheduler(state, shuffleRegionScheduler));
   await sim.pass(120_000);
@@ -110,7 +110,7 @@ test("scatter spreads a table's regions over stores, leads too", async () => {
   expect(Math.max(...leads) - Math.min(...leads)).toBeLessThanOrEqual(3);
 });
 
-test("regions are split at keys that are asked for", async () => {
+test("regions are split at the requested keys", async () => {
   const { sim, state } = await start(3, 2);
   const result = await sim.complete(splitAt(state, [bytes("k00001a"), bytes("k00001b"), bytes("a")], 5));
   expect(result.finishedPercentage).toBe(100);

@@ -171,7 +171,7 @@ test("small neighbours merge once the interval is over, and not what is hot or o
   expect(model.done.merges).toBe(15);
 });
 
-test("regions that nobody has measured are balanced by their count", async () => {
+test("unmeasured regions are balanced by count", async () => {
   const sim = new Simulation({ seed: 2 });
   model = await startModel(sim, { schedule: { storeLimit: unlimited, mergeScheduleLimit: 0 } });
   for (const id of [1, 2, 3]) model.addStore(id);

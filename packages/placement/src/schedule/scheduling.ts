@@ -35,7 +35,7 @@ const turnMs = 50;
 const pushEveryMs = 500;
 const settleMs = 3000;
 const settleMaxMs = 300_000;
-/** Regions that are looked at in one turn at most. */
+/** The maximum number of regions checked in one turn. */
 const patrolBatchMax = 256;
 const suspectsMax = 20_000;
 const suspectsATurn = 64;
@@ -53,7 +53,7 @@ export interface Scheduling extends PdComponent {
   readonly state: SchedulingState | null;
 }
 
-/** What decides while placement rules are on; null where a process has none: replica count and labels decide then. */
+/** The policy while placement rules are on. If it is null, replica count and labels decide. */
 export type PolicySource = (contextOf: () => ScheduleContext) => PlacementPolicy | null;
 
 /** While `isHalted`, it behaves as with `halt-scheduling`. */
@@ -147,7 +147,7 @@ function createState(
   const { clock } = services.world;
   const rateOf = (storeId: StoreId, type: "add-peer" | "remove-peer"): number => {
     const store = services.cluster.store(storeId);
-    // What leaves a store that is being removed is not held back.
+    // Peers leaving a store that is being removed are not rate-limited.
     if (type === "remove-peer" && store !== null && store.meta.state !== "up") return unlimitedRate;
     if (store === null) return 0;
     const rates = ratesOf(services.config.current.schedule.storeLimit, store);
@@ -343,7 +343,7 @@ function turn(state: State, nowMs: number): void {
       const areIdsAwaited = error instanceof IdsAwaited;
       noteTurn(scheduler, { operators: [], summary: error instanceof Error ? error.message : String(error) }, 0, nowMs);
       if (areIdsAwaited) scheduler.nextRunMs = nowMs + turnMs;
-      // One that fails backs off and says so in `scheduler describe`; the others run on.
+      // A failing scheduler backs off and shows the error in `scheduler describe`; the others continue.
       else services.log.error("a scheduler's turn failed", { scheduler: scheduler.name, error });
     }
   }
@@ -376,7 +376,7 @@ function patrol(state: State, context: ScheduleContext): void {
   }
   const batch = Math.min(patrolBatchMax, Math.ceil((128 * Math.min(sinceMs, 1000)) / Math.max(intervalMs, 10)));
   const regions = context.view.scanRegions(internal.cursor, new Uint8Array(), batch);
-  // Moved on before the look: a region that makes a look fail does not hold up the others.
+  // Advance first, so that a region whose check fails does not block the others.
   const last = regions.at(-1);
   if (last === undefined || last.meta.endKey.length === 0 || regions.length < batch) internal.isPassDone = true;
   else internal.cursor = last.meta.endKey;

@@ -1,4 +1,4 @@
-/** What the scheduling part of a leader holds while it leads. */
+/** The scheduling state of one term of leadership. */
 import type { RegionId, StoreId } from "../core/model.ts";
 import type { PdServices } from "../server/services.ts";
 import type { CheckerName } from "./core/checkers/patrol.ts";

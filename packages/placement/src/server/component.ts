@@ -16,7 +16,7 @@ import type { PdServices } from "./services.ts";
 
 export interface PdComponent {
   readonly name: string;
-  /** Reads what it needs and starts; requests are answered when all have resolved. What it spawns ends with the signal. */
+  /** Loads its state and starts. Requests are served once all components have started. Its tasks end with the signal. */
   start(services: PdServices, signal: AbortSignal): Promise<void>;
   /** Its HTTP routes; asked once, when the process starts. */
   routes?(): readonly HttpRoute[];
@@ -32,7 +32,7 @@ export interface PdComponent {
   isStoreBanned?(id: StoreId): boolean;
   /** Throws `HeaderRefusal` when no split may be; null lets it be. */
   refuseSplit?(region: metapb.Region): string | null;
-  /** What a store reports about the parts of its regions. */
+  /** Receives a store's statistics for parts of a region. */
   onBuckets?(buckets: metapb.Buckets): void;
   /** New regions of a split that was granted. */
   onSplitAsked?(ask: SplitAsk): void;

@@ -1,4 +1,4 @@
-/** What a pd-server is made of besides its core: placement rules, unsafe recovery, scheduling, the replication mode, failover. */
+/** The components of a pd-server: placement rules, unsafe recovery, scheduling, the replication mode and failover. */
 import { createFailover, type FailoverComponent } from "../failover/failover.ts";
 import { createUnsafeRecovery } from "../recovery/unsafe-recovery.ts";
 import { createReplicationMode } from "../replication/replication-mode.ts";

@@ -13,7 +13,7 @@ import type * as pdpb from "../wire/pdpb.ts";
 
 const mib = 1024 * 1024;
 
-/** A store of a state that this version does not know is one that serves: what it is asked to do is as for the others. */
+/** A store in an unknown state is treated as serving. */
 export function storeOf(store: metapb.Store): StoreMeta {
   return knownStoreOf({
     ...store,
@@ -157,7 +157,7 @@ export function heartbeatOf(request: pdpb.RegionHeartbeatRequest): RegionView {
   };
 }
 
-/** A region as answers carry it, with the peer that clients are to ask first. */
+/** A region in its wire form, with the peer that clients should try first. */
 export function regionAnswer(
   region: RegionView,
   first: Peer | null,

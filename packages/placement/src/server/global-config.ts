@@ -11,7 +11,7 @@ import type * as pdpb from "../wire/pdpb.ts";
 const defaultPath = "/global/config/";
 const changesMax = 128;
 
-/** An item of an answer: what it holds is in `payload`, `value` is of older clients and stays empty. */
+/** An item of a response. The content is in `payload`; the legacy `value` stays empty. */
 interface Item {
   readonly name: string;
   readonly value: "";
@@ -85,7 +85,7 @@ export function createGlobalConfig(store: Metastore): GlobalConfig {
   };
 }
 
-/** A stream with one request whose answers come by and by; what is behind waits for the caller to read. Ends when the caller goes. */
+/** A server stream with backpressure. It ends when the caller disconnects. */
 export function answerWith<Q, A>(
   call: StreamCall<A>,
   run: (request: Q, signal: AbortSignal, send: (answer: Input<A>) => Promise<void>) => Promise<void>,

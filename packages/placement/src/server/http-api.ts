@@ -293,7 +293,7 @@ function clusterRoutes({ pd, startedS, members, leaderStarts, residentBytes }: A
   ];
 }
 
-/** As the text form of its message; what has its default is left out. */
+/** In protobuf text format, omitting default values. */
 function replicationText(status: ReturnType<Pd["replicationStatus"]>): string {
   const sync = status?.dr_auto_sync ?? null;
   if (sync === null) return "";
@@ -321,7 +321,7 @@ function resolvedOf(pd: Pd, scope: string): Readonly<Record<string, bigint>> {
   const ids = scope === "cluster" ? pd.cluster.stores().map(({ meta }) => meta.id) : scope.split(",").map(idOf);
   return Object.fromEntries(ids.map((id) => [String(id), pd.watermarks.minResolvedOf(id) ?? forever64]));
 }
-/** Of a store that has reported nothing: what upstream PD writes for it. */
+/** Upstream PD's value for a store that has not reported. */
 const forever64 = 18_446_744_073_709_551_615n;
 
 function configRoutes({ pd, config, hostname, log }: ApiOptions): readonly HttpRoute[] {
@@ -432,7 +432,7 @@ function replicationModeFrom(current: DynamicConfig, body: Readonly<Record<strin
   }
 }
 
-/** What upstream PD answers to what it did not foresee; its stack is left out. */
+/** Upstream PD's response to an unexpected error, without the stack trace. */
 function internal(msg: string): HttpRefusal {
   return new HttpRefusal({ status: 500, json: { code: "internal", msg, data: {} } });
 }

@@ -21,7 +21,7 @@ export interface RouterOptions {
   readonly name: string;
   readonly pd: () => PdServices;
   readonly isLeader: () => boolean;
-  /** A client URL of the leader; null while nobody leads. Waits a moment for an election. */
+  /** A client URL of the leader, or null if there is none. Waits briefly for an election. */
   readonly leaderUrl: () => Promise<string | null>;
   readonly tls?: TlsFiles;
 }
@@ -78,7 +78,7 @@ interface Found {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Parameters are still percent-encoded. What is written out wins over a parameter, that over the rest. */
+/** Parameters are still percent-encoded. A literal segment wins over a parameter, and that over a wildcard. */
 function find(at: Node, segments: readonly string[], index: number, params: Record<string, string>): Found | null {
   if (index === segments.length) return at.routes.size > 0 ? { routes: at.routes, params } : null;
   const segment = segments[index] as string;

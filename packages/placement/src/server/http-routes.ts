@@ -15,12 +15,12 @@ export type HttpMethod = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 export interface PdHttpRequest {
   readonly method: HttpMethod;
-  /** Of the path, with percent signs decoded as UTF-8. */
+  /** Path parameters, percent-decoded as UTF-8. */
   readonly params: Readonly<Record<string, string>>;
   /** The bytes of a parameter of the path: keys need not be text. */
   paramBytes(name: string): Uint8Array;
   readonly query: URLSearchParams;
-  /** The bytes of a parameter of the query, null when it is not there. */
+  /** The bytes of a query parameter; null if it is missing. */
   queryBytes(name: string): Uint8Array | null;
   readonly body: Uint8Array;
   /**
@@ -56,7 +56,7 @@ export interface HttpRoute {
   readonly isEarly?: boolean;
   /** Every member answers for itself; default: the leader does. */
   readonly isLocal?: boolean;
-  /** What is thrown: `HttpRefusal` as it says, a coded error as 500 with its detail as a JSON text. */
+  /** A thrown `HttpRefusal` is sent as is; a coded error becomes a 500 with its detail as a JSON string. */
   readonly handle: (request: PdHttpRequest) => PdHttpAnswer | Promise<PdHttpAnswer>;
 }
 

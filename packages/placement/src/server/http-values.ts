@@ -1,4 +1,4 @@
-/** What routes take from paths, queries and bodies, refused in upstream PD's wording. */
+/** Parses values from paths, queries and bodies, with upstream PD's error messages. */
 import { jsonKind, notUint } from "../core/value-words.ts";
 import { isObject } from "./config/core/json-form.ts";
 import { HttpRefusal, inputRefusal, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
@@ -39,7 +39,7 @@ export function objectOf(request: PdHttpRequest): Readonly<Record<string, unknow
   return value;
 }
 
-/** Of a value that is not of the Go type that upstream PD reads it into, and ends at that place of the body. */
+/** The error for a value that does not match upstream PD's Go type, with its offset in the body. */
 export function wrongType(value: unknown, type: string, offset: number): HttpRefusal {
   const kind = jsonKind(value);
   return inputRefusal(`json: cannot unmarshal ${kind} into Go value of type ${type}`, {

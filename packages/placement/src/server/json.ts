@@ -23,7 +23,7 @@ export function goJsonWide(value: unknown): string {
 const depthMax = 10_000;
 /** Numbers that may be beyond 2^53, outside of strings; sometimes something in a string looks so, too. */
 const wideNumber = /(?:^|[[:,\s])-?\d{16,}\s*(?:[,\]}]|$)/;
-/** Of a body with such numbers: looking at each value takes twenty times as long as reading it does. */
+/** The limit for a body with such numbers, which takes twenty times as long to parse. */
 const wideBytesMax = 1024 * 1024;
 
 /** Whole numbers beyond 2^53 come as bigint. Throws a 400 with Go's words. */

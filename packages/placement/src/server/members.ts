@@ -10,7 +10,7 @@ export type Member = Omit<pdpb.Member, "dc_location">;
 export interface MembersOptions {
   readonly world: World;
   readonly store: Metastore;
-  /** Null when this member is alone, with a store of its own. */
+  /** Null for a single member with an embedded store. */
   readonly cluster: EtcdCluster | null;
   readonly clusterId: bigint;
   readonly self: Pick<Member, "name" | "peer_urls" | "client_urls" | "deploy_path" | "binary_version" | "git_hash">;
@@ -69,7 +69,7 @@ export class Members {
     this.#wake();
   }
 
-  /** Those who wait for a leader look again. */
+  /** Wakes the callers that wait for a leader. */
   wake(): void {
     this.#wake();
   }
@@ -91,7 +91,7 @@ export class Members {
     return holds();
   }
 
-  /** By name; what was read within a second is good enough for clients that ask each second. */
+  /** Sorted by name. Cached for a second, as clients poll at that rate. */
   list(): Promise<readonly Member[]> {
     const now = this.#options.world.clock.monotonicMs();
     if (this.#list !== null && now - this.#list.atMs < listFreshMs) return this.#list.members;

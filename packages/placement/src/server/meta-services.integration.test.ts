@@ -1,4 +1,4 @@
-/** What the placement driver's port serves beside pdpb's calls for regions: shared configuration, metadata, groups, the keyspace. */
+/** The other services on the placement driver's port: shared configuration, metadata, groups and the keyspace. */
 import { createRpcClient, type RpcClient, type RpcError } from "@skein/rpc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createPdClient } from "../client/index.ts";
@@ -121,7 +121,7 @@ describe("metadata for clients", () => {
     expect(text(then.kvs[0]?.value)).toBe("1");
   });
 
-  test("what the placement driver keeps cannot be written by others, nor asked for by another cluster", async () => {
+  test("the placement driver's keys are read-only, and other clusters are refused", async () => {
     const key = bytes(`/pd/${header.cluster_id}/leader`);
     await expect(rpc.request(methods.Put, { header: own(), key, value: bytes("x") })).rejects.toThrow(/placement driver's own/);
     const none = await rpc.request(methods.Put, { header: own(), key: bytes(""), value: bytes("x") });
@@ -129,7 +129,7 @@ describe("metadata for clients", () => {
     await expect(rpc.request(methods.Get, { header: { cluster_id: 7n }, key })).rejects.toThrow(/mismatch cluster id/);
   });
 
-  test("is watched from a revision on, with what was there before", async () => {
+  test("can be watched from a revision, with previous values", async () => {
     const put = (value: string) => rpc.request(methods.Put, { header: own(), key: bytes("watched/a"), value: bytes(value) });
     const { header: at } = await put("1");
     const { listener, next } = gather<meta.WatchResponse>();

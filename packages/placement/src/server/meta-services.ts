@@ -47,7 +47,7 @@ export function metaServices({ pd, store, control }: MetaServiceOptions): readon
       checkCluster(request.header);
       const [key, isPreviousAsked] = [selectionOf(request.key, new Uint8Array()), request.prev_kv];
       if (!("key" in key)) throw new RpcError("invalid_argument", "the key is empty");
-      // What the placement driver itself holds on to is written by its leader alone, and by nobody else.
+      // Only the leader writes the placement driver's own keys.
       if (key.key.startsWith("/pd/")) throw new RpcError("permission_denied", "keys under /pd/ are the placement driver's own");
       try {
         const { revision, results } = await store.txn({

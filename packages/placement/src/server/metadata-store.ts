@@ -3,7 +3,7 @@ import { type MemberStore, openMemberStore } from "@skein/metastore";
 import { pdErrors } from "../errors.ts";
 import type { PdConfig } from "./config/process-config.ts";
 
-/** Of a transaction. */
+/** Per transaction. */
 const operationsMax = 1024;
 
 /** This member's metadata, as its configuration says. Rejects with `joinFailed`, `startEtcd`, and what a file can be refused with. */

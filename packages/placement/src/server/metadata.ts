@@ -11,10 +11,10 @@ export interface Lead {
 
 export const clusterIdKey = "/pd/cluster_id";
 
-/** Of one transaction. */
+/** Per transaction. */
 const operationsMax = 128;
 
-/** `lead` answers null while this member does not lead. `onUncertain`: a write whose outcome is unknown; what is in memory may be wrong. */
+/** `lead` returns null on a follower. `onUncertain` follows a write of unknown outcome, after which cached state may be wrong. */
 export function createMetadata(
   store: Metastore,
   root: () => string,

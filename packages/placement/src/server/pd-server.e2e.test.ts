@@ -103,7 +103,7 @@ async function leaderOf(of: readonly Member[], except?: Member, among: readonly 
 }
 
 interface Growth {
-  /** Waits until so many more of both have come. */
+  /** Waits for `count` more of both. */
   more(count: number): Promise<void>;
   /** Throws when one was not larger than all before it. */
   done(): Promise<void>;
@@ -168,7 +168,7 @@ test("a single member keeps cluster, regions and stores across repeated kills, a
   await growth.done();
   expect(await client.isBootstrapped()).toBe(true);
   expect((await client.getRegion(new Uint8Array([1])))?.meta.id).toBe(2);
-  // A clean end: code 0, and the log says so.
+  // A clean shutdown: exit code 0 and a log entry.
   member.child.kill("SIGTERM");
   expect(await member.child.exited).toEqual({ code: 0, signal: null });
   expect(await readFile(join(folder, "pd-1.log"), "utf8")).toContain("the placement driver has stopped");
@@ -200,7 +200,7 @@ describe("three members on etcd", () => {
     await growth.more(50);
     first.restart();
 
-    // The frozen one must not continue as the leader when it wakes up: what it gives would be older than what others gave.
+    // The frozen member must not resume as leader: it would issue older values than its successor.
     second.child.kill("SIGSTOP");
     await leaderOf(
       all.filter((member) => member !== second),

@@ -246,7 +246,7 @@ describe("regions", () => {
     const ids = await client.askBatchSplit(region, 3);
     const all = ids.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds]);
     expect([ids.length, new Set(all).size]).toEqual([3, 9]);
-    // Leaders reported these, which nobody has given here.
+    // Ids that leaders reported but this server never issued.
     const heardIds = heard.flatMap(({ meta }) => [meta.id, ...meta.peers.map(({ id }) => id)]);
     expect(Math.min(...all)).toBeGreaterThan(Math.max(...heardIds));
     expect(await client.allocId()).toBeGreaterThan(Math.max(...all));
@@ -380,7 +380,7 @@ describe("configuration", () => {
       text: `"invalid character 'x' looking for beginning of value"\n`,
     });
     expect(await pd.http("POST", "/admin/log", '"bogus"')).toMatchObject({ status: 400, text: '"log level bogus is illegal"\n' });
-    // Wherever an object is asked for, another value is called what it is in Go.
+    // Where an object is expected, the error names the Go type of the actual value.
     for (const path of ["/config/replicate", "/admin/reset-ts"])
       expect(JSON.parse((await pd.http("POST", path, "true")).text)).toMatchObject({
         code: "input",

@@ -31,7 +31,7 @@ export interface PdServerOptions {
   readonly hostname: string;
   readonly deployPath: string;
   readonly tls?: TlsFiles;
-  /** Parts that plug in, in the order in which they are asked. */
+  /** The components, in the order in which they are consulted. */
   readonly components: readonly PdComponent[];
   /** Set through `/admin/log`, and read by the logger's owner. */
   readonly log: { level: LogLevel };

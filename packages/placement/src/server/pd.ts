@@ -164,7 +164,7 @@ export class Pd implements PdServices {
     this.#isLeader = true;
   }
 
-  /** Forgets everything; what is running ends. */
+  /** Stops all tasks and drops the leader's state. */
   async stopLeading(): Promise<void> {
     this.#isLeader = false;
     this.#isServing = false;
@@ -247,7 +247,7 @@ export class Pd implements PdServices {
     );
     if (!isFirst) throw new HeaderRefusal("ALREADY_BOOTSTRAPPED", "cluster is already bootstrapped");
     this.bootstrapTimeNs = bootstrapTimeNs;
-    // What is there of an older cluster must not come back.
+    // Leftovers of an older cluster must not reappear.
     this.#options.storage.clear();
     this.#options.storage.save(regionOf(region));
     this.#options.storage.flush();
@@ -301,7 +301,7 @@ export class Pd implements PdServices {
     return this.components.find((each) => each.exchangeReplication !== undefined)?.exchangeReplication?.(report) ?? dr.majorityOrder;
   }
 
-  /** What the leader shall do; null for nothing. Throws `pdErrors`. */
+  /** Returns the next action for the leader, if any. Throws `pdErrors`. */
   regionHeartbeat(region: RegionView): RegionAction | null {
     const leader = leaderOf(region);
     if (leader === null) throw pdErrors.invalidRegion(["its leader is none of its peers"]);

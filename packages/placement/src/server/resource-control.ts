@@ -50,7 +50,7 @@ export interface ResourceControl {
   groups(): Promise<readonly ResourceGroup[]>;
   /** Throws `not_found`. */
   group(name: string): Promise<ResourceGroup>;
-  /** Throws `already_exists` or `not_found` as it is to be there or not, `invalid_argument` for a name that is none. */
+  /** Throws `already_exists` on creation, `not_found` on update, and `invalid_argument` for an invalid name. */
   putGroup(group: ResourceGroup | null, isNew: boolean): Promise<void>;
   deleteGroup(name: string): Promise<void>;
 }

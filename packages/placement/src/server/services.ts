@@ -1,4 +1,4 @@
-/** What the placement driver offers to its components. */
+/** The services that the placement driver offers to its components. */
 import type { Logger, Random, World } from "@skein/base";
 import type { Comparison, Operation } from "@skein/metastore";
 import type { ClusterView, Label, RegionId, RegionView, StoreId, StoreView } from "../core/model.ts";

@@ -41,7 +41,7 @@ export class Watermarks {
     return this.#pd.cluster.store(storeId) === null ? null : (this.#minResolved.get(storeId) ?? null);
   }
 
-  /** Of the stores that hold regions; stays where it is while one of them has not reported its own. */
+  /** The minimum over the stores that hold regions. It does not advance until all of them have reported. */
   minResolvedTs(): bigint {
     let least: bigint | null = null;
     for (const store of this.#pd.cluster.stores()) {

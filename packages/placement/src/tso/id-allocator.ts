@@ -19,7 +19,7 @@ export interface ResettableIds extends IdAllocator {
  * There may be more ids above the highest one reported.
  */
 const unheardMax = 100_000;
-/** What claims to be beyond leaves too few, and is nobody's. */
+/** Larger reported ids are ignored: they cannot be real, and would leave too few. */
 const heardMax = 2 ** 52;
 
 /** Waiters share one write of a window's end. */

@@ -34,7 +34,7 @@ export type Lag = {
   readonly region_id: number;
   readonly entries: number;
   readonly bytes: number;
-  /** Of the oldest of these entries. */
+  /** The age of the oldest of these entries. */
   readonly age_ms: number;
   /** More may be missing, from before the store began to count. */
   readonly is_partial: boolean;
@@ -58,7 +58,7 @@ export function sumOfLags(lags: readonly Lag[]): Lag {
   return sum;
 }
 
-/** Of the regions that a store leads. */
+/** The lag of the regions that a store leads. */
 export type StoreLag = {
   readonly regions_measured: number;
   readonly regions_behind: number;

@@ -1,4 +1,4 @@
-/** What of a replica's consensus state goes over the wire. */
+/** The wire form of a replica's consensus state. */
 import { bytes, message, names, u64 } from "@skein/rpc";
 
 export type HardState = { readonly term: number; readonly vote: number; readonly commit: number };

@@ -1,4 +1,4 @@
-/** What stores report of their replicas when a cluster is recovered. */
+/** Replica reports that stores send during a recovery. */
 import { embed, many, message, names, u64 } from "@skein/rpc";
 import * as eraftpb from "./eraftpb.ts";
 import * as metapb from "./metapb.ts";

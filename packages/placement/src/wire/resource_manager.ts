@@ -200,7 +200,7 @@ export const PutResourceGroupRequest = message<PutResourceGroupRequest>("resourc
   group: embed(1, ResourceGroup),
 });
 
-/** Of putting and of deleting alike. */
+/** The response to both put and delete. */
 export type ResourceGroupAnswer = { readonly error: Error | null; readonly body: string };
 export const ResourceGroupAnswer = message<ResourceGroupAnswer>("resource_manager.PutResourceGroupResponse", {
   error: embed(1, Error),

@@ -39,7 +39,7 @@ export class Leadership {
   readonly #earlyReads: { readonly context: string; readonly from: PeerId }[] = [];
   /** The last round of heartbeats. */
   #round: number;
-  /** What the next Ready sends: everything that one turn asked for goes out together. */
+  /** Pending work for the next Ready, so that the messages of one turn are batched. */
   #appendDue = true;
   #commitDue = false;
   #roundDue = false;
@@ -139,7 +139,7 @@ export class Leadership {
     return result;
   }
 
-  /** A joint configuration ends by itself: whoever leads when its entry is applied proposes the way out, or when it may propose again. */
+  /** The leader leaves a joint configuration automatically once its entry is applied and proposals are allowed. */
   leaveJoint(): void {
     if (this.#options.autoLeave === false || !isJoint(this.#membership) || this.#transferee !== 0) return;
     if (this.#pendingChangeIndex > this.#log.applied) return;

@@ -16,7 +16,7 @@ export function committedIndex(membership: Membership, indexOf: (peer: PeerId) =
 
 export type VoteResult = "won" | "lost" | "pending";
 
-/** `answers`: true granted, false refused, undefined not heard of. */
+/** `answers`: true if granted, false if refused, undefined without a response. */
 export function countVotes(membership: Membership, answers: (peer: PeerId) => boolean | undefined): VoteResult {
   const count = (voters: readonly PeerId[]): VoteResult => {
     if (voters.length === 0) return "won";
@@ -36,7 +36,7 @@ export function isJoint(membership: Membership): boolean {
   return membership.votersOutgoing.length > 0;
 }
 
-/** Of either half of a joint configuration; a learner that is to become one is none yet. */
+/** Covers both halves of a joint configuration. */
 export function isVoter(membership: Membership, peer: PeerId): boolean {
   return membership.voters.includes(peer) || membership.votersOutgoing.includes(peer);
 }

@@ -1,13 +1,13 @@
 import type { CommitGroups } from "./commit-groups.ts";
 import type { HardState, LogView, Membership, PeerId } from "./types.ts";
 
-/** What a peer starts with. Sizes are bytes, times are ticks: whoever drives it says how long a tick is. */
+/** The options of a peer. Sizes are in bytes and times in ticks, whose length the driver chooses. */
 export interface RaftOptions {
   readonly id: PeerId;
   readonly log: LogView;
   readonly hardState: HardState;
   readonly membership: Membership;
-  /** What the state machine has applied durably. */
+  /** The index that the state machine has applied durably. */
   readonly applied: number;
   /** Ticks without a leader before an election; each peer draws from [electionTicks, 2 × electionTicks). */
   readonly electionTicks: number;
@@ -16,7 +16,7 @@ export interface RaftOptions {
   readonly draw: (limit: number) => number;
   /** Bytes of one append message. */
   readonly appendBytesMax: number;
-  /** Appends on their way to one peer. */
+  /** The maximum number of appends in flight to one peer. */
   readonly inflightMax: number;
   /** Bytes of proposals that are not committed yet; over it `propose` says "busy". */
   readonly uncommittedBytesMax: number;
@@ -24,14 +24,14 @@ export interface RaftOptions {
   readonly applyBytesMax: number;
   /** A peer does not vote for one of lower priority while their logs are equal. Default 0. */
   readonly priority?: number;
-  /** Whoever leads when a joint configuration is applied proposes the way out. Default true. */
+  /** The leader leaves a joint configuration automatically. Default true. */
   readonly autoLeave?: boolean;
   /**
    * It may have promised a leader to help nobody else for an election timeout, and forgotten (a restart): it votes for nobody
    * until that time is over, or leases of leaders would mean nothing (SPEC R9). Default false.
    */
   readonly isRestarted?: boolean;
-  /** Ticks for which it has promised a leader to vote for nobody, as another replica of this peer (`Raft.promiseTicks`). Default 0. */
+  /** Ticks during which it must not vote, inherited from an earlier replica (`Raft.promiseTicks`). Default 0. */
   readonly promiseTicks?: number;
   /** Committed entries that are handed out and not reported as applied; over it no more are handed out. Default 16 384. */
   readonly applyingMax?: number;

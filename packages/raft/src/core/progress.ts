@@ -22,7 +22,7 @@ export class Progress {
   /** The next index to send. */
   next: number;
   state: ProgressState = { kind: "probe", paused: false };
-  /** The commit index that it was told last, as far as its log reaches. */
+  /** The last commit index sent to it, capped at the end of its log. */
   sentCommit = 0;
   /** The last round of heartbeats that it answered. */
   heardRound = 0;
@@ -47,7 +47,7 @@ export class Progress {
     }
   }
 
-  /** An append that ends at `lastIndex` is on its way. */
+  /** Records an append in flight that ends at `lastIndex`. */
   sent(lastIndex: number, entryCount: number): void {
     if (this.state.kind === "probe") this.state.paused = true;
     else if (this.state.kind === "replicate" && entryCount > 0) {

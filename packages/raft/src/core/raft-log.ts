@@ -140,12 +140,12 @@ export class RaftLog {
     this.committed = snapshot.index;
   }
 
-  /** Something is to be persisted or applied. */
+  /** Whether there is anything to persist or apply. */
   get hasWork(): boolean {
     if (this.#unstable.length > this.#handedOut) return true;
     return this.#snapshot === undefined ? this.#mayHandOut : !this.#snapshotHandedOut;
   }
-  /** Committed entries are there that may be applied now. */
+  /** Whether committed entries may be applied now. */
   get #mayHandOut(): boolean {
     return this.applying < this.committed && this.applying - this.applied < this.#applyingMax;
   }

@@ -34,7 +34,7 @@ const soonTriesMax = 3;
 const soonTicksAgain = 2;
 const noProgress: ReadonlyMap<PeerId, Progress> = new Map();
 
-/** One peer of one group. Calls put inputs in; `ready` gives what is to be done for them. It throws only for what would break SPEC.md. */
+/** One peer of one group. Methods take inputs, and `ready` returns the resulting work. It throws only on violations of SPEC.md. */
 export class Raft {
   readonly id: PeerId;
   readonly #options: RaftOptions;
@@ -53,7 +53,7 @@ export class Raft {
   #leadership: Leadership | null = null;
   /** The last round of heartbeats of its earlier terms. */
   #pastRound = 0;
-  /** This leader's term is durable: others may hear of it. Else a crash could have it lead the same term twice. */
+  /** The term is durable and may be announced. Otherwise the peer could lead the same term again after a crash. */
   #isTermOpen = true;
   readonly #silence: Silence;
   /** Ticks until it stands for election before its time, and how often it will; 0: it waits like everyone. */
@@ -104,7 +104,7 @@ export class Raft {
   get lastIndex(): number {
     return this.#log.lastIndex;
   }
-  /** What the leader knows of its peers; empty elsewhere. */
+  /** The leader's view of its peers; empty on followers. */
   get progress(): ReadonlyMap<PeerId, Progress> {
     return this.#leadership?.progress ?? noProgress;
   }
@@ -126,11 +126,11 @@ export class Raft {
   get confirmedRound(): number {
     return this.#leadership?.confirmedRound ?? 0;
   }
-  /** Whether a read may rest on the time of a confirmed round: it knows what earlier leaders committed, and hands leadership to nobody. */
+  /** Whether lease reads are safe: it knows all earlier commits and is not transferring leadership. */
   get mayLease(): boolean {
     return this.#leadership?.mayLease === true;
   }
-  /** It votes for nobody, for what it may have promised in its last life; nobody has led it in this one. */
+  /** It withholds its vote because of promises it may have made before restarting, and has seen no leader since. */
   get isSilentOfRestart(): boolean {
     return this.#silence.isOfRestart && this.#leader === 0 && this.#role !== "leader";
   }
@@ -141,12 +141,12 @@ export class Raft {
   get hasForgotten(): boolean {
     return this.#hasForgotten;
   }
-  /** Ticks for which it votes for nobody, as a leader that heard of it may read by its lease meanwhile (SPEC R9). */
+  /** Ticks during which it must not vote, because a leader's lease may depend on it (SPEC R9). */
   get promiseTicks(): number {
     const ofLeader = this.#role === "follower" && this.#leader !== 0 ? this.#options.electionTicks - this.#electionElapsed : 0;
     return Math.max(this.#silence.ticks, ofLeader, 0);
   }
-  /** Nothing is on its way: every peer has everything and knows that it is committed. */
+  /** Nothing is in flight: every peer has all entries and knows that they are committed. */
   get isQuiet(): boolean {
     return this.#leadership?.isQuiet === true;
   }
@@ -313,13 +313,13 @@ export class Raft {
     return next;
   }
 
-  /** The transport lost a peer: what was on its way is not assumed to arrive. */
+  /** The transport lost a peer, so messages in flight may not arrive. */
   reportUnreachable(peer: PeerId): void {
     const progress = this.progress.get(peer);
     if (progress?.state.kind === "replicate") progress.becomeProbe();
   }
 
-  /** A snapshot that was asked for arrived at the peer, or could not be delivered. */
+  /** Reports whether a requested snapshot was delivered. */
   reportSnapshot(peer: PeerId, isInstalled: boolean): void {
     const progress = this.progress.get(peer);
     if (progress === undefined || progress.state.kind !== "snapshot") return;
@@ -338,16 +338,16 @@ export class Raft {
     this.#leadership?.ping();
   }
 
-  /** A message of another peer, from any time: what is old, doubled or not for this term is answered or dropped. */
+  /** Handles a message. Stale and duplicate ones are answered or dropped. */
   step(message: Message): void {
-    // A leader tells of commits only as far as this peer has acknowledged its log in the very term: with log and term durable.
+    // A leader sends a commit index only up to what this peer has durably acknowledged in that term.
     if (message.kind === "heartbeat" && message.commit > 0 && message.term >= this.#term)
       this.#hasForgotten ||= message.term > this.#term || message.commit > this.#log.lastIndex;
     if (this.#hasForgotten) return;
     if (this.#silence.ticks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
     if (message.term > this.#term) {
       const isVoteRequest = message.kind === "vote" || message.kind === "preVote";
-      // A peer that hears a leader does not help to unseat it (check-quorum), unless the leader itself asks (transfer).
+      // A peer in contact with a leader does not help to unseat it (check-quorum), except in a transfer.
       if (isVoteRequest && !message.isTransfer && this.#leader !== 0 && this.#electionElapsed < this.#options.electionTicks) return;
       const keepsTerm = message.kind === "preVote" || (message.kind === "preVoteAnswer" && message.granted);
       if (!keepsTerm) {
@@ -450,7 +450,7 @@ export class Raft {
     this.#drawElectionTimeout();
   }
 
-  /** A term that ends without a leader of the next ends no lease: whom this peer heard may read on for a while (SPEC R9). */
+  /** A newer term without a leader ends no lease: the previous leader may serve reads for a while (SPEC R9). */
   #keepPromise(): void {
     if (this.#role === "follower" && this.#leader !== 0) this.#silence.promise(this.#options.electionTicks - this.#electionElapsed);
   }
@@ -561,7 +561,7 @@ export class Raft {
     const isOutranked = isEqual && message.priority < this.#priority && !message.isTransfer;
     const granted = canVote && !isBehind && !isOutranked;
     if (message.kind === "preVote") {
-      // The answer to a request that would be granted carries the term that was asked for, so that it is not taken for an old one.
+      // A grant carries the requested term, so that it is not mistaken for a stale response.
       this.#messages.push({
         from: this.id,
         to: message.from,
@@ -593,7 +593,7 @@ export class Raft {
     this.#countVotes();
   }
 
-  /** A message of a term that is over: its sender must learn of the new one, or it stays stuck behind a partition. */
+  /** The sender of a stale message must learn the new term, or it stays stuck after a partition. */
   #answerOldTerm(message: Message): void {
     if (message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot")
       this.#sendAfterPersist(message.from, { kind: "appendAnswer", index: this.#log.committed, rejected: false });

@@ -1,4 +1,4 @@
-/** The time for which a peer votes for nobody, because a leader's lease may rest on it (SPEC R9). */
+/** The period in which a peer must not vote, because a leader's lease may depend on it (SPEC R9). */
 export class Silence {
   /** For promises forgotten in a restart. Their term may be later than the one on disk. */
   #restartTicks: number;

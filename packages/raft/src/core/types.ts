@@ -17,7 +17,7 @@ export interface Entry {
 /** Durable before anything that depends on it is said (SPEC P1). */
 export interface HardState {
   readonly term: number;
-  /** 0: voted for nobody in this term. */
+  /** 0 if it has not voted in this term. */
   readonly vote: PeerId;
   readonly commit: number;
 }
@@ -33,12 +33,12 @@ export interface Membership {
   readonly learnersNext: readonly PeerId[];
 }
 
-/** What a change does, step by step; without steps it ends a joint configuration. */
+/** The steps of a change. Without steps, it leaves a joint configuration. */
 export interface MembershipChange {
   readonly steps: readonly { readonly kind: "addVoter" | "addLearner" | "remove"; readonly peer: PeerId }[];
 }
 
-/** What a snapshot stands for: the state machine after `index`, which was written in `term`. */
+/** A snapshot holds the state machine after the entry at `index` and `term`. */
 export interface SnapshotMeta {
   readonly index: number;
   readonly term: number;

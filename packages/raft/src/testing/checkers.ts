@@ -72,7 +72,7 @@ export class Checkers {
     this.termMax = Math.max(this.termMax, term);
   }
 
-  /** R3 for those that are at rest: what is settled in a log is what was committed there. */
+  /** R3 for idle peers: a settled entry equals the one committed at its index. */
   settled(peer: PeerId, index: number, term: number | undefined): void {
     const known = this.committed.get(index);
     if (known !== undefined && term !== undefined && term !== known.entry.term)

@@ -24,16 +24,16 @@ export interface ClusterOptions {
   readonly isolation?: number;
   /** Chance that a peer crashes and is back at once. */
   readonly bounce?: number;
-  /** Chance that, while somebody stands for election beside a leader, harm is done where it hurts: to voters, clocks, connections. */
+  /** The chance of a targeted fault in voters, clocks or connections while a peer campaigns against a leader. */
   readonly spite?: number;
   readonly memberChange?: number;
   readonly transfer?: number;
-  /** Chance that a disk ends one write in a round; the lower, the more is on its way when a peer crashes. */
+  /** The chance that a disk completes a write in a round. The lower it is, the more is in flight at a crash. */
   readonly diskSpeed?: number;
   /** Entries that a peer keeps behind what it applied before it compacts. */
   readonly compactAfter?: number;
   readonly inflightMax?: number;
-  /** Of the fastest clock. Delays and chances are by step: the more, the quicker is everything beside the clocks. Default 1. */
+  /** For the fastest clock. Delays and chances are per step, so more steps speed up everything but the clocks. Default 1. */
   readonly stepsPerTick?: number;
   /** Leaders read by leases, and restarted peers keep still for an election timeout. */
   readonly leases?: boolean;
@@ -50,7 +50,7 @@ export interface Mutations {
   readonly forgetsMembership?: boolean;
   /** R9: restarted peers vote at once. */
   readonly noSilence?: boolean;
-  /** R9: leases run so many ticks after the round went out. */
+  /** R9: the length of a lease, from the start of its round. */
   readonly leaseTicks?: number;
 }
 
@@ -109,12 +109,12 @@ class DurableLog implements LogView {
   }
 }
 
-/** Members that founded the group start here: one that joins later is at 0, so it always begins with a snapshot, which tells it the membership. */
+/** Founding members start here. Later ones start at 0, so they always receive a snapshot with the membership. */
 const bootstrapIndex = 5;
 const electionTicks = 10;
 /** The slowest clock's rate; the fastest one's is 1. */
 const rateMin = 0.7;
-/** By the slowest clock, before `electionTicks - 1` of the fastest are over (R9). */
+/** On the slowest clock, this ends before `electionTicks - 1` on the fastest (R9). */
 const leaseTicks = (electionTicks - 1) * rateMin;
 
 interface Node {
@@ -122,7 +122,7 @@ interface Node {
   readonly log: DurableLog;
   /** As applied in memory. */
   membership: Membership;
-  /** Of what is applied durably: where a restart begins. */
+  /** The durably applied state, from which a restart begins. */
   durable: { applied: number; membership: Membership }[];
   raft: Raft;
   isUp: boolean;
@@ -139,7 +139,7 @@ interface Node {
   leadTerm: number;
 }
 
-/** What came about in a run: a storm that never brings its weather proves nothing. */
+/** Counts the events of a run, to show that the intended faults really occurred. */
 export interface Sights {
   elections: number;
   reads: number;
@@ -267,14 +267,14 @@ export class RaftCluster {
       .join("; ");
   }
 
-  /** Power goes: of the writes on their way a prefix may be on the disk all the same, though nobody was told. */
+  /** A power failure. A prefix of the writes in flight may have reached the disk unacknowledged. */
   crash(id: PeerId): void {
     const node = this.#node(id);
     node.isUp = false;
     this.sights.crashes++;
     for (let kept = this.random.below(node.persisting.length + 1); kept > 0; kept--) this.#write(node, node.persisting.shift() as Ready);
     node.persisting = [];
-    // What is applied is in memory and in the log; how much of it the state machine has on the disk is another matter.
+    // Applied entries are in memory and in the log, but the state machine may have persisted only some.
     const { durable } = node;
     const isBad = this.#options.mutate?.forgetsMembership === true;
     const at = this.random.between(isBad ? 0 : Math.max(0, durable.length - 4), durable.length - 1);
@@ -338,7 +338,7 @@ export class RaftCluster {
       this.sights.transfers++;
   }
 
-  /** Whoever stands for election may need just the vote of one that has forgotten its leader, or the old leader's clock be slow. */
+  /** A candidate may need only one voter that has forgotten its leader, or a slow clock at the old leader. */
   #spite(leader: Node): void {
     const others = this.#up().filter(({ id }) => id !== leader.id);
     const rival = others.find(({ raft }) => raft.role === "preCandidate" || raft.role === "candidate");
@@ -372,7 +372,7 @@ export class RaftCluster {
     // While nothing is written the logs are equal, and everyone may be elected.
     if (this.random.chance(0.03)) this.#isBusy = !this.#isBusy;
     for (const node of this.#up()) {
-      // Who leads only in its own mind takes work, too.
+      // A deposed leader that does not know it yet takes work too.
       if (this.#isBusy && node.raft.role === "leader")
         for (let i = this.random.below(3); i > 0; i--) node.raft.propose(this.random.bytes(this.random.below(30)));
       if (!this.random.chance(0.1)) continue;
@@ -492,7 +492,7 @@ export class RaftCluster {
     }
   }
 
-  /** A snapshot goes over a connection of its own, so its sender learns when it did not arrive; of other messages it does not. */
+  /** Snapshots use their own connection, so their loss is reported to the sender. Other losses are not. */
   #lost(message: Message): void {
     if (message.kind === "snapshot") this.nodes.get(message.from)?.raft.reportSnapshot(message.to, false);
   }
@@ -504,7 +504,7 @@ export class RaftCluster {
     node.leaseFrom = Number.NEGATIVE_INFINITY;
     node.rounds = [];
     this.sights.elections++;
-    // One that elected itself alone leads before its log is durable; all others were given votes for what they have on their disks.
+    // A sole voter leads before its log is durable. All others were elected for what is on their disks.
     if (node.persisting.length === 0) this.checkers.led(node.id, raft.term, log.lastIndex, (index) => log.term(index));
     else this.checkers.led(node.id, raft.term, raft.lastIndex, () => undefined);
   }
@@ -531,7 +531,7 @@ export class RaftCluster {
   }
 }
 
-/** A run of so many steps of everyone, then the end. Throws at the first broken invariant. */
+/** Runs the given number of steps and then settles. Throws at the first broken invariant. */
 export function storm(options: ClusterOptions, steps = 400): RaftCluster {
   const cluster = new RaftCluster(options);
   for (let step = 0; step < steps; step++) cluster.step();

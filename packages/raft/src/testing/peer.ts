@@ -5,7 +5,7 @@ import type { Entry, LogView, Membership, Message, PeerId } from "../core/types.
 
 export const voters = (...ids: PeerId[]): Membership => ({ voters: ids, votersOutgoing: [], learners: [], learnersNext: [] });
 export const data = new Uint8Array([1]);
-/** Of an answer to a candidate: its voter knows nothing to be committed. */
+/** For a vote response from a peer that knows of no commits. */
 export const nothing = { commit: 0, commitTerm: 0 };
 
 interface TestLog extends LogView {

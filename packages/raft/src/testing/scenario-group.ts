@@ -1,4 +1,4 @@
-/** A Raft group that does what a scenario file says, one command at a time, and tells what came of it. */
+/** A Raft group that executes the commands of a scenario file and reports their effects. */
 import { assert } from "@skein/base";
 import type { ScenarioStep } from "@skein/sim";
 import { Raft } from "../core/raft.ts";
@@ -8,7 +8,7 @@ interface Node {
   readonly id: PeerId;
   /** Durable, behind `base`. */
   readonly entries: Entry[];
-  /** What was compacted, or came as a snapshot. */
+  /** The compacted prefix, or the last snapshot. */
   base: SnapshotMeta;
   hardState: HardState;
   applied: number;
@@ -82,7 +82,7 @@ export class ScenarioGroup {
         this.#out.push(node().raft.transferLeader(number(words[1])) ? "begun" : "refused");
         return this.#settle();
       case "late": {
-        // an answer of term `2` to peer `0` of peer `1`, that was on its way for long
+        // a long-delayed response; the words are receiver, sender and term
         const [to, from, term] = words.map(Number) as [number, number, number];
         if (words[3] === "append") node().raft.step({ kind: "appendAnswer", from, to, term, index: number(words[4]), rejected: false });
         else if (words[3] === "heartbeat") node().raft.step({ kind: "heartbeatAnswer", from, to, term, context: number(words[4]) });
@@ -193,7 +193,7 @@ export class ScenarioGroup {
     return node;
   }
 
-  /** Does what all Readies ask for, in order of the peers; what is sent waits for `deliver`. */
+  /** Processes all Readies in peer order. Sent messages wait for `deliver`. */
   #settle(): void {
     for (const node of this.#nodes.values()) {
       const { raft } = node;

@@ -20,7 +20,7 @@ import { type Step as CompiledStep, compileRead, compileWrite, type Kind, type R
 import { Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-/** What is taken to encode a `D`: the same, where everything may be left out. */
+/** The input for encoding a `D`: the same shape, with every field optional. */
 export type Input<D> = D extends Uint8Array | string | number | bigint | boolean | null
   ? D
   : D extends readonly (infer I)[]
@@ -336,7 +336,7 @@ class ChoiceCodec<M> extends BaseCodec<Choice<M> | null> {
   }
 }
 
-/** A message that is one oneof of messages: `{ kind, value }`. As an element of `many`, what is unknown is `null`. */
+/** A message that is one oneof of messages: `{ kind, value }`. Within `many`, unknown kinds decode to `null`. */
 export function choice<M>(name: string, shape: { readonly [K in keyof M]: Field<M[K] | null> }): Codec<Choice<M> | null> {
   return new ChoiceCodec<M>(name, shape);
 }

@@ -20,7 +20,7 @@ export interface Step<C> {
   readonly repeated: boolean;
   readonly packed: boolean;
   readonly tag: number;
-  /** Of a single number of a packed list. */
+  /** The tag of an unpacked element of a packed list. */
   readonly looseTag: number;
   readonly names: readonly string[];
   readonly numbers: ReadonlyMap<string, number>;

@@ -22,9 +22,9 @@ export const listElementsMax = 1_000_000;
 export class Reader {
   bytes: Uint8Array = noBytes;
   pos = 0;
-  /** Of the whole message; nothing after it is read. */
+  /** The end of the whole message. */
   end = 0;
-  /** Of the varint that was read last: its bits 0–31 and 32–63. */
+  /** Bits 0–31 and 32–63 of the last varint. */
   low = 0;
   high = 0;
   private elementsLeft = 0;

@@ -11,7 +11,7 @@ export class Writer {
   private bytes: Buffer = Buffer.allocUnsafeSlow(64 * 1024);
   private pos = 0;
 
-  /** What was written since the last call, as a buffer of its own. */
+  /** The bytes written since the last call, in a separate buffer. */
   take(): Buffer {
     const { bytes, pos } = this;
     this.pos = 0;

@@ -12,7 +12,7 @@ export class AnswerRoom {
   /** Oldest first. */
   readonly #held = new Set<Held>();
 
-  /** `readMs`: nobody is cut off before. */
+  /** `readMs`: the minimum time before a slow reader is cut off. */
   constructor(bytesMax: number, readMs = 10_000) {
     this.bytesMax = bytesMax;
     this.#readMs = readMs;
@@ -50,5 +50,5 @@ interface Held {
 /** Shorter ones are gone with the next write, or are held by the system; they are not counted. */
 export const smallAnswerBytes = 64 * 1024;
 
-/** Of this process: four messages of the largest size. */
+/** Shared by the process: four messages of the largest size. */
 export const answerRoom = new AnswerRoom(256 * 1024 * 1024);

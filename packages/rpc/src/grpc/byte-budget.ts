@@ -17,7 +17,7 @@ export class ByteBudget {
     return this.#used;
   }
 
-  /** False when there is no room. What was taken is given back by `free`. */
+  /** False if there is no room. `free` returns the bytes. */
   take(bytes: number): boolean {
     const used = this.#used + bytes;
     if (used > (bytes <= smallBytes ? this.bytesMax * 1.25 : this.bytesMax)) return false;
@@ -32,5 +32,5 @@ export class ByteBudget {
 
 const smallBytes = 64 * 1024;
 
-/** Of this process: four messages of the largest size, or many thousand usual ones. */
+/** Shared by the process: four messages of the largest size, or thousands of typical ones. */
 export const receivedBytes = new ByteBudget(256 * 1024 * 1024);

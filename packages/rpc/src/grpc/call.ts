@@ -55,7 +55,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   /** The beginning of a message that continues in the next chunks. */
   #parts: Buffer[] = [];
   #partBytes = 0;
-  /** Of the byte budget. */
+  /** Bytes charged to the budget. */
   #charged = 0;
   #isReading = false;
   #isPaused = false;
@@ -154,7 +154,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
     this.#read();
   }
 
-  /** Hands over the messages that are there, as long as they are wanted. */
+  /** Delivers buffered messages while the handler accepts them. */
   #read(): void {
     if (this.#isReading) return;
     this.#isReading = true;
@@ -370,7 +370,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
     return true;
   }
 
-  /** Null when that failed: the call is over. */
+  /** Null if encoding failed, which ends the call. */
   #encoded(message: unknown): Buffer | null {
     let body: Buffer;
     try {
@@ -490,7 +490,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
 
   // ── the end ──
 
-  /** What was sent goes out before; on a call that is over nothing happens. */
+  /** Pending messages are sent first. Does nothing on a finished call. */
   #status(code: number, details: string): void {
     if (this.#isOver) return;
     this.#over();
@@ -508,7 +508,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
       this.#write(bodies);
       stream.end();
     }
-    // What still comes is read and forgotten.
+    // Further input is discarded.
     stream.resume();
   }
 
@@ -567,7 +567,7 @@ export function statusOf(error: unknown): { readonly code: number; readonly deta
   return { code: 2, details: error instanceof CodedError || error instanceof Error ? error.message : String(error) };
 }
 
-/** What a header may not hold, and the percent sign, as `%41`. */
+/** Percent-encodes the percent sign and characters not allowed in headers. */
 function percentText(text: string): string {
   // oxlint-disable-next-line no-control-regex
   if (/^[\x20-\x24\x26-\x7e]*$/.test(text)) return text;

@@ -30,7 +30,7 @@ export interface GrpcServerOptions {
   readonly received: ByteBudget;
   readonly unread: AnswerRoom;
   readonly http: RequestListener;
-  /** Plain HTTP requests of a connection that are under way at once; more are refused. */
+  /** Concurrent plain HTTP requests per connection; more are refused. */
   readonly requestsMax: number;
   /** From a plain HTTP request's headers to the end of its body. */
   readonly requestMs: number;

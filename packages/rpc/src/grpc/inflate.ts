@@ -8,7 +8,7 @@ export type Encoding = "gzip" | "deflate";
 
 const gunzipLater = promisify(gunzip);
 const inflateLater = promisify(inflate);
-/** What is unpacked at once: it takes a fraction of a millisecond. */
+/** Up to this size, messages are inflated synchronously, in a fraction of a millisecond. */
 const atOnceBytesMax = 64 * 1024;
 let last: Promise<unknown> = Promise.resolve();
 

@@ -23,7 +23,7 @@ export interface ServiceRegistration {
   readonly streams?: Readonly<Record<string, StreamHandler>>;
 }
 
-/** Messages of a stream that came and were not asked for. */
+/** The maximum number of unread messages per stream. */
 const unreadMax = 16;
 
 /** Methods without a handler are left out: their calls are answered with `unimplemented`. */

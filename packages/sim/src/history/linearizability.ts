@@ -59,7 +59,7 @@ export function checkLinearizable<State, Input, Output>(
   let state = model.initial;
   let best: { taken: number; state: string; stuck: readonly Operation<Input, Output>[] } = { taken: -1, state: "", stuck: [] };
 
-  /** What may be taken next, the most promising last. One alone when that one can do no harm. */
+  /** The operations that may come next, the most promising last. Just one if that choice is always safe. */
   const candidates = (): Entry[] => {
     const open: Entry[] = [];
     let due: Entry | null = head.next;
@@ -72,7 +72,7 @@ export function checkLinearizable<State, Input, Output>(
       if (operation === undefined) continue;
       const after = model.step(state, operation.input, operation.output);
       if (after === null) continue;
-      // a read that fits may as well be taken now; what has no answer need not be taken where it would change nothing
+      // a matching read can be taken now; an unanswered operation is skipped where it would change nothing
       if (operation.output !== undefined && model.isRead(operation.input, operation.output)) return [entry];
       if (operation.output === undefined && model.stateText(after.state) === stateText) continue;
       const helps = dueOperation !== undefined && model.step(after.state, dueOperation.input, dueOperation.output) !== null;
@@ -138,7 +138,7 @@ function link(sorted: readonly Operation<unknown, unknown>[]): Entry {
     call.partner = { index, isCall: false, partner: null, previous: null, next: null };
     events.push({ ms: operation.returnMs, entry: call.partner });
   });
-  // calls first when times are equal: what cannot be told apart counts as concurrent
+  // on equal times calls come first, so that the operations count as concurrent
   events.sort((a, b) => a.ms - b.ms || Number(b.entry.isCall) - Number(a.entry.isCall));
   const head: Entry = { index: -1, isCall: false, partner: null, previous: null, next: null };
   let last = head;
@@ -167,7 +167,7 @@ function relink(call: Entry): void {
   }
 }
 
-/** A set of operation numbers as text: how many are there from the start on, and the words of what is there beyond. */
+/** A set of operation numbers as text: the length of its dense prefix, then the words of the rest. */
 class TakenSet {
   readonly #words: Uint32Array;
 

@@ -8,10 +8,10 @@ export type RegisterInput =
   /** Writes `next` when the value is `expected`; null is "no value". */
   | { readonly kind: "swap"; readonly expected: string | null; readonly next: string };
 
-/** The value that a get saw, or that was there before a swap; null: none. Puts and deletes answer with null. */
+/** The value that a get returned or a swap found, or null. Puts and deletes return null. */
 export interface RegisterOutput {
   readonly value: string | null;
-  /** Of a swap. */
+  /** Set for a swap. */
   readonly swapped?: boolean;
 }
 
@@ -55,7 +55,7 @@ export function checkRegisters(history: readonly KeyOperation[], options: { read
   }
   for (const operation of history) {
     if (operation.output === undefined) {
-      // a get without an answer says nothing, and neither does a write without one that nobody saw: it may never have happened
+      // an unanswered get proves nothing, nor does an unanswered write that was never read
       if (operation.input.kind === "get") continue;
       const written =
         operation.input.kind === "put" ? operation.input.value : operation.input.kind === "swap" ? operation.input.next : null;

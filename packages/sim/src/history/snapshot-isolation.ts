@@ -30,7 +30,7 @@ interface Version {
   readonly writer: RecordedTransaction;
 }
 
-/** What is wrong, in words; empty when nothing is. */
+/** Describes the violations; empty if there are none. */
 export function checkSnapshotIsolation(history: readonly RecordedTransaction[]): string[] {
   const wrong: string[] = [];
   const versions = new Map<string, Version[]>();

@@ -92,7 +92,7 @@ test("any changed byte is detected, and a repaired table loses only the keys it 
     let scanned = 0;
     for await (const block of engine.scan("default", { start: new Uint8Array(0), end: new Uint8Array(0) })) scanned += block.length;
     expect(scanned, where).toBe(count - lost.length);
-    // what is written to a key that was lost is there
+    // a lost key can be written again
     await engine.write(lost.map((i) => ({ kind: "put", family: "default", key: key(i), value: values[i] as Buffer })));
     for (const i of lost) expect(engine.get("default", key(i)), where).not.toBeNull();
   }

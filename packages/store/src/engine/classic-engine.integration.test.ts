@@ -18,7 +18,7 @@ describe("the engine on classic-level", () => {
   engineContract(() => openClassicEngine({ clock, disk, path: join(folder, String(count++)) }));
 });
 
-test("what was written is there after a restart, and a second process may not open it", async () => {
+test("data survives a restart, and a second process may not open it", async () => {
   const path = join(folder, "again");
   {
     await using engine = await openClassicEngine({ clock, disk, path });
@@ -65,7 +65,7 @@ describe("after a power failure", () => {
     };
   }
 
-  /** What a failure now would leave. `keepsNewest`: the system happened to write the newest file back, and nothing else. */
+  /** The files after a power failure now. `keepsNewest`: the kernel happened to write back only the newest one. */
   async function leftOf(path: string, synced: ReadonlyMap<string, number>, keepsNewest: boolean): Promise<string> {
     for (;;) {
       const left = join(folder, `left-${count++}`);
@@ -73,7 +73,7 @@ describe("after a power failure", () => {
       try {
         const logs = (await readdir(path)).filter((name) => /^\d+\.log$/.test(name)).sort();
         for (const name of logs) await copyFile(join(path, name), join(left, name));
-        // Files that these refer to come after them: what is deleted meanwhile is noticed.
+        // Files are copied before those they refer to, so that a concurrent deletion is noticed.
         for (const kind of [/^CURRENT$/, /^MANIFEST-/, /\.ldb$/])
           for (const name of (await readdir(path)).filter((each) => kind.test(each))) await copyFile(join(path, name), join(left, name));
         for (const name of logs)
@@ -97,7 +97,7 @@ describe("after a power failure", () => {
   const upTo = (end: number) => Array.from({ length: end }, (_, i) => i);
   const put = (i: number) => [{ kind: "put", family: "default", key: nameOf(i), value: Buffer.alloc(700, i) }] as const;
 
-  test("what was synced is there, also when the write-ahead file was changed just before", async () => {
+  test("synced data survives, even just after a change of write-ahead file", async () => {
     const { disk: own, synced } = watched();
     const path = join(folder, "synced");
     await using engine = await openClassicEngine({ clock, disk: own, path, writeBufferBytes: 64 * 1024 });

@@ -165,7 +165,7 @@ class ClassicReader implements EngineReader {
       let at = 0;
       let size = 0;
       let jumps = 0;
-      // Of the block: pairs that were skipped, and ranges that ended in it.
+      // Within the block: pairs skipped and ranges completed.
       let passed = 0;
       let ended = 0;
       for (const [index, { gte, lt }] of bounds.entries()) {
@@ -312,7 +312,7 @@ class ClassicEngine extends ClassicReader implements Engine {
     if (mayTurn) await files.look(usedBytes);
   }
 
-  /** LevelDB has no range deletion: every key that is there, or was put earlier in the same batch, is deleted by name. */
+  /** LevelDB has no range deletion, so every stored key, and every key put earlier in the batch, is deleted individually. */
   async #byKey(writes: readonly EngineWrite[]): Promise<KeyWrite[]> {
     const named: KeyWrite[] = [];
     for (const write of writes) {

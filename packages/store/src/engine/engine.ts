@@ -35,7 +35,7 @@ export interface ScanOptions {
   readonly limit?: number;
   /** Values stay empty. */
   readonly keysOnly?: boolean;
-  /** What is read is added to it, block by block. */
+  /** Updated after every block. */
   readonly tally?: ReadTally;
 }
 

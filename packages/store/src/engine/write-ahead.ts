@@ -12,7 +12,7 @@ import type { Disk, DiskFile } from "@skein/base";
 
 /** LevelDB takes no smaller write buffers. */
 const bufferBytesMin = 64 * 1024;
-/** LevelDB takes memory in blocks, each with a pointer; what does not fit into the rest of one has a block of its own, or a new one. */
+/** LevelDB allocates in blocks, each with a pointer. An entry that does not fit gets a dedicated block or starts a new one. */
 const blockBytes = 4096;
 const ownBlockBytes = 1024;
 const pointerBytes = 8;
@@ -30,9 +30,9 @@ export class WriteAheadFiles {
   /** Numbers of files that are durable to their end. */
   #whole = new Set<number>();
   #newest = 0;
-  /** What LevelDB counts: it begins a new file once this is above its buffer's size. */
+  /** LevelDB's own count: it starts a new file once this exceeds the buffer size. */
   #usedBytes = 0;
-  /** Of the block in use. */
+  /** Free space in the current block. */
   #restBytes = 0;
 
   constructor(disk: Disk, folder: string, writeBufferBytes: number) {

@@ -8,7 +8,7 @@ const options: RaftLogOptions = { folder: "/raft", segmentBytes: 4096, segmentsM
 const data = (text: string) => new TextEncoder().encode(text);
 const entry = (index: number, term: number, text = `e${index}/${term}`): Entry => ({ index, term, kind: "normal", data: data(text) });
 
-/** What must be in the log: what was acknowledged, and what may have been. */
+/** The expected log: acknowledged entries, and those whose outcome is unknown. */
 interface Model {
   base: number;
   baseTerm: number;
@@ -92,7 +92,7 @@ describe("random writes, compactions and crashes keep what was acknowledged", ()
       if (batch.isEmpty) continue;
       const write = store.append(batch);
       if (random.chance(0.15)) {
-        // The power goes while the write is under way, before or after it is durable.
+        // The power fails during the write, before or after it is durable.
         for (let i = random.below(6); i > 0; i--) await Promise.resolve();
         sim.crash("store");
         store = await open();

@@ -29,7 +29,7 @@ export interface RaftLogOptions {
   readonly segmentBytes?: number;
   /** Bytes of entries of all regions kept in memory, besides those that are not applied. Default 64 MiB. */
   readonly cacheBytes?: number;
-  /** Over this many segments the oldest goes, what is live in it is written again. Default 8. */
+  /** Beyond this many segments, the oldest is deleted and its live entries are rewritten. Default 8. */
   readonly segmentsMax?: number;
   /** Instead of refusing a log that is damaged in the middle, continue with what is whole; see `RaftLogStore.suspects`. */
   readonly salvage?: boolean;
@@ -45,7 +45,7 @@ interface Slot {
   readonly term: number;
   readonly kind: Entry["kind"];
   readonly segment: number;
-  /** Of the data in its file. */
+  /** The offset of the data in its file. */
   readonly offset: number;
   readonly length: number;
   entry: Entry | null;
@@ -65,7 +65,7 @@ export class RegionLog {
   appliedIndex = 0;
   /** Entries before this index have left it. */
   cachedFrom = 0;
-  /** An entry from here on was asked for and is not in memory. */
+  /** The first requested index that is not in memory. */
   missing: number | null = null;
 
   constructor(regionId: number, base: LogPosition) {
@@ -119,7 +119,7 @@ export class RegionLog {
   }
 }
 
-/** What one turn wants durable. */
+/** The records that one turn makes durable. */
 export class LogBatch {
   readonly out = new Encoder();
   /** In the order of the records: what to do in memory once they are durable. */
@@ -566,7 +566,7 @@ export class RaftLogStore implements AsyncDisposable {
       }
       const next = findFrame(content, read.kind === "damagedRecords" ? read.end : at + 1, number);
       if (next === -1 && isLast) {
-        // The torn end of the last write: it was never acknowledged. What is in its place is never read again.
+        // The torn end of the last write was never acknowledged, and is never read again.
         this.#end = at;
         this.#isTorn = !isZero(content, at);
         return;
@@ -620,7 +620,7 @@ export class RaftLogStore implements AsyncDisposable {
           this.#logs.set(regionId, log);
         }
         if (first > log.lastIndex + 1 || first <= log.base.index) {
-          // What is between was lost to damage, or is in a segment that went, and an image follows.
+          // The gap was lost to damage or lay in a deleted segment, and an image follows.
           this.#uncache(log);
           log.slots = [];
           log.base = { index: first - 1, term: previousTerm };

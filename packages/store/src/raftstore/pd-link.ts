@@ -1,4 +1,4 @@
-/** What the region peers need of the placement driver. `createPdLink` makes it of a client; tests have a model. */
+/** The store's interface to the placement driver. `createPdLink` wraps a client; tests use a model. */
 
 import type { RegionMeta, StoreMeta } from "@skein/placement";
 import { type PdClient, pdClientErrors } from "@skein/placement/client";
@@ -8,7 +8,7 @@ import type { Epoch, PeerChange, Region, SplitPart } from "./core/region.ts";
 import { raftstoreErrors } from "./errors.ts";
 import type { ReadLoad } from "./read-load.ts";
 
-/** What the placement driver wants done with a region, in answer to its leader's heartbeat. */
+/** An instruction from the placement driver, in response to a leader's heartbeat. */
 export type RegionAction =
   | { readonly kind: "changePeers"; readonly regionId: number; readonly epoch: Epoch; readonly changes: readonly PeerChange[] }
   | { readonly kind: "transferLeader"; readonly regionId: number; readonly epoch: Epoch; readonly peerId: number }

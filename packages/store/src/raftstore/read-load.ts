@@ -1,7 +1,7 @@
-/** What clients read of a region on this store: counted as it is read, reported in heartbeats. */
+/** The read load of a region on this store, reported in heartbeats. */
 import type { EngineReader, Family, KeyRange, Pair, ReadTally, ScanOptions } from "../engine/engine.ts";
 
-/** Keys count once for each version and lock that was looked at, bytes are those of keys and values. */
+/** Every version and lock examined counts as a key. Bytes cover keys and values. */
 export interface ReadLoad extends ReadTally {
   /** Requests that read by key, and by range. */
   gets: number;

@@ -180,7 +180,7 @@ describe("a write that waited for another one of its key", () => {
 });
 
 describe("compare and swap", () => {
-  test("swaps what is expected, and reports what was there", async () => {
+  test("swaps the expected value and returns the previous one", async () => {
     const { swap, get } = start();
     expect(await swap("k", null, "1")).toMatchObject({ succeed: true, previous_not_exist: true });
     const refused = await swap("k", null, "2");
@@ -231,7 +231,7 @@ describe("time to live", () => {
     expect(await scan({ limit: 1 })).toEqual(["b=2"]);
     expect(await swap("a", null, "9")).toMatchObject({ succeed: true });
     await put("d", "4", { ttl: 1 });
-    // A value of a transaction, whose last bytes could be read as a time that is over.
+    // A transactional value whose last bytes look like a past expiry.
     const key = encodeKey(bytes("t"));
     await regions.engine.write([
       { kind: "put", family: "default", key: versionKey(key, 5n), value: new Uint8Array(300).fill(1, 0, 292).fill(1, 299) },

@@ -24,7 +24,7 @@ export interface RawKvOptions {
   readonly clock: Clock;
   /** Values carry their expiry. The same for all stores of a cluster, and for its whole life. */
   readonly enableTtl: boolean;
-  /** Writes under way; more are refused as busy. */
+  /** Concurrent writes; more are refused as busy. */
   readonly writesMax?: number;
 }
 
@@ -398,7 +398,7 @@ function familyOf(cf: string): RawFamily | null {
   return cf === "write" || cf === "lock" ? cf : null;
 }
 const unknownFamily = (cf: string): string => `cf ${cf} is unknown; expected default, write or lock`;
-/** What a pair of no length takes while it waits to be sent. */
+/** The memory overhead of a pair waiting to be sent. */
 const pairBytes = 64;
 const tooMuch = `the answer would be over ${answerBytesMax} bytes: ask for fewer keys at once`;
 const failedPair = (text: string): KvPair => ({ error: { abort: text } });

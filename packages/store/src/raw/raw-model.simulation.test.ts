@@ -10,7 +10,7 @@ import { RawKv } from "./raw-kv.ts";
 
 interface Stored {
   readonly value: string;
-  /** Seconds; infinite: for ever. */
+  /** In seconds; infinite without an expiry. */
   readonly endsAt: number;
 }
 

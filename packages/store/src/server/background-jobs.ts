@@ -1,4 +1,4 @@
-/** What a serving store does besides answering calls: garbage collection, expiry, and checks of its data and disk. */
+/** Background jobs of a store: garbage collection, expiry, and checks of its data and disk. */
 import { isAbort, type TaskGroup, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
 import { findDamage, isOfStoreItself } from "../engine/check-files.ts";
@@ -58,7 +58,7 @@ async function checkData(
 
 async function collectGarbage(world: World, pd: PdClient, transactions: Transactions, pollMs: number, signal: AbortSignal): Promise<void> {
   let last = 0n;
-  // At once after a start: what was collected before it must not be read.
+  // Runs right after the start, so that reads of collected versions are refused.
   for (;;) {
     try {
       const safePoint = await pd.gcSafePoint();

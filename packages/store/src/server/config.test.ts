@@ -64,7 +64,7 @@ wait-for-lock-timeout = "2s"
     });
   });
 
-  test("nothing is silently ignored: what is not known, and what has no effect here, is named in coded warnings", () => {
+  test("unknown keys and keys without effect are named in coded warnings", () => {
     const it = config([], '[server]\nadress = "x"\n[rocksdb]\nmax-open-files = 10\n[nope]\na = 1\n');
     expect(it.warnings).toEqual([
       expect.stringMatching(/code=72307.*unknown configuration option server\.adress/),

@@ -50,7 +50,7 @@ test("another program's folder is left untouched", async () => {
   expect(await codeOf(open(other))).toBe(storeErrors.foreignDataDir.code);
 });
 
-test("files of a supervisor beside it do no harm", async () => {
+test("a supervisor's files in the folder are tolerated", async () => {
   const path = await folder();
   await writeFile(join(path, "tikv.log"), "");
   await writeFile(join(path, "tikv.toml"), "");

@@ -21,12 +21,12 @@ const markerName = "STORE";
 const markerBytesMax = 64 * 1024;
 const damagedName = "DAMAGED";
 const damagedBytesMax = 16 * 1024 * 1024;
-/** Tables that are looked at before the store serves, half a second of work; the others follow while it runs. */
+/** This much is checked before the store serves, in half a second. The rest follows in the background. */
 const checkedBytes = 128 * 1024 * 1024;
 
 export interface DataDir extends AsyncDisposable {
   readonly engine: BufferedEngine;
-  /** Of the engine's files. */
+  /** The folder of the engine's files. */
   readonly engineFolder: string;
   /** For `RaftStoreConfig.folder`. */
   readonly raftFolder: string;
@@ -72,7 +72,7 @@ export async function openDataDir(
   };
 }
 
-/** What was lost, now or in an earlier start that did not come far; with leave to repair, files are made whole without it. */
+/** The keys lost to damage, now or in an interrupted start. If repair is allowed, they are cut out of the files. */
 async function lookForDamage(world: World, path: string, engineFolder: string, mayRepair: boolean): Promise<KeySpan[]> {
   const file = `${path}/${damagedName}`;
   const spans: KeySpan[] = [];

@@ -50,7 +50,7 @@ test("a cycle across two stores is reported to the transaction that closes it", 
   };
   expect((await lock("a", 10n)).errors).toEqual([]);
   expect((await lock("z", 20n)).errors).toEqual([]);
-  // 10 waits at store 2, which tells store 1; 20 closes the circle at store 1 itself.
+  // 10 waits at store 2, which reports to store 1; 20 closes the cycle at store 1.
   const waiting = lock("z", 10n);
   await expect.poll(() => detectors.get(1)?.graph.count).toBe(1);
   const closing = await Promise.race([lock("a", 20n), waiting]);

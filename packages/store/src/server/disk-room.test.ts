@@ -15,7 +15,7 @@ test("the disk counts as full below the reserve, and recovers somewhat above it"
   watched.catch(() => {}); // ends with the signal
   await simulation.pass(2_000);
   const steps: number[] = [];
-  // The disk is empty: what it holds is free. Of a small one a twentieth is kept.
+  // The disk is empty. A small one reserves a twentieth.
   for (const capacityBytes of [100_000, 900, 0, 1_100]) {
     disk.faults = { capacityBytes };
     await simulation.pass(2_000);

@@ -36,7 +36,7 @@ interface Known {
 
 const heartbeatMs = 10_000;
 
-/** What becomes of store 4 at `b`, when the placement driver knows `there` of it after so many ms; null: it does not answer. */
+/** The outcome for store 4 at `b`. `there` gives the placement driver's record at a time, or null if it is unreachable. */
 async function claim(there: (ms: number) => Known | "none" | null, openMs = 0, own: Partial<Claim> = {}): Promise<string> {
   const simulation = new Simulation({ seed: 2 });
   const { clock, log } = simulation.world("store");

@@ -56,7 +56,7 @@ export function patiently({ clock, log }: Pick<World, "clock" | "log">, { ms, pa
   };
 }
 
-/** What is asked for when a store opens; all else stays as it is. */
+/** Retries the calls made while a store opens; other calls pass through. */
 export function patientLink(link: PdLink, patient: Patient): PdLink {
   return {
     ...link,
@@ -171,7 +171,7 @@ export interface Registered {
   readonly growOlder: () => Promise<void>;
 }
 
-/** So often as the store is looked for its folder grows older: what is written meanwhile is not missed in a copy. */
+/** The folder's age advances once per this many checks, so that an outdated copy can be recognised. */
 const looksPerAge = 6;
 
 /**
@@ -189,7 +189,7 @@ export async function keepClaim(
     try {
       const there = await look(pd, storeId);
       if (there === null || there.state === "tombstone") continue;
-      // One that is older, or has no age, comes of a placement driver that was taken back, or does not keep it.
+      // A lower or missing age comes from a placement driver that was restored, or does not store it.
       const age = there.folderAge ?? 0;
       const isNewer = age > folderAge() || (age > 0 && age === folderAge() && there.startTimestampS !== startTimestampS);
       const isOlder = age > 0 && age < folderAge();

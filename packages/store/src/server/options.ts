@@ -21,7 +21,7 @@ export interface Key {
   readonly value: Value;
   readonly min?: number;
   readonly max?: number;
-  /** Of a word. */
+  /** The allowed values of an enumeration. */
   readonly words?: Words;
   /** A duration that may be a number alone: of milliseconds. */
   readonly isBareMs?: boolean;

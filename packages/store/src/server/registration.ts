@@ -1,4 +1,4 @@
-/** What a store reports about itself to the placement driver, and its claim to its store id. */
+/** A store's registration with the placement driver, and its claim to its store id. */
 import type { TlsFiles, World } from "@skein/base";
 import type { StoreMeta } from "@skein/placement";
 import type { PdClient } from "@skein/placement/client";

@@ -8,7 +8,7 @@ const name = "SPARE";
 const mebibyte = 1024 * 1024;
 /** Two files of the log and a table of the engine fit into it. */
 const bytesMax = 64 * mebibyte;
-/** Of a small disk. */
+/** The largest share of a small disk. */
 const partMax = 1 / 8;
 /** While less is left of it on a disk in use, it is needed now. */
 const lastPart = 1 / 4;
@@ -21,7 +21,7 @@ async function heldBytes(disk: Disk, folder: string): Promise<number> {
   return (await disk.stat(`${folder}/${name}`))?.sizeBytes ?? 0;
 }
 
-/** What is missing of the room that the store should hold. */
+/** How much of the reserved space is missing. */
 export async function missingSpareRoom({ disk }: Pick<World, "disk">, folder: string): Promise<number> {
   return Math.max(0, bytesOn(await disk.freeSpace(folder)) - (await heldBytes(disk, folder)));
 }

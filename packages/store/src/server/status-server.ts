@@ -153,7 +153,7 @@ function cpuProfile(world: World, seconds: number): Promise<string> {
   return inspected(world, seconds, ["Profiler.enable", "Profiler.start"], "Profiler.stop");
 }
 
-/** What is allocated meanwhile and still there at the end, by the place that allocated it (`.heapprofile`). */
+/** Allocations made in the period that are still live at its end, by call site (`.heapprofile`). */
 function heapProfile(world: World, seconds: number): Promise<string> {
   return inspected(world, seconds, ["HeapProfiler.enable", "HeapProfiler.startSampling"], "HeapProfiler.stopSampling");
 }

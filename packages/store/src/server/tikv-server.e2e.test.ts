@@ -158,7 +158,7 @@ describe("a store's process", { timeout: 60_000 }, () => {
 });
 
 describe("a store's process and its placement driver", { timeout: 60_000 }, () => {
-  test("it waits for one that comes late, and says so; it ends with 0 while it waits", async () => {
+  test("it reports that it waits for a late one, and exits with 0 if stopped meanwhile", async () => {
     const [client, peer, port, status] = (await freePorts(world, 4)) as [number, number, number, number];
     const args = storeArgs(`127.0.0.1:${client}`, "store-early", [port, status]);
     const given = run("tikv-server", args);
@@ -218,7 +218,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     expect([await copy.ended, copy.output()]).toEqual([1, expect.stringContaining("code=72104")]);
     const inItsName = run("tikv-server", [...withConfig("store-two", [ports[2], ports[3]]), `--advertise-addr=127.0.0.1:${ports[0]}`]);
     expect([await inItsName.ended, inItsName.output()]).toEqual([1, expect.stringContaining("code=72104")]);
-    // Nothing is heard of it: it may have moved, but not to a folder of before.
+    // A silent store may have moved, but not to an older folder.
     store.child.kill("SIGSTOP");
     const older = run("tikv-server", withConfig("store-two", [ports[2], ports[3]]));
     expect([await older.ended, older.output()]).toEqual([1, expect.stringContaining("code=72110")]);
@@ -234,7 +234,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
   });
 });
 
-/** Files of a certificate of its own, for clients and servers. */
+/** Creates a separate certificate, valid for clients and servers. */
 async function makeCertificate(commonName: string): Promise<{ readonly cert: string; readonly key: string }> {
   const [cert, key] = [join(folder, `${commonName}.crt`), join(folder, `${commonName}.key`)];
   const subject = ["-subj", `/CN=${commonName}`, "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"];

@@ -41,7 +41,7 @@ export interface TikvServer {
   readonly storeId: number;
   /** Rejects when the store cannot continue; else never settles. */
   readonly ended: Promise<void>;
-  /** Hands leaders over, finishes what is under way, and ends. */
+  /** Transfers leaders, finishes running requests, and stops. */
   close(): Promise<void>;
 }
 

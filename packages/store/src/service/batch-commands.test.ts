@@ -48,7 +48,7 @@ test("unread large responses share one budget across streams, and long holders a
   const streams = [open(), open(), open(), open()] as const;
   for (const { ask } of streams) await ask("Scan");
   expect(streams.map(({ answers }) => answers)).toEqual([["Scan"], ["Scan"], ["Scan"], ["Scan busy"]]);
-  // What is small always passes, and what was read makes room.
+  // Small responses always pass, and reading frees room.
   const [first, second, , last] = streams;
   last.listener.drained?.();
   await last.ask("Get");

@@ -69,7 +69,7 @@ interface Row {
   readonly isLong: boolean;
   /** Its answer may be. */
   readonly isLarge: boolean;
-  /** What the region's load counts it as. */
+  /** How it counts in the region's load. */
   readonly reads: RegionContext["reads"];
   readonly run: (services: CommandServices, request: never, context: RegionContext) => Promise<object> | object;
 }

@@ -13,7 +13,7 @@ export const health = service("grpc.health.v1.Health", {
   Watch: serverStream(HealthCheckRequest, HealthCheckResponse),
 });
 
-/** `services` are those that may be asked for by name; "" is the whole server. */
+/** `services` lists the names that can be queried; "" is the whole server. */
 export function serveHealth(services: readonly string[], isServing: () => boolean): Implementation {
   const known = new Set(["", ...services]);
   const status = () => (isServing() ? ("SERVING" as const) : ("NOT_SERVING" as const));

@@ -1,4 +1,4 @@
-/** What comes to a store's port and is not what it should be: the store answers with an error or hangs up, stays small, and lives. */
+/** On malformed input, a store responds with an error or disconnects, and keeps running in bounded memory. */
 import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
@@ -101,7 +101,7 @@ describe("bytes that are not requests", () => {
     await lives(it);
   });
 
-  test("fields that nobody knows are ignored", async () => {
+  test("unknown fields are ignored", async () => {
     await using it = await start();
     const request = Buffer.concat([
       kvrpcpb.RawGetRequest.encode({ context: it.context, key: Buffer.from("k") }),
@@ -250,7 +250,7 @@ test("a client that sends but never reads is throttled", async () => {
       }),
     );
     const before = process.memoryUsage().arrayBuffers;
-    // 400 × 8 × 4 MiB are asked for.
+    // Requests 400 × 8 × 4 MiB.
     for (let i = 0; i < 400; i++) if (!stream.write(message)) await Promise.race([once(stream, "drain"), world.clock.sleep(20)]);
     await world.clock.sleep(300);
     expect((process.memoryUsage().arrayBuffers - before) / 1024 / 1024).toBeLessThan(300);

@@ -35,7 +35,7 @@ async function start(options: Parameters<typeof startMemoryTikv>[1] = {}) {
 }
 
 describe("unary calls", () => {
-  test("a raw key is put, read, swapped and deleted; an absent one says so", async () => {
+  test("a raw key is put, read, swapped and deleted; a missing one is reported", async () => {
     await using it = await start();
     const { client, context } = it;
     const at = context("k", true);

@@ -37,7 +37,7 @@ export function createTikvServices(world: World, options: TikvServiceOptions): I
   ];
 }
 
-/** What other stores ask the one that leads the first region. */
+/** The deadlock service, which other stores call on the leader of the first region. */
 function serveDeadlocks(detector: LeaderDetector, nowMs: () => number): Implementation {
   return implement(deadlock.deadlock, {
     GetWaitForEntries: () => ({

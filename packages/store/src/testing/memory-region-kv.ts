@@ -27,11 +27,11 @@ export interface MemoryRegionsOptions {
   readonly storeIds?: readonly number[];
   /** Before a snapshot is taken, and before an entry of a log is applied: the place for a simulation's delays. */
   readonly pause?: (point: "snapshot" | "apply") => Promise<void>;
-  /** What a change of leaders leaves of a log; without it everything was committed and acknowledged. */
+  /** Decides how much of a log survives a change of leader. Without it, everything does. */
   readonly random?: Random;
   /** Default: one that lives in memory. */
   readonly engine?: Engine;
-  /** Of one write: larger ones are refused, as an entry of a log is. Default: any. */
+  /** Larger writes are refused, like oversized log entries. Default: no limit. */
   readonly entryBytesMax?: number;
 }
 
@@ -52,7 +52,7 @@ export interface MemoryRegions {
   /** The region of a key in the engine's form. */
   regionOf(key: Uint8Array): RegionDescription;
   leaderOf(regionId: number): { readonly storeId: number; readonly peerId: number; readonly term: number };
-  /** What a client that knows everything would send. */
+  /** The context that an up-to-date client would send. */
   contextFor(key: Uint8Array): RegionContext;
   transferLeader(regionId: number, storeId: number): Promise<void>;
   /** The same store leads in a new term: as after an election that it won again. */
@@ -263,7 +263,7 @@ export function createMemoryRegions(options: MemoryRegionsOptions = {}): MemoryR
       if (options.pause !== undefined) await options.pause("snapshot");
       if (context.readTs !== undefined && leader !== storeId) {
         for (const listener of replicaReadListeners.get(leader) ?? []) await listener(describe(asked), context.readTs);
-        // Who leads now has not heard of it.
+        // The new leader never received it.
         if (asked.term !== term) throw refuse({ kind: "readIndexNotReady", regionId: asked.id, reason: "another one leads" });
       }
       const region = check(storeId, context);

@@ -34,7 +34,7 @@ export interface MemoryTikv extends Store, AsyncDisposable {
 
 /** A store without a port. */
 export interface LocalTikv extends Store, Disposable {
-  /** What the store answers to a member of BatchCommands; both went through their encoding. */
+  /** Runs one member of BatchCommands, passing request and response through their encoding. */
   command(request: Input<tikvpb.BatchRequest>): Promise<tikvpb.BatchResponse>;
 }
 

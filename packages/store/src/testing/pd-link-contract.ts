@@ -1,11 +1,11 @@
-/** What a store may expect of its link to the placement driver; run against the real link, and against the model of simulations. */
+/** The contract of a store's link to the placement driver; run against the real link and the simulated one. */
 import { expect, test } from "vitest";
 import type { Region } from "../raftstore/core/region.ts";
 import type { PdLink, RegionAction, RegionReport } from "../raftstore/pd-link.ts";
 
 export interface PdLinkBench extends AsyncDisposable {
   readonly link: PdLink;
-  /** Of another store. */
+  /** The link of another store. */
   readonly other: PdLink;
   /** Has the leader of the region move to a peer, as an operator would. */
   transferLeader(region: Region, peerId: number): void;

@@ -1,11 +1,11 @@
-/** What every `RegionKv` must do; run against the one over Raft, and against the one that stands in for it in tests. */
+/** The contract of `RegionKv`; run against the Raft implementation and the fake. */
 import { describe, expect, test } from "vitest";
 import { type RegionContext, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
 
 export interface RegionKvBench {
-  /** Of one cluster: each has a replica of every region. Two at least. */
+  /** At least two stores, each with a replica of every region. */
   readonly stores: readonly { readonly id: number; readonly kv: RegionKv }[];
-  /** What a client that knows everything would send to the leader of a key's region. */
+  /** The context that an up-to-date client would send to the leader of a key's region. */
   context(key: Uint8Array): RegionContext;
   /** Until the store leads the key's region, and serves it. */
   lead(key: Uint8Array, storeId: number): Promise<void>;

@@ -1,10 +1,10 @@
-/** What stores may expect of what carries their messages; run over TCP, and in simulations. */
+/** The contract of the transport between stores; run over TCP and in simulations. */
 import { expect, test } from "vitest";
 import type { Envelope } from "../raftstore/core/codec.ts";
 import type { StoreTransport, TransportHandlers } from "../raftstore/transport/transport.ts";
 
 export interface TransportBench extends AsyncDisposable {
-  /** Of a store that has the handlers; what is not given does nothing. */
+  /** Starts a store's transport. Omitted handlers do nothing. */
   start(storeId: number, handlers?: Partial<TransportHandlers>): Promise<StoreTransport>;
   /** Waits for the work; lets simulated time pass. */
   complete<T>(work: Promise<T>): Promise<T>;
@@ -69,7 +69,7 @@ export function transportContract(open: () => Promise<TransportBench>): void {
     expect(taken).toEqual(["head a b"]);
   });
 
-  test("a snapshot that is refused, that breaks off, or that nobody takes is reported to its sender", async () => {
+  test("a refused, interrupted or undeliverable snapshot is reported to its sender", async () => {
     await using bench = await open();
     const read = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _ of chunks);

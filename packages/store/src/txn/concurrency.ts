@@ -173,11 +173,11 @@ export class Leads {
     const lead = this.#leads.get(regionId);
     return lead !== undefined && lead.term === term ? lead : null;
   }
-  /** As it was when it was looked at last. */
+  /** The region as last seen. */
   region(regionId: number): RegionDescription | null {
     return this.#leads.get(regionId)?.region ?? null;
   }
-  /** The newest term in which this store began to lead a region. Null: none known, or it is over. */
+  /** The newest term in which this store led a region; null if it is unknown or has ended. */
   termOf(regionId: number): number | null {
     const lead = this.#leads.get(regionId);
     return lead === undefined || lead.isOver ? null : lead.term;
@@ -186,7 +186,7 @@ export class Leads {
     const lead = this.#leads.get(regionId);
     if (lead?.term === term) lead.isOver = true;
   }
-  /** Resolves when the sync that is under way ends. */
+  /** Resolves when the running sync ends. */
   async synced(regionId: number, term: number): Promise<void> {
     const lead = this.#leads.get(regionId);
     if (lead !== undefined && lead.term === term) await lead.synced;

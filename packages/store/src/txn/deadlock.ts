@@ -25,7 +25,7 @@ export interface LeaderDetectorOptions {
 
 /** After a failed try, and while the leader is not known. */
 const retryMs = 500;
-/** Then the leader is asked for again: it may have moved without the line's breaking. */
+/** After this the leader is looked up again, as it may have moved while the stream stayed open. */
 const lineLifeMs = 5_000;
 
 interface Waiting {

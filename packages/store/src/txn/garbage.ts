@@ -5,7 +5,7 @@ import type { Changes, KeyState, Version } from "./core/key-state.ts";
 import { behind, timestampOf, versionKey } from "./core/keys.ts";
 import { decodeWrite } from "./core/records.ts";
 
-/** Up to where a key was collected. What was decided by then stays right: nothing is committed below a safe point any more. */
+/** How far a key has been collected. Earlier decisions stay valid, as nothing commits below a safe point. */
 export interface GarbagePlace {
   readonly walk: GarbageWalk;
   /** The next version is older. */

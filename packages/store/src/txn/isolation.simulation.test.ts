@@ -38,7 +38,7 @@ const allKeys = [...accounts, ...pairs.flat()].sort();
 /** More than a scan looks at before it jumps over the rest of a key. */
 const oldVersionsMax = 300;
 
-/** Of transactions long ago, the last of which deleted the key. */
+/** Versions from old transactions, the last of which deleted the key. */
 function oldVersions(key: string, count: number): EngineWrite[] {
   const encoded = encodeKey(Buffer.from(key));
   return Array.from({ length: count }, (_, at): EngineWrite => {
@@ -191,7 +191,7 @@ async function run({
   await simulation.complete(
     Promise.all([worker(work, 12), worker(work, 12), worker(work, 12), worker(look, 12), worker(look, 12), trouble()]),
   );
-  // Who looks last sees all that was left behind settled.
+  // A final read resolves all leftover locks.
   await simulation.complete(look());
   ending.abort();
   const held = [...stores.values()].map((store) => store.concurrency.heldLocks + store.scheduler.running + store.waits.count);

@@ -72,7 +72,7 @@ describe("a pessimistic lock that meets another", () => {
     expect(order).toEqual(["5 0", "9 0"]);
   });
 
-  test("and is taken beside a newer version says so, also when it is asked for again", async () => {
+  test("reports a newer version when it is forced, also on a retry", async () => {
     const { simulation, lock, force, transactions, at } = start();
     await lock("k", 10n);
     const waiting = force("k", 20n, 500);
@@ -91,7 +91,7 @@ describe("a pessimistic lock that meets another", () => {
     expect((await lock("k", 20n, 0, 35n)).errors ?? []).toEqual([]);
   });
 
-  test("that nobody takes after all goes to the next a little later", async () => {
+  test("passes to the next waiter if the first does not take it", async () => {
     const { simulation, lock, unlock, transactions, at } = start();
     await lock("k", 1n);
     // The oldest is rolled back while it waits: it does not take the lock.

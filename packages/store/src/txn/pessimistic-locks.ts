@@ -56,7 +56,7 @@ export class PessimisticLocks {
       const error = abort(`for_update_ts ${forUpdateTs} is older than start_ts ${startTs}`);
       return Promise.resolve<Tried>({ answer: { errors: [error] }, waiting: null, edge: null });
     }
-    // The values are read at this timestamp: they must stay right should the lock be taken away before its transaction ends.
+    // Values read at this timestamp must stay valid even if the lock is removed before its transaction ends.
     if (this.#options.concurrency.isBeyond(forUpdateTs)) await this.#options.present.learn(forUpdateTs);
     if (!this.#options.concurrency.observe(forUpdateTs)) {
       return Promise.resolve<Tried>({ answer: { errors: [invalidTimestamp(forUpdateTs)] }, waiting: null, edge: null });

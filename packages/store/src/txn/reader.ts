@@ -15,7 +15,7 @@ export type KvPair = Input<kvrpcpb.KvPair>;
 
 /** How many versions of a key the first fetch reads. */
 const firstLook = 1;
-/** And into each of many. */
+/** The same per key, when many are loaded together. */
 const headVersions = 2;
 
 export function lockOf(reader: EngineReader, key: Uint8Array): Lock | null {

@@ -61,7 +61,7 @@ describe("versions that are known without the engine", () => {
     expect(recent.versionsOf("a", led, 201n, true)?.map(({ commitTs }) => commitTs)).toEqual([200n]);
   });
 
-  test("after a removal without regard to transactions nothing is known to be there", () => {
+  test("forgets all versions after a non-transactional deletion", () => {
     const recent = new RecentWrites();
     write(recent, noted("a", 200n));
     recent.forgetAll();

@@ -40,7 +40,7 @@ export class RecentWrites {
   #old = new Map<string, Recent>();
   #youngTs = 0n;
   #oldTs = 0n;
-  /** Of what was forgotten. */
+  /** The newest timestamp among evicted entries. */
   #floorTs = 0n;
   readonly #keysMax: number;
 
@@ -89,7 +89,7 @@ export class RecentWrites {
     }
   }
 
-  /** The writes are applied: what is read from now on has them. */
+  /** The writes are applied and visible to new reads. */
   done(noted: readonly NotedWrite[], led: LedTerm | null): void {
     if (led === null) return;
     for (const { state, commitTs, kind, record, isAgain } of noted) {
@@ -108,7 +108,7 @@ export class RecentWrites {
     return this.#young.get(name) ?? this.#old.get(name);
   }
 
-  /** Locks and versions were taken away without regard to transactions. */
+  /** Call after locks and versions were deleted outside of transactions. */
   forgetAll(): void {
     for (const generation of [this.#young, this.#old])
       for (const recent of generation.values()) {

@@ -1,4 +1,4 @@
-/** Transactions' reads at replicas that do not lead: what they saw is older than what is committed later, as at the leader. */
+/** Transactional reads on followers precede later commits, just as reads on the leader do. */
 import { assert } from "@skein/base";
 import { expect, test } from "vitest";
 import type { Region } from "../raftstore/core/region.ts";
@@ -89,7 +89,7 @@ test("a commit that chose its time and is not written yet is waited for", async 
     const reads = [read(second, present), read(second, 400n)];
     let isAnswered = false;
     void Promise.race(reads).then(() => (isAnswered = true));
-    // Who asks for an older time is not held up.
+    // A read at an older timestamp is not blocked.
     expect(await cluster.sim.complete(read(third, 25n))).toBe("old");
     expect(isAnswered).toBe(false);
     gate.resolve();

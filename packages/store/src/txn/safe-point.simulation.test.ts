@@ -1,4 +1,4 @@
-/** What one store collected must not be read past by another one that has not heard of the safe point. */
+/** A store must not serve reads below a safe point that only another store received. */
 import { assert } from "@skein/base";
 import { expect, test } from "vitest";
 import type { Region } from "../raftstore/core/region.ts";

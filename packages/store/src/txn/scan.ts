@@ -66,7 +66,7 @@ export async function scan(
   return pairs;
 }
 
-/** What a pair of no length takes while it waits to be sent. */
+/** The memory overhead of a pair waiting to be sent. */
 const pairBytes = 64;
 
 /** The approximate size of a lock in a response. */

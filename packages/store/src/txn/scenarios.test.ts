@@ -22,7 +22,7 @@ function tsText(ts: bigint): string {
   return logical === 0n ? String(ts >> 18n) : `${ts >> 18n}.${logical}`;
 }
 
-/** What is not a default, as `name=value`. Errors carry timestamps in their text. */
+/** Non-default fields as `name=value`. Errors carry timestamps in their text. */
 function show(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString();
   if (typeof value === "bigint") return tsText(value);

@@ -1,4 +1,4 @@
-/** What scenario files cannot say: several regions, ranges larger than a step, raw keys beside transactions, new leaders. */
+/** Cases beyond scenario files: several regions, ranges larger than a step, raw keys beside transactions, new leaders. */
 import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import type { RegionWrite } from "../region-kv.ts";
@@ -88,7 +88,7 @@ describe("long ranges", () => {
 
 describe("requests of many keys", () => {
   test("read the versions of all keys in one pass", async () => {
-    // Older transactions than the first timestamp of the term: what was written before is not known to the store.
+    // These transactions predate the term, so the store has no record of their recent writes.
     const { regions, first, prewrite, commit, at } = start({ timestamp: async () => 1000n });
     const keys = Array.from({ length: 500 }, (_, i) => `k${String((i * 7) % 500).padStart(4, "0")}`);
     let walks = 0;
@@ -372,7 +372,7 @@ describe("a timestamp beyond the time that is known", () => {
   const minuteLater = 60_000n << 18n;
   const read = (version: bigint) => kvrpcpb.GetRequest.complete({ key: bytes("a"), version });
 
-  test("is asked about: the placement driver may have been set forward", async () => {
+  test("is checked with the placement driver, whose clock may have been advanced", async () => {
     let present = 50n;
     let asked = 0;
     const { simulation, first, prewrite, at } = start({
@@ -449,7 +449,7 @@ test("a primary that is missing is waited for, however long, until a caller asks
     await simulation.pass(passedMs);
     expect((await ask()).error?.txn_not_found?.start_ts).toBe(10n);
   }
-  // One that comes late, but comes, is as good as any.
+  // A late response is still accepted.
   expect((await prewrite(["a"], 10n)).errors).toEqual([]);
   expect((await ask()).lock_ttl).toBe(3000);
   await prewrite(["d"], 30n, { primary_lock: bytes("c") });
@@ -462,7 +462,7 @@ test("a primary that is missing is waited for, however long, until a caller asks
 });
 
 describe("a reader and a commit that chooses its own timestamp", () => {
-  test("the reader meets the lock in memory while the write is on its way", async () => {
+  test("the reader meets the in-memory lock while the write is in flight", async () => {
     const simulation = new Simulation({ seed: 3 });
     const { clock } = simulation.world("pauses");
     let isSlow = false;

@@ -293,7 +293,7 @@ export class Transactions {
   }
 
   async checkTxnStatus(request: kvrpcpb.CheckTxnStatusRequest, context: RegionContext): Promise<Answer<kvrpcpb.CheckTxnStatusResponse>> {
-    // What is decided here must not be undone by a commit at one of these timestamps.
+    // A commit at one of these timestamps must not undo this decision.
     for (const ts of [request.lock_ts, request.caller_start_ts, request.current_ts]) {
       if (this.concurrency.isBeyond(ts)) await this.#present.learn(ts);
       if (!this.concurrency.observe(ts)) return { error: invalidTimestamp(ts) };

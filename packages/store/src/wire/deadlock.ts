@@ -1,4 +1,4 @@
-/** Who waits for whom: what stores report to the deadlock detector. */
+/** The waits that stores report to the deadlock detector. */
 import { big, bytes, duplex, embed, many, message, names, service, u64, unary } from "@skein/rpc";
 
 export type WaitForEntriesRequest = {};

@@ -20,7 +20,7 @@ export interface Baseline {
   readonly absent: readonly string[];
 }
 
-/** What `main.ts` is started with. */
+/** The arguments of `main.ts`. */
 export interface Round extends RunOptions {
   readonly tree: string;
   readonly name: string;

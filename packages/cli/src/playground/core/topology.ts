@@ -1,4 +1,4 @@
-/** What a playground consists of, from its flags: `--stores 4 --zones east:2,west:2 --labels store-1=host=h1`. */
+/** The processes of a playground, from its flags: `--stores 4 --zones east:2,west:2 --labels store-1=host=h1`. */
 
 export interface StorePlan {
   /** `store-1` */
@@ -25,7 +25,7 @@ export interface TopologyFlags {
 export const storesMax = 50;
 const storesByDefault = 3;
 
-/** What is wrong with the flags, in words for the user. */
+/** An invalid combination of flags, described for the user. */
 export class TopologyError extends Error {
   override readonly name = "TopologyError";
 }

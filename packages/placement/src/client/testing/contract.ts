@@ -1,4 +1,4 @@
-/** What every placement driver must answer to its client; run against the real one, and against the one in memory. */
+/** The contract between a placement driver and its client; run against the real and the in-memory one. */
 import type { Input } from "@skein/rpc";
 import { expect, test } from "vitest";
 import type { RegionMeta, StoreMeta } from "../../core/model.ts";

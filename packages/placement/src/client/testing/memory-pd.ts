@@ -11,7 +11,7 @@ export interface MemoryPdRegion {
 
 export interface MemoryPdOptions {
   readonly clusterId?: bigint;
-  /** Of the first member; default: a free one. */
+  /** The first member's port; by default a free one. */
   readonly port?: number;
   /** Default 1. The first one leads. */
   readonly members?: number;
@@ -69,7 +69,7 @@ export async function startMemoryPd(world: World, options: MemoryPdOptions = {})
     }));
 
   const serve = (member: number) => {
-    /** Of every call but GetMembers. */
+    /** Wraps every call except GetMembers. */
     const led = <Q extends { readonly header: pdpb.RequestHeader | null }, A>(run: (request: Q) => A) => {
       return (request: Q): A => {
         if (leader !== member) throw new RpcError("unavailable", "not leader");
@@ -78,7 +78,7 @@ export async function startMemoryPd(world: World, options: MemoryPdOptions = {})
         return run(request);
       };
     };
-    /** Of calls about what a cluster has: there is none before the first store. */
+    /** Wraps calls that need a bootstrapped cluster. */
     const inCluster = <Q extends { readonly header: pdpb.RequestHeader | null }, A>(run: (request: Q) => A) =>
       led((request: Q) =>
         stores.size === 0 && options.regions === undefined ? refused("NOT_BOOTSTRAPPED", "cluster is not bootstrapped") : run(request),

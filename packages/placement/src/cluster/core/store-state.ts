@@ -38,7 +38,7 @@ export function labelOf(store: StoreMeta, key: string): string {
   return store.labels.find((label) => sameText(label.key, key))?.value ?? "";
 }
 
-/** `added` win over labels with the same key; order: those that were there first. */
+/** `added` overrides labels with the same key. Existing labels come first. */
 export function mergeLabels(labels: readonly Label[], added: readonly Label[]): readonly Label[] {
   const merged = [...labels];
   for (const label of added) {
@@ -146,14 +146,14 @@ export function buryStore(stores: readonly StoreView[], id: number, isForced: bo
   return { ...meta, state: "tombstone", nodeState: "removed" };
 }
 
-/** What the look every 10 s changes by itself; null when nothing. */
+/** The state change that the periodic check (every 10 s) should make, if any. */
 export function dueChange(
   store: StoreView,
   facts: {
     readonly nowMs: number;
     readonly regionCount: number;
     readonly preparingMaxMs: number;
-    /** Of the stores that are up. */
+    /** The number of stores that are up. */
     readonly storeCount: number;
     readonly wholeSizeMib: number;
   },

@@ -1,4 +1,4 @@
-/** What commands share: numbers, keys in their three forms, answers that are filtered. */
+/** Helpers for commands: numbers, keys in their three formats, and filtered responses. */
 import { goJson, parseGoJson } from "../../server/json.ts";
 import { type CommandContext, failureText, type PdAnswer } from "../command.ts";
 import { JqError, runJq } from "../jq.ts";

@@ -33,7 +33,7 @@ function isId(context: CommandContext, text: string | undefined): text is string
   return false;
 }
 
-/** The id of the store at an address; says so when there is none. */
+/** The id of the store at an address; reports an error if there is none. */
 async function idOfAddress(context: CommandContext, address: string): Promise<string | null> {
   const answer = await context.request("GET", "stores?state=0&state=1&state=2");
   if (answer.status !== 200) {
@@ -247,7 +247,7 @@ export const storeCommand: Command = {
   ],
 };
 
-/** What older runbooks type. */
+/** The spelling used by older runbooks. */
 export const storesCommand: Command = {
   usage: "stores [command] [flags]",
   about: "older names of store commands",

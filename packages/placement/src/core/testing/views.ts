@@ -61,7 +61,7 @@ export function storeView(meta: StoreMeta, change: Partial<StoreView> = {}): Sto
   };
 }
 
-/** Of all keys unless said; without a leader. */
+/** By default it covers all keys and has no leader. */
 export function regionView(meta: Pick<RegionMeta, "id" | "peers"> & Partial<RegionMeta>, change: Partial<RegionView> = {}): RegionView {
   return {
     meta: { startKey: new Uint8Array(), endKey: new Uint8Array(), epoch: { confVer: 5, version: 2 }, ...meta },

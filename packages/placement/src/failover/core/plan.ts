@@ -1,4 +1,4 @@
-/** What an operator reads before confirming, and while the plan runs. */
+/** The texts shown before confirmation and while the plan runs. */
 
 import type { StoreId } from "../../core/model.ts";
 import { recoveryPointText } from "../../replication/core/measurement.ts";

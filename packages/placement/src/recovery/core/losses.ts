@@ -1,4 +1,4 @@
-/** What a recovery costs: the entries of a dry run and of a manifest, in the form in which they are stored and printed. */
+/** The losses of a recovery, as stored and printed in a dry run and a manifest. */
 
 import type { RegionId, RegionView, StoreId } from "../../core/model.ts";
 import type { Measurement } from "../../replication/core/measurement.ts";
@@ -31,7 +31,7 @@ export interface RewoundRange extends AffectedRange {
 /** No replica is left; an empty region takes its place. */
 export interface LostRange extends AffectedRange {
   readonly outcome: "lost";
-  /** Of the empty region; null in a dry run. */
+  /** The id of the empty region; null in a dry run. */
   readonly region_id: RegionId | null;
   readonly former_region_ids: readonly RegionId[];
   /** From the last heartbeats; null when a former region's size is unknown. */
@@ -44,7 +44,7 @@ export type Loss = RewoundRange | LostRange;
 /** The regions in a range, as their leaders last reported them. */
 export type LastKnown = (range: KeyRange) => readonly RegionView[];
 
-/** What a store lacked of these regions; null when nothing is known. */
+/** How far a store lagged in these regions; null if unknown. */
 export type DrLag = (storeId: StoreId, regionIds: readonly RegionId[]) => NonNullable<RewoundRange["dr_lag"]> | null;
 
 export function drLagIn(measurement: Measurement | null): DrLag {
@@ -108,7 +108,7 @@ export function lostRange(gap: KeyRange, storeId: StoreId, lastKnown: LastKnown)
   };
 }
 
-/** What a plan's hash covers. The store of an empty region is left out: it follows a healthy neighbour, which may move. */
+/** The input of a plan's hash. It omits the store of an empty region, which follows a healthy neighbour and may change. */
 export function decisionOf(loss: Loss): string {
   return `${loss.start_key}-${loss.end_key} ${loss.outcome === "lost" ? "lost" : `${loss.region_id}@${loss.store_id}`}`;
 }

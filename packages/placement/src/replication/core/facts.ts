@@ -1,4 +1,4 @@
-/** What the state of DR Auto-Sync is decided on, and the quorum arithmetic over it. */
+/** The facts that determine the state of DR Auto-Sync, and the quorum arithmetic over them. */
 import type { RegionId, StoreId, StoreView } from "../../core/model.ts";
 import type { RuleSet } from "../../rules/core/rule-set.ts";
 import { labelValue, matches } from "../../rules/core/store-labels.ts";
@@ -24,7 +24,7 @@ export interface StoreFacts {
   readonly isStalled: boolean;
 }
 
-/** So many voters of every region are on these stores. */
+/** A number of voters of every region, and the stores that may hold them. */
 export interface VoterRule {
   readonly count: number;
   readonly stores: readonly StoreId[];

@@ -1,4 +1,4 @@
-/** What a change makes of a region, when all goes well. */
+/** The region that results from a successful change. */
 import type { Peer, PeerId, RegionView, StoreId } from "../../core/model.ts";
 
 /** The region after a change that went well. */

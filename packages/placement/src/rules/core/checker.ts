@@ -15,7 +15,7 @@ import { bordersIn, type RuleSet, rulesFor } from "./rule-set.ts";
 import { labelValue, matches, scoreAmong } from "./store-labels.ts";
 import type { RuleBlock, RuleSuggestion, RuleVerdict, SuggestionKind } from "./suggestion.ts";
 
-/** Why a store may not be chosen. What is temporary goes away by itself. */
+/** Why a store may not be chosen. Temporary reasons clear up without intervention. */
 export interface Hindrance {
   readonly reason: string;
   readonly isTemporary: boolean;

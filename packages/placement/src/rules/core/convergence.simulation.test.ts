@@ -112,7 +112,7 @@ describe("suggestions of the rule checker", () => {
           const effective = rulesFor(rules, region.meta.startKey, region.meta.endKey);
           const fit = fitRegion(region, effective, (id) => context.view.store(id));
           const isPossible = lint.length === 0 && stores.every((store) => store.meta.state === "up" && !context.isDown(store));
-          // What is blocked for good is reported; what is possible for each rule alone may still be taken by an earlier rule.
+          // Permanent blocks are reported. A rule that is satisfiable alone may still lose its stores to an earlier rule.
           if (verdict.kind === "settled") expect(isSatisfied(fit), `settled without a fit:\n${told()}`).toBe(true);
           else if (isPossible && effective.length === 1) expect(verdict.kind, told()).toBe("settled");
           break;

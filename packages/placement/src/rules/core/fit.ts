@@ -11,7 +11,7 @@ import { matches, pairScore } from "./store-labels.ts";
 export interface RuleFit {
   readonly rule: Rule;
   readonly peers: readonly Peer[];
-  /** Of these peers: those whose role is not what the rule asks for. */
+  /** The subset of these peers whose role differs from the rule's. */
   readonly differentRole: readonly Peer[];
   readonly isolationScore: number;
 }
@@ -103,7 +103,7 @@ class Fitting {
   /** By rule: the peers whose store the rule means. */
   readonly #matching: readonly number[];
   readonly #best: (Choice | null)[];
-  /** By rule and by pair of peers, filled when asked for. */
+  /** Keyed by rule and pair of peers; filled on demand. */
   readonly #pairs = new Map<number, number>();
   readonly #isIsolationWanted: boolean;
   #selected = 0;

@@ -17,7 +17,7 @@ export class LayoutCache {
   #context: CheckerContext | null = null;
   #stores = "";
 
-  /** Null for regions that must be looked at one by one: peers that are down or behind, no rules. */
+  /** Null for regions that must be checked individually: those with down or lagging peers, or without rules. */
   signature(context: CheckerContext, region: RegionView): string | null {
     if (region.downPeers.length > 0 || region.pendingPeers.length > 0) return null;
     const rules = rulesFor(context.rules, region.meta.startKey, region.meta.endKey);
@@ -47,7 +47,7 @@ export class LayoutCache {
     this.#settled.clear();
   }
 
-  /** Forgets all when a store's labels or state are others. What is temporary makes a layout wait, never settle: it need not be followed. */
+  /** Clears the cache when a store's labels or state change. Temporary conditions never settle a layout, so they are not tracked. */
   #follow(context: CheckerContext): void {
     if (this.#context === context) return;
     this.#context = context;

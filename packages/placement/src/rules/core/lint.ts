@@ -16,7 +16,7 @@ export function findingText({ rule, problem, next }: LintFinding): string {
   return `rule ${rule}: ${problem}. ${next}`;
 }
 
-/** Subsets of more rules than this over one range are not looked at. */
+/** Subsets are not checked for a range with more rules than this. */
 const rulesMax = 12;
 
 export function lintRules(set: RuleSet, stores: readonly StoreView[]): readonly LintFinding[] {

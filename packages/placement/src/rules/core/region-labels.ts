@@ -9,7 +9,7 @@ import { compareText, endsNoLater } from "./rule.ts";
 export interface RegionLabel {
   readonly key: string;
   readonly value: string;
-  /** Go's duration, "" for ever. */
+  /** A Go duration; "" means no expiry. */
   readonly ttl: string;
   /** RFC 3339; "" when there is no ttl. */
   readonly startAt: string;

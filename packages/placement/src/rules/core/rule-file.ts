@@ -27,7 +27,7 @@ const shapes: Readonly<Record<string, Shape>> = {
   },
   bundle: { group_id: null, group_index: null, group_override: null, rules: "rule" },
 };
-/** What people call them, and the editor's distance does not find. */
+/** Common synonyms that edit distance would not find. */
 const otherWords: Readonly<Record<string, string>> = {
   constraints: "label_constraints",
   labels: "label_constraints",

@@ -13,7 +13,7 @@ export interface RuleRange {
   readonly endKey: Uint8Array;
   /** All that cover it, in order. */
   readonly rules: readonly Rule[];
-  /** Those that count. */
+  /** The rules that are not overridden. */
   readonly effective: readonly Rule[];
 }
 
@@ -31,7 +31,7 @@ export interface RuleChanges {
 }
 
 const everything = new Uint8Array(0);
-/** Of all ranges together: rules that all overlap would fill the memory with the square of their number. */
+/** The total over all ranges. Overlapping rules would otherwise take quadratic memory. */
 const coveringMax = 1_000_000;
 
 /** Throws `RuleRefusal` when a range is left without rules, or without a voter or leader, or with two leaders. */
@@ -147,7 +147,7 @@ export function rulesOfGroup(set: RuleSet, groupId: string): readonly Rule[] {
   return sortedRules(set).filter((rule) => rule.groupId === groupId);
 }
 
-/** Those that were set, and those that have rules, in order. */
+/** All groups that were configured or have rules, in order. */
 export function sortedGroups(set: RuleSet): readonly RuleGroup[] {
   const ids = new Set(set.groups.keys());
   for (const rule of set.rules.values()) ids.add(rule.groupId);

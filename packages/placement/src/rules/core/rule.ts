@@ -36,7 +36,7 @@ export interface RuleInput {
   readonly locationLabels: readonly string[];
   /** "" is none. */
   readonly isolationLevel: string;
-  /** Grows by one with each update of the same key; 0 of a new one. What is sent is ignored. */
+  /** Starts at 0 and grows with each update of the same key. A value sent by the client is ignored. */
   readonly version: number;
   /** Seconds since 1970; 0 of a rule that was made before there were such. */
   readonly createTimestamp: number;
@@ -124,7 +124,7 @@ export function endsNoLater(a: Uint8Array, b: Uint8Array): boolean {
 
 const noGroup = { index: 0, isOverride: false };
 
-/** A group that nobody set stands at 0 and drops nothing. */
+/** An unconfigured group has index 0 and overrides nothing. */
 export function groupOf(groups: ReadonlyMap<string, RuleGroup>, id: string): RuleGroup {
   return groups.get(id) ?? { id, ...noGroup };
 }
@@ -142,7 +142,7 @@ export function compareGroups(a: RuleGroup, b: RuleGroup): number {
   return a.index - b.index || compareText(a.id, b.id);
 }
 
-/** Of rules in order: those that count. An override on the very first one drops nothing. */
+/** Drops the overridden rules from a sorted list. An override on the first rule has no effect. */
 export function applyOverrides(rules: readonly Rule[], groups: ReadonlyMap<string, RuleGroup>): readonly Rule[] {
   let kept: Rule[] = [];
   let from = 0;

@@ -57,7 +57,7 @@ export interface DryRun {
   readonly findings: readonly LintFinding[];
 }
 
-/** Of one region. A region that has not settled by then never will: two rules pull at one peer. */
+/** Per region. One that has not settled by then never will, because two rules compete for a peer. */
 const stepsMax = 60;
 
 /** Yields after each region, so that a caller may do other things between two. */

@@ -2,7 +2,7 @@
 import type { Label, StoreView } from "../../core/model.ts";
 import type { ConstraintInput } from "./rule.ts";
 
-/** Of labels as they came with the store: the same list is asked again and again for every region. */
+/** Cached per label list, which is looked up for every region. */
 const lowered = new WeakMap<readonly Label[], ReadonlyMap<string, string>>();
 
 function labelsOf(store: StoreView): ReadonlyMap<string, string> {
@@ -43,7 +43,7 @@ function meets(store: StoreView, constraint: ConstraintInput): boolean {
   }
 }
 
-/** By a rule's constraints and a store's labels: both lists are kept as long as neither changes, and asked for with every region. */
+/** Cached per constraint list and label list. Both keep their identity until they change. */
 const matched = new WeakMap<readonly ConstraintInput[], WeakMap<readonly Label[], boolean>>();
 
 export function matches(store: StoreView, constraints: readonly ConstraintInput[]): boolean {
@@ -101,7 +101,7 @@ function comparePlaces(left: readonly string[], right: readonly string[]): numbe
   return -1;
 }
 
-/** What one pair of stores adds to an isolation score: a level that differs counts a hundred times the next finer one. */
+/** The isolation score of two stores: a level that differs counts a hundred times as much as the next finer one. */
 export function pairScore(a: StoreView, b: StoreView, labels: readonly string[]): number {
   const index = compareLocation(a, b, labels);
   return index === -1 ? 0 : 100 ** (labels.length - index - 1);

@@ -11,7 +11,7 @@ export interface ValidationFacts {
   /** `table`, `txn` or `raw`: keys of the first two are in the form that keeps their order. */
   readonly keyType: string;
   readonly maxReplicas: number;
-  /** A rule must match one of them; with none known, nothing is asked. */
+  /** A rule must match one of them; the check is skipped if the list is empty. */
   readonly stores: readonly StoreView[];
 }
 

@@ -9,7 +9,7 @@ import { rangeAt, rulesFor } from "./rule-set.ts";
 import { constraintText } from "./store-labels.ts";
 
 export interface WhyFacts {
-  /** The text of an operator that is under way; null when there is none. */
+  /** The description of the running operator, if any. */
   readonly operator: string | null;
   readonly isSchedulingHalted: boolean;
   /** A label of the region's range forbids to schedule it. */

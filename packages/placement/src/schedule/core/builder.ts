@@ -108,7 +108,7 @@ export function buildPlan(options: PlanOptions): Plan {
   return { operator: operatorOf(options, steps, brief(toAdd, toRemove, toPromote, toDemote, origin, leader)) };
 }
 
-/** Null when nobody may lead. The one that leads stays when it may. */
+/** Null if no peer may lead. The current leader stays if it may. */
 function finalLeader(options: PlanOptions, origin: StoreId, now: ReadonlyMap<StoreId, TargetRole>): StoreId | null {
   const { region, target } = options;
   if (options.leader !== undefined && options.leader !== null) return target.get(options.leader) === "voter" ? options.leader : null;

@@ -18,11 +18,11 @@ export interface PlacementChange {
   readonly leader: StoreId | null;
 }
 
-/** What decides where peers belong: placement rules, or replica count and location labels when rules are off. */
+/** Decides where peers belong: by placement rules or, when they are off, by replica count and location labels. */
 export interface PlacementPolicy {
-  /** One change that brings the region nearer to what is wanted; null when nothing is to be done, or can be. */
+  /** The next step towards the desired placement; null if none is needed or possible. */
   suggest(region: RegionView): PlacementChange | null;
-  /** All peers that are wanted are there, where they should be, and none beyond. */
+  /** The region has exactly the desired peers, on the right stores. */
   isSatisfied(region: RegionView): boolean;
   /** How many peers the region should have, learners too. */
   wantedPeers(region: RegionView): number;

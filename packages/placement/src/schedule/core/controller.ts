@@ -52,9 +52,9 @@ export type AddResult = { readonly isAdded: true } | { readonly isAdded: false; 
 export interface OperatorController {
   /** All of them or none; several only as a pair of a merge. Admin operators need no store limits and no schedule limits. */
   add(operators: readonly Operator[], nowMs: number): AddResult;
-  /** What the region's leader is asked for; null: nothing now. */
+  /** The next action for the region's leader, if any. */
   onHeartbeat(region: RegionView, nowMs: number): RegionAction | null;
-  /** Pushes what is due, ends what is over. */
+  /** Dispatches due steps and retires finished operators. */
   tick(nowMs: number): readonly { readonly region: RegionView; readonly action: RegionAction }[];
   /** Ends the region's operator, and its pair's. False when there is none. */
   cancel(regionId: RegionId, reason: CancelReason, nowMs: number): boolean;
@@ -115,7 +115,7 @@ export function createOperatorController(options: ControllerOptions): OperatorCo
     }
   }
 
-  /** Ends what is over, moves on over steps that are done; null when it ended. */
+  /** Advances past completed steps; null if the operator has ended. */
   function look(entry: Running, region: RegionView | null, nowMs: number): Running | null {
     const { operator } = entry;
     if (region === null) {

@@ -182,7 +182,7 @@ function isAbove(load: Load, least: Load): boolean {
 function mix(before: Load, now: Load): Load {
   const at = (index: 0 | 1 | 2) => {
     const rate = before[index] * (1 - smoothing) + now[index] * smoothing;
-    // What fades away ends at nothing.
+    // A decaying rate eventually reaches zero.
     return rate < leastRate ? 0 : rate;
   };
   return [at(0), at(1), at(2)];

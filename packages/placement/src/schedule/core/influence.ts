@@ -1,4 +1,4 @@
-/** What running operators will have done to stores when they end: schedulers count it in, so that they do not overshoot. */
+/** The effect that running operators will have on stores. Schedulers include it so that they do not overshoot. */
 import type { RegionView, StoreId } from "../../core/model.ts";
 import type { Operator, Step } from "./operator.ts";
 import { peerOn } from "./regions.ts";
@@ -50,7 +50,7 @@ function addStep(into: Map<StoreId, StoreInfluence>, step: Step, region: RegionV
     }
     case "addLearner":
     case "addPeer": {
-      // A peer that is there and lags is in the store's own figures.
+      // An existing but lagging peer is already in the store's figures.
       if (peerOn(region.meta, step.storeId) !== null) return;
       const store = at(step.storeId);
       store.regionSize += size;

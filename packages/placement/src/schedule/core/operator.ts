@@ -79,7 +79,7 @@ export type Step =
       readonly kind: "splitRegion";
       readonly policy: SplitPolicy;
       readonly keys: readonly Uint8Array[];
-      /** Of the region when the plan was made: the split happened when one of them is another. */
+      /** The region's bounds at planning time. The split is done when either has changed. */
       readonly startKey: Uint8Array;
       readonly endKey: Uint8Array;
     }

@@ -129,7 +129,7 @@ export function stepObstacle(step: Step, region: RegionView, view: ClusterView):
   }
 }
 
-/** No snapshot arrives there: better to look for another store than to wait until the operator's time is over. */
+/** A silent store receives no snapshot. Choosing another beats waiting for the operator to time out. */
 const silentMaxMs = 120_000;
 
 function isSilent(view: ClusterView, storeId: StoreId): boolean {
@@ -141,7 +141,7 @@ function isUp(view: ClusterView, storeId: StoreId): boolean {
   return view.store(storeId)?.meta.state === "up";
 }
 
-/** What the leader is asked for; null when there is nothing to ask (the passive half of a merge). */
+/** The action for the leader; null for the passive half of a merge. */
 export function stepAction(step: Step, region: RegionView, useJoint: boolean): RegionAction | null {
   const one = (change: PeerChange): RegionAction =>
     useJoint ? { kind: "changePeerV2", changes: [change] } : { kind: "changePeer", change };
@@ -153,7 +153,7 @@ export function stepAction(step: Step, region: RegionView, useJoint: boolean): R
       return first === undefined ? null : { kind: "transferLeader", peer: first, peers };
     }
     case "addLearner":
-      // A learner that is there but lags gets its snapshot without being asked for again.
+      // An existing but lagging learner gets its snapshot without another request.
       if (peerOn(region.meta, step.storeId) !== null) return null;
       return one({ type: "addLearnerNode", peer: peer(step, "learner") });
     case "addPeer":

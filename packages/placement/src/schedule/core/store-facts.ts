@@ -1,10 +1,10 @@
-/** What follows from a store's state and the time of its last heartbeat, and its scores. */
+/** Facts derived from a store's state and last heartbeat, and its scores. */
 
 import { disconnectedAfterMs } from "../../cluster/core/store-state.ts";
 import type { StoreView } from "../../core/model.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";
 
-/** A store that has been silent for longer is not asked for anything that matters. */
+/** A store that has been silent for longer is given no important work. */
 export const unhealthyAfterMs = 600_000;
 
 /** How long a store has been silent; a store that never spoke has been so since 1970. */

@@ -18,7 +18,7 @@ export interface StoreRates {
   readonly removePeer: number;
 }
 
-/** Peers a minute: what was set for the store, or what its engine has by default. */
+/** Peers per minute: the store's setting, or the default for its engine. */
 export function ratesOf(set: Readonly<Record<string, StoreRates>>, store: StoreView): StoreRates {
   const fallback = isTiFlash(store) ? 30 : 15;
   return set[String(store.meta.id)] ?? { addPeer: fallback, removePeer: fallback };
@@ -80,7 +80,7 @@ export function createStoreLimits(rateOf: (storeId: StoreId, type: LimitType) =>
   };
 }
 
-/** What an operator's steps cost the stores. */
+/** The store limits that an operator's steps consume. */
 export function limitCosts(
   steps: readonly Step[],
   sizeMib: number,

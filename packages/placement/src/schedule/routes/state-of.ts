@@ -1,7 +1,7 @@
 import { refusal } from "../../server/http-routes.ts";
 import type { SchedulingState } from "../state.ts";
 
-/** The part runs only on the leader: a route asked for in the instant when the lead is lost says so. */
+/** Scheduling runs only on the leader. A request that arrives just as leadership is lost gets an error. */
 export type StateOf = () => SchedulingState;
 
 export function stateSource(get: () => SchedulingState | null): StateOf {

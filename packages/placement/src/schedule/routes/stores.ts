@@ -293,7 +293,7 @@ async function setLimits(pd: PdServices, stores: readonly StoreView[], rate: num
   await pd.config.set({ schedule: { storeLimit: next } });
 }
 
-/** What is left to move, and what there was in all, of stores that empty or fill; from where this member saw it begin. MiB. */
+/** Remaining and total MiB of stores that are draining or filling, since this member first noticed. */
 function progress(state: ReturnType<StateOf>, pd: PdServices, query: URLSearchParams): unknown {
   const [asked, id] = [query.get("action"), query.get("id")];
   if (asked === null && id === null) throw refusal(400, "need query parameters");

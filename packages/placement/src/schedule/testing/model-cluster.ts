@@ -24,7 +24,7 @@ interface ModelStore {
   readonly labels: readonly Label[];
   readonly capacityGib: number;
   isAlive: boolean;
-  /** What it says of itself besides what follows from its regions. */
+  /** Reported statistics besides those derived from its regions. */
   says: Partial<StoreStats>;
 }
 
@@ -54,7 +54,7 @@ export interface ModelCluster {
   readonly scheduling: Scheduling;
   readonly services: PdServices;
   readonly regions: ReadonlyMap<RegionId, ModelRegion>;
-  /** Actions that stores were asked for and did. */
+  /** Counts of the actions that stores have executed. */
   readonly done: { moves: number; transfers: number; splits: number; merges: number };
   addStore(id: StoreId, labels?: readonly Label[], capacityGib?: number): void;
   addRegion(startKey: string, endKey: string, stores: readonly StoreId[], size: number, leader?: StoreId): RegionId;
@@ -320,7 +320,7 @@ class Model implements ModelCluster {
     }
   }
 
-  /** The leader was asked; what it does takes a moment. Asked again meanwhile, it does nothing more. */
+  /** An action takes a moment, during which repeated requests are ignored. */
   #ask(region: ModelRegion, action: RegionAction): void {
     const leader = region.meta.peers.find((peer) => peer.id === region.leaderPeerId);
     if (region.isBusy || leader === undefined || !this.#isAlive(leader.storeId)) return;

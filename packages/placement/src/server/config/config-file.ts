@@ -77,7 +77,7 @@ const opposites: Readonly<Record<string, string>> = Object.fromEntries(
   ]),
 );
 const givenUp: ReadonlySet<string> = new Set([...Object.values(oldNames), ...Object.values(opposites)]);
-/** What stands for keys that are gone without a successor in the file. */
+/** Advice for removed keys that have no replacement in the file. */
 const instead: Readonly<Record<string, string>> = {
   "schedule.store-balance-rate": "has no effect; set it with `pd-ctl store limit all <rate>`",
 };
@@ -105,7 +105,7 @@ const zeroIsDefault: ReadonlySet<string> = new Set([
 
 export class PdFile {
   readonly #document: ConfigDocument;
-  /** What the file has and this program does not know. */
+  /** Unknown keys in the file. */
   readonly undefinedItems: readonly string[];
   /** Sentences that help with them: where they are, and what was most likely meant. */
   readonly hints: readonly string[];
@@ -120,7 +120,7 @@ export class PdFile {
     });
   }
 
-  /** Of a key, or of the first of them that the file has: `pd.toml:3`. */
+  /** The location of the first of these keys in the file: `pd.toml:3`. */
   placeOf(...keys: readonly string[]): string {
     const line = keys.map((key) => lineOfPath(this.#document, key)).find((each) => each !== undefined);
     return line === undefined ? this.#document.file : `${this.#document.file}:${line}`;
@@ -130,7 +130,7 @@ export class PdFile {
     throw pdErrors.invalidConfig([`${this.placeOf(key)}: ${key}: ${why}`]);
   }
 
-  /** Undefined for what is not there, or empty. */
+  /** Undefined if the key is missing or empty. */
   text(key: string): string | undefined {
     return this.#take(key, takeText)?.trim() || undefined;
   }
@@ -287,7 +287,7 @@ export function openPdFile(path: string, readFile: (path: string) => string): Pd
   return new PdFile(openToml(text, path));
 }
 
-/** What does not hold between items, with the place of the one that it begins with. */
+/** Adds the location of the first item named in a conflict between items. */
 export function withPlace(refusal: ConfigRefusal, file: PdFile, source: string): ConfigRefusal {
   const [name = ""] = refusal.message.split(" ");
   return source === ""

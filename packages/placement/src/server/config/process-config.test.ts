@@ -22,7 +22,7 @@ test("defaults", () => {
   });
 });
 
-test("the file of two data centres: nested labels, the mode, an item that nobody knows", () => {
+test("a file for two data centres: nested labels, the mode, and an unknown item", () => {
   const config = run(
     [],
     `[replication]

@@ -61,13 +61,13 @@ export interface PdConfig {
   readonly maxRequestBytes: number;
   readonly tickIntervalMs: number;
   readonly electionIntervalMs: number;
-  /** Of this member's host, for later use by placement. */
+  /** The labels of this member's host. */
   readonly labels: Readonly<Record<string, string>>;
   readonly metricsAddr: string;
   readonly log: { readonly level: LogLevel; readonly file: string; readonly format: "text" | "json" };
   readonly tls: TlsPaths | null;
   readonly dynamic: DynamicConfig;
-  /** What the file has and this program does not know. */
+  /** Unknown keys in the file. */
   readonly undefinedItems: readonly string[];
   /** Lines for the person who reads of them. */
   readonly hints: readonly string[];

@@ -1,4 +1,4 @@
-/** What a request to bootstrap must be: the first store, and a first region that is its alone and holds all keys. */
+/** Validates a bootstrap request: one store, and one region on it that covers all keys. */
 import type { Region, Store } from "../../wire/metapb.ts";
 
 /** Null when it may be; else what is wrong, in upstream PD's wording. */

@@ -1,4 +1,4 @@
-/** What every call to the placement driver goes through: forwarding to the leader, the cluster check, and errors as headers. */
+/** Common handling of all calls: forwarding to the leader, the cluster check, and errors as headers. */
 import type { World } from "@skein/base";
 import { isCodedError, type TlsFiles } from "@skein/base";
 import {
@@ -62,7 +62,7 @@ export function createCalls(options: CallsOptions) {
     if (got !== pd.clusterId) throw new RpcError("failed_precondition", pdErrors.mismatchedCluster.message(pd.clusterId, got));
   };
 
-  /** What a handler throws goes into the answer's header. `isEarly`: served before the cluster is bootstrapped. */
+  /** Errors go into the response header. `isEarly`: served before the cluster is bootstrapped. */
   const unary =
     <Q extends Asked, A extends Answered>(
       method: UnaryMethod<Q, A>,

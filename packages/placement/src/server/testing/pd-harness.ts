@@ -1,4 +1,4 @@
-/** A placement driver in this process, on a free port and a folder of its own; and what tests say to it. */
+/** An in-process placement driver on a free port and a temporary folder, with helpers for tests. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

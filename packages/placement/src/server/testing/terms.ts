@@ -13,7 +13,7 @@ import type { RegionStorage } from "../region-storage.ts";
 
 export interface TermOptions {
   readonly seed: number;
-  /** What is taken out, to see that the checks notice. */
+  /** A safeguard to disable, to show that the checks notice. */
   readonly mutation?: "lease" | "window" | "guard" | "silence";
 }
 
@@ -52,7 +52,7 @@ class Member {
   isFrozen = false;
   /** Raised by each crash. */
   life = 0;
-  /** What fired while it was frozen. */
+  /** Callbacks that fired while it was frozen. */
   held: (() => void)[] = [];
   constructor(name: string) {
     this.name = name;

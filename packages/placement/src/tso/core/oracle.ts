@@ -50,7 +50,7 @@ export class Oracle {
     return this.#logical;
   }
 
-  /** What a new leader does first; `persistedMs` is the one before's `savedUntil`, 0 when there was none. */
+  /** Starts a term. `persistedMs` is the previous leader's `savedUntil`, or 0. */
   begin(persistedMs: number, nowMs: number): OraclePlan {
     const nextMs = nowMs - persistedMs < guardMs ? persistedMs + guardMs : nowMs;
     return { nextMs, saveUntilMs: nextMs + this.#windowMs };
@@ -86,7 +86,7 @@ export class Oracle {
     return { physical: this.#physical, logical: this.#logical };
   }
 
-  /** What setting the oracle forward by hand needs, or why it cannot be. */
+  /** Plans a manual advance of the oracle, or explains why it is refused. */
   reset(to: OracleTime, nowMs: number, options: { readonly gapMaxMs: number; readonly isLargerForced: boolean }): OraclePlan | string {
     const present = this.#physical;
     if (to.physical < present || (to.physical === present && to.logical <= this.#logical)) return "the specified ts is smaller than now";

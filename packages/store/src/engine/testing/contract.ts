@@ -1,4 +1,4 @@
-/** What every engine must do; run against each implementation. */
+/** The contract of an engine; run against each implementation. */
 import { expect, test } from "vitest";
 import type { Engine, EngineReader, Family, KeyRange, ScanOptions } from "../engine.ts";
 

@@ -44,7 +44,7 @@ const stateKinds: readonly RegionStateKind[] = ["normal", "applying", "merging",
 export interface MergeState {
   /** Everyone has the source's log up to here. */
   readonly minIndex: number;
-  /** Of the PrepareMerge entry. */
+  /** The index of the PrepareMerge entry. */
   readonly commit: number;
   readonly target: Region;
 }
@@ -322,7 +322,7 @@ export interface Envelope {
   readonly regionId: number;
   readonly from: PeerAddress;
   readonly to: PeerAddress;
-  /** Of the sender's region. */
+  /** The epoch of the sender's region. */
   readonly epoch: Epoch;
   readonly content: EnvelopeBody;
 }
@@ -487,7 +487,7 @@ export const folderAgeKey = new Uint8Array([1, 7]);
 export const safePointKey = new Uint8Array([1, 5]);
 export const removedStoresKey = new Uint8Array([1, 16]);
 
-/** What belongs to a region or a store, by its id. */
+/** The key of a record that belongs to a region or a store. */
 function idKey(space: number, id: number, suffix: number): Uint8Array {
   const key = new Uint8Array(11);
   key[0] = 1;

@@ -41,7 +41,7 @@ export function phaseAtStart({ kind, merge }: RegionState): Phase {
   return kind === "merging" && merge !== null ? { kind, merge, ticks: 0 } : { kind: "normal" };
 }
 
-/** What a phase is called in records and reports. */
+/** The names of the phases in records and reports. */
 export const stateKindOf: Readonly<Record<Phase["kind"], RegionState["kind"]>> = {
   empty: "normal",
   installing: "applying",

@@ -1,4 +1,4 @@
-/** What a region is, and how its description changes: epochs, splits, membership. */
+/** Regions and changes to their description: epochs, splits and membership. */
 import { compareBytes } from "@skein/base";
 import type { Membership } from "@skein/raft";
 import type { RegionDescription } from "../../region-kv.ts";

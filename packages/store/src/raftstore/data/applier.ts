@@ -66,7 +66,7 @@ export class Applier {
     this.#due.add(peer);
   }
 
-  /** What held up a replica's entries may be over. */
+  /** Call when a replica's entries may no longer be blocked. */
   retry(peer: Peer | undefined): void {
     if (peer !== undefined && peer.applyQueue.length > 0) this.#due.add(peer);
   }

@@ -21,7 +21,7 @@ export type RegionChange =
   | { readonly kind: "merged"; readonly region: Region; readonly source: Region }
   | { readonly kind: "mergeRolledBack"; readonly region: Region };
 
-/** What follows from an administrative entry once its batch is written. */
+/** The effect of an administrative entry once its batch is written. */
 export type ApplyEffect =
   | RegionChange
   | { readonly kind: "compacted"; readonly index: number }

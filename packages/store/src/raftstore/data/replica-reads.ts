@@ -27,7 +27,7 @@ export class ReplicaReads {
     this.#listeners.push(listener);
   }
 
-  /** The end of a question's name, for the latest of the timestamps that it is asked for; 0: of no transaction. */
+  /** The suffix of a read-index request: the latest timestamp among its reads, or 0 if none is transactional. */
   mark(reads: readonly { readonly readTs: bigint }[]): string {
     const latest = reads.reduce((ts, { readTs }) => (readTs > ts ? readTs : ts), 0n);
     return latest === 0n ? "" : `@${latest}`;

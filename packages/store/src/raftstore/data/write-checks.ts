@@ -1,4 +1,4 @@
-/** What a write must be for a region to take it. */
+/** Checks that a write must pass before a region accepts it. */
 import { compareBytes } from "@skein/base";
 import { type RegionDescription, RegionError, type RegionWrite } from "../../region-kv.ts";
 import { containsKey } from "../core/region.ts";

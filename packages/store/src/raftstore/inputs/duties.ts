@@ -1,4 +1,4 @@
-/** What a store does with each tick. */
+/** The periodic work of a store. */
 import type { Applier } from "../data/applier.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
 import type { Reads } from "../data/reads.ts";

@@ -12,7 +12,7 @@ import type { Peer } from "../state/peer.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
 
-/** Of reports that fail one after the other. */
+/** Consecutive failed reports are logged at this interval. */
 const saidEvery = 6;
 /** How many regions a store reports reads for; the placement driver uses far fewer. */
 const peerReadsMax = 1000;
@@ -28,7 +28,7 @@ interface Uses {
   readonly unsafeRecovery: UnsafeRecovery;
 }
 
-/** Snapshots that are under way. */
+/** Snapshots in progress. */
 export interface SnapshotCounts {
   readonly sending: number;
   readonly receiving: number;
@@ -36,10 +36,10 @@ export interface SnapshotCounts {
 }
 
 export class Reports {
-  /** Those whose turn has not come in this round. */
+  /** Replicas that have not reported in this round. */
   #reportQueue: Iterator<Peer, undefined> = ([] as Peer[]).values();
   #nextReport = 0;
-  /** Those that have something to report, in the order in which it happened. */
+  /** Replicas with a change to report, oldest first. */
   readonly #waiting = new Set<Peer>();
   readonly #traffic = { bytesWritten: 0, keysWritten: 0 };
   #startS = 0;

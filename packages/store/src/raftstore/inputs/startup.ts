@@ -101,7 +101,7 @@ export class Startup {
     if (log.damages.length === 0) return false;
     const state = applyStateIn(engine, id);
     const own = log.log(id);
-    // What is applied must be in the log, or be where the log starts.
+    // The applied index must lie within the log or at its start.
     return state !== null && own !== undefined && (own.lastIndex < state.applied || own.base.index > state.truncated.index);
   }
 

@@ -35,7 +35,7 @@ export class LogGc {
     const { options } = runtime;
     const { log } = peer;
     const first = peer.truncated.index + 1;
-    // A compaction is an entry, too: a log of a few must not be compacted for ever.
+    // A compaction adds an entry itself, so compacting a short log would never end.
     if (peer.phase.kind !== "normal" || peer.applied - first <= 5) return;
     let everywhere = peer.applied;
     for (const { peer: id, match } of peer.raft.progress.values()) if (id !== peer.id) everywhere = Math.min(everywhere, match);
@@ -52,7 +52,7 @@ export class LogGc {
     orders.attempt(peer, { kind: "compactLog", index: compactIndex, term });
   }
 
-  /** What was compacted leaves the log once the engine is durable up to there (SPEC S2). */
+  /** Discards compacted entries once the engine has synced them (SPEC S2). */
   collect(): void {
     const { runtime, logWriter } = this.#uses;
     if (this.#isUnderWay || runtime.isClosed) return;

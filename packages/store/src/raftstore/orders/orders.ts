@@ -1,4 +1,4 @@
-/** What clients and the placement driver want done with regions that this store leads: each becomes an administrative entry. */
+/** Requests from clients and the placement driver for regions that this store leads. Each becomes an administrative entry. */
 import { compareBytes } from "@skein/base";
 import { Encoder } from "../../raftlog/core/encoder.ts";
 import { type RegionContext, type RegionDescription, RegionError } from "../../region-kv.ts";
@@ -80,7 +80,7 @@ export class Orders {
       if (!containsKey(region, key) || compareBytes(region.startKey, key) === 0)
         throw new RegionError({ kind: "keyNotInRegion", key, region }, `a split key is outside region ${regionId}`);
     const sorted = keys
-      // One that still has its timestamp would part the versions of a key: half of them would leave with another region's replicas.
+      // A boundary with a timestamp would divide the versions of one key between regions.
       .map((key) => boundaryOf("write", key))
       .sort(compareBytes)
       .filter((key, i, all) => compareBytes(all[i - 1] ?? region.startKey, key) < 0 && compareBytes(region.startKey, key) < 0);
@@ -105,7 +105,7 @@ export class Orders {
     await this.propose(peer, { kind: "changePeers", epoch, changes, leaderId: peer.id });
   }
 
-  /** A change that leaves a majority of voters that were not heard of lately would stop the region (and take `promoted commit index` back). */
+  /** A change that leaves a majority of unresponsive voters would stall the region. */
   #wouldStarve(peer: Peer, next: Region): string | null {
     const { runtime } = this.#uses;
     const { voters } = membershipOf(next);

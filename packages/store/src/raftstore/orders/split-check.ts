@@ -8,7 +8,7 @@ export interface Measure {
   readonly keys: number;
   /** Ascending, inside of the region: about a step apart. */
   readonly boundaries: readonly Uint8Array[];
-  /** Of a step, behind the last of them. */
+  /** The remainder of a step after the last of them. */
   readonly rest: number;
 }
 

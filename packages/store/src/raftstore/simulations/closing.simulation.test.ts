@@ -1,4 +1,4 @@
-/** What a store leaves behind when it ends: nothing, however it ends. */
+/** A store releases all its resources, however it ends. */
 import type { World } from "@skein/base";
 import { expect, test } from "vitest";
 import type { Engine } from "../../engine/engine.ts";

@@ -1,4 +1,4 @@
-/** A store that has no room: what it refuses, what it still serves, and that it resumes when there is room again. */
+/** A store with a full disk: what it refuses, what it still serves, and how it resumes. */
 import { assert } from "@skein/base";
 import { expect, test } from "vitest";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";
@@ -70,7 +70,7 @@ test("a snapshot that fills the disk is rejected, cleaned up and resent", async 
   const send = store.layers.transport.sendSnapshot.bind(store.layers.transport);
   Object.assign(store.layers.transport, {
     sendSnapshot: async (to: number, header: Uint8Array, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal) => {
-      // Some chunks fit; the log's own files are there already.
+      // Some chunks fit; the log's files already exist.
       const { availableBytes: left } = await disk.freeSpace();
       if (!partly) disk.faults = { capacityBytes: totalBytes - left + 1_500 };
       partly = true;

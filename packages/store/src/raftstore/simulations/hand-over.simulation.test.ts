@@ -27,7 +27,7 @@ async function started(seed: number) {
 test("they wait for the next leader and are redirected to it", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { cluster, store, id, to, write } = await started(seed);
-    // One that is on its way, behind which the other voter is.
+    // A write in flight that the other voter lacks.
     const before = write();
     await cluster.sim.pass(seed % 3);
     expect(store.transferLeader(id, to.id)).toBe(true);

@@ -52,7 +52,7 @@ test("S7: a write that another leader replaced does not come back when its store
     put(first.store, "given up").catch(() => {});
     await cluster.until("another one leads", () => leading().store !== first.store && leading().peer.hasAppliedOwnTerm);
     for (let i = 0; i < 20; i++) await cluster.sim.complete(put(leading().store, `later ${i}`));
-    // What the first one missed comes to it at once, is applied slowly, and it is to lead as soon as it has it.
+    // The first store catches up at once, applies slowly, and is made leader as soon as it has the entries.
     slow.engineMs = 20 + seed * 20;
     cluster.messages.heal();
     await cluster.until("the first one leads again", () => {

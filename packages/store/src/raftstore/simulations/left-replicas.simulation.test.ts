@@ -53,7 +53,7 @@ test.each([
         cluster.quietly(from.store.merge(source, target.region));
       return cluster.cover()?.length === 1;
     });
-    // That it is out of the region was told while it was away, and is known to nobody's memory now.
+    // Its removal was announced while it was away, and no running store remembers it.
     for (const machine of cluster.machines) {
       if (machine === away) continue;
       cluster.crash(machine, "kill");
@@ -61,7 +61,7 @@ test.each([
       await cluster.until("somebody leads", () => cluster.cover() !== null);
     }
     if (isAlone) {
-      // Only a store that it never heard of reaches it, and leads.
+      // It is reached only by a leader on a store that it does not know.
       await cluster.until("the spare one leads", () => {
         const leader = cluster.leader(id);
         const there = leader?.peer.region.peers.find(({ storeId }) => storeId === spare.storeId);

@@ -208,7 +208,7 @@ describe("what clients are told", () => {
       regionId: region.id,
       leader: { id: leader.peer.id, storeId: leader.store.storeId },
     });
-    // A client that comes from a newer epoch is told who leads, not of the old one that is known here: some take that for an error.
+    // A client with a newer epoch gets the leader rather than the stale epoch, which some clients treat as an error.
     const ahead = { ...context, version: region.version + 1 };
     for (const work of [() => follower.snapshot(ahead), () => follower.write(ahead, term, write)])
       expect(await reason(work())).toMatchObject({ kind: "notLeader", leader: { id: leader.peer.id } });
@@ -233,7 +233,7 @@ describe("what clients are told", () => {
     expect(await reason(follower.snapshot({ ...context, replicaRead: true }))).toBeNull();
   });
 
-  test("a region over its size splits by itself, at keys in it", async () => {
+  test("an oversized region splits automatically, at keys that it contains", async () => {
     const cluster = await started(11, { options: { splitBytes: 400, maxBytes: 600, splitCheckDiffBytes: 100, splitCheckTicks: 5 } });
     for (let i = 0; i < 4; i++) cluster.client(i, 100);
     await cluster.until("there are regions", () => (cluster.cover()?.length ?? 0) >= 3);

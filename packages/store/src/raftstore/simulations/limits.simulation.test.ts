@@ -38,7 +38,7 @@ test("logs that hold up more files than there should be are compacted although a
     if (i % 10 === 0) await cluster.sim.pass(500);
     for (const { store } of cluster.up) most = Math.max(most, store.log.segmentCount);
   }
-  // 25 of them are written; three are meant to be there.
+  // 25 are written; the configured limit is three.
   expect(most).toBeLessThan(14);
   await cluster.settle(0);
 });

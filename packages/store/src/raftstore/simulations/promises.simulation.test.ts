@@ -1,4 +1,4 @@
-/** What a replica promised to a leader (SPEC R9) it keeps when it becomes another one: leases rest on it. */
+/** A replica's successor keeps its promises to a leader, because leases depend on them (SPEC R9). */
 import { expect, test } from "vitest";
 import type { Envelope } from "../core/codec.ts";
 import type { Region } from "../core/region.ts";
@@ -44,7 +44,7 @@ async function newRegion(seed: number) {
   return { cluster, child, leading, rival, late, hasLease, release };
 }
 
-/** The rival asks while the lease runs, and leads once it is over. */
+/** The rival campaigns during the lease, and wins after it expires. */
 async function rivalLeadsLater({ cluster, child, rival, hasLease }: Awaited<ReturnType<typeof newRegion>>): Promise<void> {
   expect(hasLease()).toBe(true);
   const candidate = rival.peers.get(child);

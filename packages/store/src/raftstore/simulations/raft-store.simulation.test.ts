@@ -2,7 +2,7 @@ import { seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { storm } from "../testing/cluster.ts";
 
-/** Whole clusters under random work and harm: linearizable, nothing acknowledged lost, replicas equal, no key without a region. */
+/** Clusters under random load and faults: linearizable, no acknowledged write lost, replicas equal, no key without a region. */
 
 const bad = { loss: 0.03, duplication: 0.03, delayMsMax: 15 };
 

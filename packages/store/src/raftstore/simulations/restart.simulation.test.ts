@@ -1,4 +1,4 @@
-/** What a restart of all stores costs, and what it may not: promises that leases of leaders rest on. */
+/** Restarting all stores is fast, and keeps the promises that leases depend on. */
 import { describe, expect, test } from "vitest";
 import type { Region } from "../core/region.ts";
 import { StoreCluster } from "../testing/cluster.ts";
@@ -79,7 +79,7 @@ test("S11: a delayed notice of an earlier restart does not depose a later leader
     const { bornTerm = 0, id: from = 0 } = there ?? {};
     await cluster.until("it leads again", () => cluster.leader(id)?.store === machine.store && there?.hasAppliedOwnTerm === true);
     await cluster.sim.pass(300);
-    // It hears nobody from now on, and reads by its lease; what it said when it began comes once more.
+    // It is now cut off and serves lease reads. Its first messages are delivered again.
     for (const { storeId } of [other, third]) cluster.messages.cut(machine.storeId, storeId);
     const { confVer = 0, version = 0 } = there?.region ?? {};
     for (const { store } of [other, third]) {
@@ -110,7 +110,7 @@ test("S11: a peer that restarts while a leader exists keeps its promise, whateve
     const leader = cluster.leader(id);
     await cluster.sim.pass(1_000);
     const others = cluster.machines.filter(({ store }) => store !== leader?.store);
-    // The leader hears nobody from now on, and reads by its lease.
+    // The leader is now cut off and serves lease reads.
     for (const { storeId } of others) cluster.messages.cut(storeId, leader?.store.storeId ?? 0);
     for (const machine of others) cluster.crash(machine, "kill");
     for (const machine of others) await cluster.boot(machine);

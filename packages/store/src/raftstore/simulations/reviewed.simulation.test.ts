@@ -131,7 +131,7 @@ test("a change that leaves a dead voter as half of the majority is refused", asy
   await write(cluster, "new");
 });
 
-test("a replica that was removed while it was cut off hears it from the members that it asks, without the placement driver", async () => {
+test("a replica removed while cut off learns of it from other members, without the placement driver", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3 });
     await cluster.start(3);

@@ -64,7 +64,7 @@ test("many regions that wait for a snapshot get it as soon as others have theirs
   cluster.pd.takes = () => ++reports > 0;
   await cluster.sim.pass(60_000);
   expect(work()).toEqual(before);
-  // The placement driver hears of each region once in five ticks of 100 ms, and of nothing else.
+  // The placement driver gets one report per region every five ticks of 100 ms, and nothing else.
   expect(reports).toBeGreaterThan(119 * ids.length);
   expect(reports).toBeLessThan(121 * ids.length);
 });

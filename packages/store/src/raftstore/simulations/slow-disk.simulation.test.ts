@@ -1,4 +1,4 @@
-/** What may come in between while a disk is slow. */
+/** Races that a slow disk exposes. */
 import type { World } from "@skein/base";
 import { describe, expect, test } from "vitest";
 import { decodeRegionState, type Envelope, regionStateKey } from "../core/codec.ts";
@@ -212,7 +212,7 @@ test("S10: a removed replica's data is cleared before the region that absorbed i
 
 test("S4: a leader whose own disk is behind its followers' applies nothing that a crash could take from its log", async () => {
   for (let seed = 1; seed <= 4; seed++) {
-    /** Of each store, in the order in which they start: syncs of the log wait for it. */
+    /** One gate per store, in starting order. Log syncs wait for it. */
     const gates: Promise<void>[] = [];
     let opened = 0;
     const world = (plain: World): World => {
@@ -263,7 +263,7 @@ test("S1: a new replica answers its leader when its first term is durable: a lea
     Object.assign(transport, {
       send: (envelope: Envelope) => {
         const { content, from, to } = envelope;
-        // What the leader sends first may be lost; its heartbeats come again and again.
+        // The leader's first messages may be lost, but its heartbeats repeat.
         if (answers === 0 && content.kind === "raft" && content.body.kind === "append" && to.storeId === last.storeId) return;
         if (content.kind === "raft" && content.body.kind === "heartbeatAnswer" && from.storeId === last.storeId) answers++;
         send(envelope);
@@ -275,7 +275,7 @@ test("S1: a new replica answers its leader when its first term is durable: a lea
   slow.logMs = 0;
   cluster.crash(last);
   await cluster.boot(last);
-  // It knows that it may have promised something, and votes for nobody at first.
+  // It may have made a promise, so it does not vote at first.
   expect(last.store?.log.log(region)?.hardState.term ?? 0).toBeGreaterThan(0);
   await cluster.settle(10);
 });

@@ -1,4 +1,4 @@
-/** Files of snapshots: what is not used goes, and what was damaged between its arrival and a restart is asked for again. */
+/** Unused snapshot files are deleted, and those damaged before a restart are requested again. */
 import { assert, copyBytes } from "@skein/base";
 import { expect, test } from "vitest";
 import type { Region } from "../core/region.ts";

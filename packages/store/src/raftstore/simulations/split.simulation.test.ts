@@ -1,4 +1,4 @@
-/** Regions that a split has just made: nobody waits an election timeout for them. */
+/** Regions created by a split elect leaders without waiting for an election timeout. */
 import { expect, test } from "vitest";
 import { versionKey } from "../../txn/core/keys.ts";
 import type { Region } from "../core/region.ts";

@@ -17,7 +17,7 @@ import type { Pace } from "./pace.ts";
 export interface SnapshotHeader {
   readonly from: PeerAddress;
   readonly to: PeerAddress;
-  /** Of the sender's Raft. */
+  /** The sender's Raft term. */
   readonly raftTerm: number;
   readonly index: number;
   readonly term: number;

@@ -1,7 +1,7 @@
 /** Limits the average number of bytes per second. */
 import type { Clock } from "@skein/base";
 
-/** What may go at once after a pause. */
+/** The burst allowed after a pause. */
 const burstMs = 50;
 
 export class Pace {

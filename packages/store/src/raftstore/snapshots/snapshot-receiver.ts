@@ -24,7 +24,7 @@ interface Uses {
 
 export class SnapshotReceiver {
   receiving = 0;
-  /** Those that wait for a slot. */
+  /** Snapshots waiting for a slot. */
   readonly #arriving: (() => void)[] = [];
   /** One file is placed at a time: two of the same position have the same name. */
   #placing: Promise<void> = Promise.resolve();

@@ -22,7 +22,7 @@ interface Wanted {
   readonly peer: Peer;
   readonly to: number;
   readonly storeId: number;
-  /** Of the leader. */
+  /** The leader's term. */
   readonly term: number;
 }
 

@@ -32,14 +32,14 @@ export interface PendingRead {
   readonly deadlineTick: number;
 }
 
-/** Of one entry that was proposed here. */
+/** An entry that was proposed here. */
 export interface Proposal {
   readonly term: number;
   readonly tick: number;
   readonly done: (outcome: "applied" | RegionError) => void;
 }
 
-/** What a replica starts from. */
+/** The initial state of a replica. */
 export interface PeerOrigin {
   readonly id: number;
   readonly region: Region;

@@ -21,7 +21,7 @@ export class ReadSnapshots {
   }
 }
 
-/** Goes when its last holder lets go. */
+/** Disposed of when its last holder releases it. */
 export class SharedSnapshot {
   readonly snapshot: EngineSnapshot;
   #holders = 1;

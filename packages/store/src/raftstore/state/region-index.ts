@@ -29,7 +29,7 @@ export class RegionIndex<T extends { readonly region: Region }> {
     return item !== undefined && containsKey(item.region, key) ? item : undefined;
   }
 
-  /** Those whose ranges have a key in common with that of `region`. */
+  /** The items whose ranges overlap `region`. */
   overlapping(region: Region): T[] {
     const out: T[] = [];
     for (let i = Math.max(0, this.#after(region.startKey) - 1); i < this.#items.length; i++) {

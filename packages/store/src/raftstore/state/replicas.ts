@@ -19,9 +19,9 @@ interface Events {
 
 export class Replicas {
   readonly peers = new Map<number, Peer>();
-  /** Those with data, in key order. */
+  /** Replicas with data, in key order. */
   readonly ranges = new RegionIndex<Peer>();
-  /** Those whose clocks run. */
+  /** Replicas that receive ticks. */
   readonly awake = new Set<Peer>();
   readonly coming = new ComingSplits();
   /** Regions whose local replica was discarded. */

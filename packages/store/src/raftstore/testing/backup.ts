@@ -21,7 +21,7 @@ async function filesIn(disk: Disk, folder: string): Promise<readonly string[]> {
   }
 }
 
-/** Of a store that does not run: else it would be no whole copy. */
+/** The store must be stopped, or the copy would be inconsistent. */
 export async function backUp(cluster: StoreCluster, { name, platter }: Machine): Promise<Backup> {
   const pairs: EngineWrite[] = [];
   const engine = platter.open();

@@ -140,7 +140,7 @@ export class StoreCluster {
     machine.storeId = store.storeId;
   }
 
-  /** Power goes: what was not synced may be lost or torn. */
+  /** After a power failure, unsynced data may be lost or torn. */
   crash(machine: Machine, how: "power" | "kill" = "power"): void {
     machine.life++;
     machine.store = null;
@@ -300,7 +300,7 @@ export class StoreCluster {
     if (outcome === "timeout" || outcome instanceof RegionError) return this.history.drop(operation);
     const value = text(outcome.reader.get("default", rowOf(key)));
     operation.value = value;
-    // Each write leaves a version of its own, as transactions do: it goes wherever its key goes.
+    // Each write leaves a separate version, as transactions do, which must stay with its key.
     if (value !== null && text(outcome.reader.get("write", versionOf(key, value))) !== value)
       this.failures.push(`region ${region.id} has the value ${value} of ${key}, and lacks its version`);
     outcome[Symbol.dispose]();
@@ -442,7 +442,7 @@ export class StoreCluster {
 
   // ── the end ─────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** Faults end; everything comes to rest, and everything that must hold is looked at. */
+  /** Ends all faults, lets the cluster settle, and checks every invariant. */
   async settle(keys: number): Promise<void> {
     this.messages.heal();
     this.messages.faults = { loss: 0, duplication: 0, delayMsMax: 2 };
@@ -483,7 +483,7 @@ export class StoreCluster {
           `seed ${this.sim.seed}: replicas of region ${peer.regionId} differ: ${JSON.stringify([...hashes])}\n${this.describe()}`,
         );
     }
-    // Each key is read once more: what was acknowledged must be there.
+    // A final read of each key must find every acknowledged write.
     const random = this.random.fork("final");
     const finals = Promise.all(Array.from({ length: keys }, (_, i) => this.get(1_000 + i, `k${String(i).padStart(3, "0")}`, random)));
     await this.sim.complete(finals);
@@ -493,7 +493,7 @@ export class StoreCluster {
   }
 }
 
-/** Of everyone's time: the slowest and the fastest clock in a storm of drift. */
+/** The slowest and fastest clock rates when clocks drift. */
 const slowestRate = 0.8;
 const fastestRate = 1.15;
 
@@ -511,7 +511,7 @@ export type HarmKind =
   | "merge"
   | "consistency";
 
-/** A run of so many rounds of 50 virtual ms, then the end. */
+/** Runs the given number of rounds of 50 virtual ms, then settles. */
 export async function storm(
   config: ClusterConfig & {
     readonly replicas?: number;

@@ -53,7 +53,7 @@ export function checkRegister(all: readonly Operation[]): string | null {
   const search = (from: number, done: number, value: string | null): boolean => {
     while (from < count && isDone[from] === 1) from++;
     deepest = Math.max(deepest, from);
-    // What is left may never have happened.
+    // The remaining operations may never have happened.
     let isComplete = true;
     let firstReturn = Number.POSITIVE_INFINITY;
     for (let i = from; i < count; i++) {

@@ -28,7 +28,7 @@ export class PdModel {
     return this.#nextId++;
   }
 
-  /** What the region's leader will be told with its next heartbeat, as it were. */
+  /** Sends an action to the region's leader, as if in response to a heartbeat. */
   order(action: RegionAction): void {
     const owner = this.#leaders.get(action.regionId);
     if (owner !== undefined) this.#listeners.get(owner)?.(action);
@@ -69,7 +69,7 @@ export class PdModel {
     return voters.length < 3 ? change(joins) : change(joins, { kind: "addLearner", peerId: old.id, storeId: old.storeId });
   }
 
-  /** Another one leads: it knows the regions and the stores by what is told to it from now on. */
+  /** Simulates a new leader, which knows only what stores report from now on. */
   restart(): void {
     this.regions.clear();
     this.stores.clear();
@@ -118,7 +118,7 @@ export class PdModel {
           (known.term > report.term || known.region.version > report.region.version || known.region.confVer > report.region.confVer)
         )
           return true;
-        // What had its keys before is forgotten: a region that was merged is known to nobody here.
+        // Overlapped regions are forgotten, including those that were merged.
         for (const [id, { region }] of this.regions)
           if (id !== report.region.id && region.version < report.region.version && overlaps(region, report.region)) this.regions.delete(id);
         this.regions.set(report.region.id, report);

@@ -14,7 +14,7 @@ export interface MessageFaults {
 export class SimMessages {
   readonly #clock: VirtualClock;
   readonly #random: Random;
-  /** A stream of its own, so that the steady beat of the stores does not shift the fate of other messages. */
+  /** A separate stream, so that store heartbeats do not change the fate of other messages. */
   readonly #beatRandom: Random;
   readonly #stores = new Map<number, TransportHandlers>();
   readonly #cuts = new Set<string>();
@@ -51,7 +51,7 @@ export class SimMessages {
     for (const other of this.#stores.values()) other.onUnreachable(storeId);
   }
 
-  /** Of one life of a store. */
+  /** A transport for one life of a store. */
   transport(started: (storeId: number) => void, isDead: () => boolean): StoreTransport {
     let storeId = 0;
     const out = new Encoder();
@@ -77,7 +77,7 @@ export class SimMessages {
         };
         this.#stores.set(storeId, guarded);
       },
-      // As over TCP: it is as it was now, and what nobody flushes never goes out.
+      // As over TCP, the message is captured now and sent only on a flush.
       send: (envelope) => {
         if (envelope.regionId !== 0) this.sent++;
         out.clear();

@@ -36,7 +36,7 @@ export class Slowness {
         },
       });
     };
-    // Who waits turn by turn lets time pass.
+    // Time must pass for code that polls every turn.
     const clock = bound(world.clock, { afterTurn: (run: () => void) => void world.clock.timer(1, run) });
     return { ...world, clock, disk: bound(world.disk, { open }) };
   };

@@ -14,7 +14,7 @@ export interface AddressBookOptions {
   readonly engine: Engine;
   /** The placement driver's answer; null: it knows no such store, or the store was removed. Rejects when there is none. */
   readonly ask: (storeId: number) => Promise<string | null>;
-  /** The address that was used is not the store's any more: another one may be there. */
+  /** The store has left its old address, which another may have taken. */
   readonly moved: (storeId: number) => void;
 }
 

@@ -16,7 +16,7 @@ import { decodeEnvelope, type Envelope, encodeEnvelope } from "../core/codec.ts"
 import type { StoreIdentity, StoreTransport, TransportHandlers } from "./transport.ts";
 
 export interface TcpTransportOptions {
-  /** A port of its own; 0 takes a free one. Without it connections come by `accept`, from a port that serves others, too. */
+  /** A dedicated port; 0 picks a free one. Without it, connections from a shared port arrive through `accept`. */
   readonly listen?: { readonly host: string; readonly port: number; readonly tls?: TlsFiles };
   /** Where a store listens for others; null when it is not known. */
   readonly resolve: (storeId: number) => Promise<string | null>;
@@ -30,7 +30,7 @@ export interface TcpTransportOptions {
 }
 
 export interface TcpTransport extends StoreTransport {
-  /** Of its own; 0 before it is started, and when it has none. */
+  /** The dedicated port; 0 before the start, or if there is none. */
   readonly port: number;
   /** Serves another store's connection, which begins with `peerPrefix`. Cut at once before the start: the other tries again. */
   accept(connection: Duplex): void;
@@ -187,7 +187,7 @@ class Transport implements TcpTransport {
     let sender = 0;
     let snapshot: SnapshotIn | null = null;
     const timer = new Silence(this.world, this.silenceMs, () => {
-      // It is not its turn: what it sent waits here, for a place or for the disk.
+      // The sender is not at fault: its data is waiting here for a slot or for the disk.
       if (snapshot !== null && !snapshot.isHungry) return timer.touch();
       stream.destroy();
       if (kind === kinds.messages) this.#silent(sender);

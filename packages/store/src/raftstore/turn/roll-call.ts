@@ -22,7 +22,7 @@ export class RollCall {
     this.#uses = uses;
   }
 
-  /** A leader shows itself, and a store that no longer has the region says so. */
+  /** A leader responds, and so does a store that no longer has the region. */
   ask(peer: Peer): void {
     const { runtime, outbox, sleep } = this.#uses;
     sleep.wake(peer);

@@ -17,7 +17,7 @@ export function withExpiry(value: Uint8Array, ttl: number, nowMs: number): Uint8
   return out;
 }
 
-/** Null when its time is over. What is shorter than an expiry was not written by a store with TTL: it lives for ever as it is. */
+/** Null if it has expired. A value too short to hold an expiry was written without TTL and never expires. */
 export function readExpiry(stored: Uint8Array, nowMs: number): RawValue | null {
   if (stored.length < expiryBytes) return { value: stored, endsAt: 0 };
   const at = stored.length - expiryBytes;

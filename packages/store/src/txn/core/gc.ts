@@ -1,4 +1,4 @@
-/** Which versions of a key nobody can read any more. */
+/** Finds the versions of a key that can no longer be read. */
 import { isFenced, type Version } from "./key-state.ts";
 
 /** The progress of collecting one key, as a value so that another command can resume it. */

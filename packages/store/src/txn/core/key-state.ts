@@ -38,7 +38,7 @@ export interface NotedWrite {
   readonly commitTs: bigint;
   readonly kind: Write["kind"];
   readonly record: Uint8Array;
-  /** Of a version that was there. */
+  /** It rewrites an existing version. */
   readonly isAgain: boolean;
 }
 
@@ -48,7 +48,7 @@ export class Changes {
   /** Locks that go. */
   readonly unlocked: Uint8Array[] = [];
 
-  /** All or nothing: what was noted so far does not take place. */
+  /** Discards all changes recorded so far. */
   drop(): void {
     this.writes.length = 0;
     this.noted.length = 0;
@@ -144,7 +144,7 @@ export function newestChange(state: KeyState): Version | null {
   return null;
 }
 
-/** A record that was written again after its removal had been decided reads as absent from its fence on; `at` null: for ever. */
+/** A record rewritten after garbage collection reads as absent from its fence on. A null `at` means the latest time. */
 export function isFenced(write: Write, at: bigint | null): boolean {
   return write.gcFence !== null && write.gcFence !== 0n && (at === null || write.gcFence <= at);
 }

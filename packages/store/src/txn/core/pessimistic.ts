@@ -26,7 +26,7 @@ export type PessimisticOutcome =
       readonly conflictTs: bigint;
     };
 
-/** Needs the versions, and `state.value` when the value is asked for. */
+/** Needs the versions, and `state.value` if the value is requested. */
 export function lockKey(state: KeyState, shouldNotExist: boolean, options: PessimisticOptions, changes: Changes): PessimisticOutcome {
   const { startTs, forUpdateTs, primary } = options;
   const { lock } = state;

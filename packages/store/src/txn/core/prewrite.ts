@@ -62,7 +62,7 @@ export interface Prewritten {
 
 const lockKinds: Partial<Record<kvrpcpb.Op, LockKind>> = { Put: "put", Insert: "put", Del: "delete", Lock: "lock" };
 
-/** Which of `state.versions` must be there: `newer` are those from the start of the transaction on. */
+/** Which of `state.versions` must be loaded: `newer` means those since the start of the transaction. */
 export function needsVersions(
   mutation: kvrpcpb.Mutation,
   lock: Lock | null,

@@ -1,4 +1,4 @@
-/** What locks and newer versions are to a reader. */
+/** How locks and newer versions affect a reader. */
 import { type KeyError, lockInfoOf } from "./key-state.ts";
 import { maxTs, sameBytes } from "./keys.ts";
 import type { Lock } from "./records.ts";
@@ -27,14 +27,14 @@ export function lockForReader(lock: Lock, userKey: Uint8Array, options: ReadOpti
   }
   if (lock.startTs > options.ts) return "passes";
   if (options.committed.includes(lock.startTs)) return "reads";
-  // What cannot be committed at or before the reader's timestamp is not for it to see.
+  // A lock that cannot commit at or before the reader's timestamp is invisible to it.
   if (lock.minCommitTs > options.ts || options.bypass.includes(lock.startTs)) return "passes";
   // A read of the newest version of a primary alone: its transaction is not committed yet, and can be ordered after it.
   if (options.ts === maxTs && sameBytes(lock.primary, userKey) && lock.secondaries === null) return "passes";
   return "blocks";
 }
 
-/** Of a lock that blocks. */
+/** The error for a blocking lock. */
 export function blockedBy(lock: Lock, userKey: Uint8Array, options: ReadOptions): KeyError {
   if (!options.mustBeNewest) return { locked: lockInfoOf(userKey, lock) };
   return newerError(userKey, options.ts, { startTs: lock.startTs, commitTs: 0n, primary: lock.primary });

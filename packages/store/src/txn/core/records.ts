@@ -81,7 +81,7 @@ const slabBytes = 32 * 1024;
 /** Splits and joins 64-bit numbers: arithmetic on bigints allocates at every step. */
 const halves = new DataView(new ArrayBuffer(8));
 
-/** What locks and writes have in common. */
+/** The encoding shared by locks and writes. */
 class RecordWriter {
   #bytes = new Uint8Array(slabBytes);
   #view = new DataView(this.#bytes.buffer);

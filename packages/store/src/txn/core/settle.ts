@@ -9,7 +9,7 @@ import type { Lock } from "./records.ts";
 
 const ownLock = (state: KeyState, startTs: bigint): Lock | null => (state.lock?.startTs === startTs ? state.lock : null);
 
-/** Commits one key. Needs the versions only when the transaction's lock is not there. */
+/** Commits one key. Needs the versions only if the transaction's lock is missing. */
 export function commitKey(state: KeyState, startTs: bigint, commitTs: bigint, changes: Changes): KeyError | null {
   const lock = ownLock(state, startTs);
   if (lock === null) {

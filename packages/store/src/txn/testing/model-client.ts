@@ -21,7 +21,7 @@ export interface ModelClientOptions {
 
 /** Thrown when a transaction has to begin anew. */
 export class Aborted extends Error {}
-/** Thrown when nobody can tell the client how its commit ended. */
+/** Thrown when the outcome of a commit cannot be determined. */
 export class Unknown extends Error {}
 
 const bytes = (key: string) => new Uint8Array(Buffer.from(key));
@@ -37,7 +37,7 @@ export interface ScanOptions {
   readonly pageMax: number;
 }
 
-/** Of a boundary. */
+/** Decodes a region boundary. */
 const userKey = (boundary: Uint8Array) => text(decodeKey(boundary) ?? new Uint8Array(0));
 
 export class ModelClient {
@@ -100,7 +100,7 @@ export class ModelClient {
       const request = kvrpcpb.ScanRequest.complete({ context, start_key, end_key, version: ts, limit: pageMax, reverse });
       let answered = holder;
       const answer = await this.call(reverse ? userKey(holder.startKey) : from, (store, at) => {
-        // Of another version than the request's it would be refused.
+        // The version matches the request's, or it would have been refused.
         answered = regions.regions().find(({ id }) => id === at.regionId) as RegionDescription;
         return store.scan(request, at);
       });
@@ -114,7 +114,7 @@ export class ModelClient {
       let bound = reverse ? to : from;
       for (const [at, { key }] of found.entries()) {
         const next = text(key as Uint8Array);
-        // One that is wrong could have it read the same again for ever.
+        // A wrong bound could cause an endless loop.
         if (reverse ? next >= bound || next < from : next < bound || next >= to || (at > 0 && next === bound))
           throw new Error(`a scan from ${from} to ${to} gave ${JSON.stringify(next)} after ${JSON.stringify(bound)}`);
         bound = next;
@@ -223,7 +223,7 @@ export class ModelTransaction {
     this.reads.push({ key, value, ts: this.startTs });
     return value;
   }
-  /** The same for keys of which all that are there are found by a scan. */
+  /** The same, reading the keys with a scan. */
   async scan(keys: readonly string[], options: ScanOptions): Promise<void> {
     const [first = "", last = ""] = [keys[0], keys.at(-1)];
     const pairs = await this.client.scan(first, `${last}\0`, this.startTs, options);

@@ -1,4 +1,4 @@
-/** What a type of scheduler consists of. Each type has a file of its own and a line in `definitions.ts`. */
+/** The definition of a scheduler type. Each type has its own file and a line in `definitions.ts`. */
 import type { ClusterView, StoreId } from "../../../core/model.ts";
 import type { ScheduleContext } from "../context.ts";
 import type { HotBuckets } from "../hot-buckets.ts";
@@ -21,7 +21,7 @@ export interface SchedulerDefinition {
   readonly instance?: (config: SchedulerConfig) => string;
   /** For a type that is given stores: the direction in which other schedulers may not move their leaders. */
   readonly pausesLeaders?: "in" | "out";
-  /** For a type that finds the stores to keep free of leaders by itself. */
+  /** For types that detect which stores to evict leaders from. */
   readonly evicts?: {
     /** The configuration item that stores them. */
     readonly item: string;
@@ -56,7 +56,7 @@ export interface ConfigRequest {
 /** The HTTP status of a refusal is 400 unless it names another. */
 export type ConfigChange = { readonly config: SchedulerConfig } | { readonly refusal: string; readonly status?: number };
 
-/** What is kept in the metadata under `scheduler_config/<name>`, and shown by `scheduler config <name>`. */
+/** Stored under `scheduler_config/<name>` and shown by `scheduler config <name>`. */
 export type SchedulerConfig = Readonly<Record<string, unknown>>;
 
 export interface Scheduler {

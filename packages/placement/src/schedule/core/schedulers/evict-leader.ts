@@ -20,7 +20,7 @@ export const evictLeaderScheduler = defineScheduler({
 const evictBatch = 3;
 const allKeys: KeyRange = { startKey: new Uint8Array(), endKey: new Uint8Array() };
 
-/** The `run` of schedulers that find their stores by themselves. */
+/** The `run` of schedulers that detect which stores to evict. */
 export function evictFound(whenNone: string): SchedulerDefinition["run"] {
   return (context, { evicted, definition }) =>
     evicted.size === 0 ? idle(whenNone) : evictLeaders(context, definition.type, new Map([...evicted].map((id) => [id, [allKeys]])));

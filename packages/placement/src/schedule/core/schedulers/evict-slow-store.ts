@@ -25,7 +25,7 @@ const wellAgainAt = 1;
 
 const none: ReadonlySet<StoreId> = new Set();
 
-/** One that is slow alone; with two, it is the load and not the store. */
+/** Only a single slow store is evicted: if two are slow, the load is to blame. */
 export function slowStores(context: ScheduleContext, evicted: ReadonlySet<StoreId>): ReadonlySet<StoreId> {
   const [before] = evicted;
   if (before !== undefined) {

@@ -28,7 +28,7 @@ export interface TrendState {
   readonly evicted: StoreId | null;
   /** Since when, wall time; 0: never. */
   readonly evictedMs: number;
-  /** Looks slow, and is looked at again when every store has reported since. */
+  /** A store that seems slow. It is rechecked once every store has reported again. */
   readonly candidate: { readonly storeId: StoreId; readonly sinceMs: number } | null;
 }
 
@@ -79,7 +79,7 @@ function isSlowerThanOthers(store: StoreView, stores: readonly StoreView[]): boo
   return faster.length > 0 && faster.length >= Math.floor((stores.length * 2 + 1) / 3);
 }
 
-/** A store that reports no trend (an older version, or just restarted) is not evicted for ever. */
+/** A store that reports no trend (an older version, or just restarted) does not stay evicted. */
 function isWellAgain(store: StoreView, stores: readonly StoreView[]): boolean {
   const own = trendOf(store);
   if (own === null) return true;

@@ -28,7 +28,7 @@ export const grantHotRegionScheduler = defineScheduler({
 
 interface GrantHotConfig {
   readonly leader: StoreId;
-  /** Those that hold the hot regions' peers; the leader's store is one of them. */
+  /** The stores for the hot regions' peers, including the leader's. */
   readonly peers: readonly StoreId[];
 }
 

@@ -42,7 +42,7 @@ export function createScatterer(): Scatterer {
       const now = currentTarget(region);
       const target = new Map<StoreId, "voter" | "learner">();
       const taken = new Set<StoreId>(now.keys());
-      // What has moved already counts when the next peer looks for its place: two may not end up side by side.
+      // Earlier moves count when placing the next peer, so that two do not share a location.
       let shape = region;
       for (const [storeId, role] of now) {
         // The peer's own store wins a draw: what need not move stays.

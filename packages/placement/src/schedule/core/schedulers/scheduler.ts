@@ -12,7 +12,7 @@ import { regionScore } from "../store-facts.ts";
 export interface ScheduleResult {
   /** Each a whole: one operator, or the pair of a merge. */
   readonly operators: readonly (readonly Operator[])[];
-  /** For `scheduler describe`: what it is doing, or why nothing. */
+  /** For `scheduler describe`: what it is doing, or why it is idle. */
   readonly summary: string;
 }
 
@@ -105,7 +105,7 @@ export function movePeer(
   });
 }
 
-/** A region counts for 1 MiB at least: in a new cluster, whose regions nobody has measured, peers are balanced by their count. */
+/** A region counts as at least 1 MiB, so that the unmeasured regions of a new cluster are balanced by count. */
 export function scoreOf(context: ScheduleContext, store: StoreView, deltaMib = 0): number {
   const { regionScoreFormulaVersion: version, highSpaceRatio, lowSpaceRatio } = context.schedule;
   const counted = store.regionSize >= store.regionCount ? store : { ...store, regionSize: store.regionCount };

@@ -68,7 +68,7 @@ test.each([
   expect(twoLooks(trends)[0]).toEqual(noTrend);
 });
 
-test("it takes leaders again when its time is over and it is as fast as half of the others", () => {
+test("it takes leaders again after the recovery time, once it is as fast as half of the others", () => {
   const evicted: TrendState = { evicted: 1, evictedMs: nowMs, candidate: null };
   const well = { ...calm, causeValue: 105 };
   const at = (trends: readonly (SlowTrend | null)[], afterS: number) =>

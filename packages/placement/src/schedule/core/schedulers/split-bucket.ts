@@ -35,7 +35,7 @@ export function splitBucket(context: ScheduleContext, buckets: HotBuckets, confi
     const region = context.view.region(regionId);
     if (region === null || !isFree(context, region)) continue;
     const { startKey, endKey } = region.meta;
-    // Reported before a split or a merge: what is left of it may not be this region's.
+    // The report predates a split or merge, so the bucket may lie outside this region.
     if (!isInRange(bucket.startKey, startKey, endKey)) continue;
     const isEndWithin = bucket.endKey.length > 0 && (endKey.length === 0 || compareBytes(bucket.endKey, endKey) < 0);
     const keys = [...(isSameKey(bucket.startKey, startKey) ? [] : [bucket.startKey]), ...(isEndWithin ? [bucket.endKey] : [])];

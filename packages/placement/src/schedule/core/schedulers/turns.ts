@@ -40,7 +40,7 @@ function evictedIn(definition: SchedulerDefinition, config: SchedulerConfig): Re
   return new Set(item === undefined ? [] : ((config[item] as readonly StoreId[] | undefined) ?? []));
 }
 
-/** The configuration with the stores that are evicted now; null: it says so already. */
+/** The configuration with the currently evicted stores; null if it is up to date. */
 export function evictedConfig(scheduler: Scheduler): SchedulerConfig | null {
   const item = scheduler.definition.evicts?.item;
   if (item === undefined) return null;
@@ -53,10 +53,10 @@ export function isPaused(scheduler: Scheduler, nowMs: number): boolean {
   return nowMs < scheduler.resumeAtMs;
 }
 
-/** One turn. What it decides is for the controller to take or refuse; `noteTurn` records the outcome. */
+/** Runs one turn. The controller accepts or rejects its proposals, and `noteTurn` records the outcome. */
 export function runScheduler(scheduler: Scheduler, context: ScheduleContext, hot: HotCache, buckets: HotBuckets): ScheduleResult {
   if (context.schedule.haltScheduling) return idle("scheduling is halted");
-  // Whether a store is to be evicted is found out even when no more leads may move now.
+  // Detection continues even when the limit on leader transfers is reached.
   if (scheduler.findStores !== null) scheduler.evicted = scheduler.findStores(context, scheduler);
   const kind = scheduler.definition.limit;
   if (kind !== undefined && context.operators.count(kind) >= limitFor(context, kind)) return idle(`${kind}-schedule-limit is reached`);

@@ -55,7 +55,7 @@ export interface ItemValues {
   /** By the store's id. */
   storeLimits: Readonly<Record<string, StoreLimit>>;
   schedulers: readonly SchedulerEntry[];
-  /** What schedulers keep, by their names; shown in `config show all` only. */
+  /** Scheduler state by name; shown only in `config show all`. */
   payload: null;
 }
 
@@ -179,7 +179,7 @@ export interface LabelProperty {
   readonly value: string;
 }
 
-/** What can change while the cluster runs, and is kept in the metadata. */
+/** Settings that can change at run time. They are kept in the metadata. */
 export interface DynamicConfig {
   readonly schedule: ScheduleConfig;
   readonly replication: ReplicationConfig;

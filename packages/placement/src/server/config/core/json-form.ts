@@ -24,7 +24,7 @@ import {
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** What `/config` answers to a bad value: the text alone. */
+/** An invalid value. `/config` responds with the bare message. */
 export class ConfigRefusal extends Error {
   override readonly name = "ConfigRefusal";
 }
@@ -239,7 +239,7 @@ export function dynamicJson(config: DynamicConfig): JsonObject {
   };
 }
 
-/** What was persisted, over what the file says. Items of later versions are ignored. */
+/** Overlays the persisted settings on those of the file. Items of later versions are ignored. */
 export function takeDynamic(base: DynamicConfig, value: JsonObject): DynamicConfig {
   const part = (name: string): JsonObject => (isObject(value[name]) ? value[name] : {});
   const ignore = () => {};

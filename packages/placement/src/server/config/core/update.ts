@@ -85,7 +85,7 @@ function placeOf(key: string): readonly [string, string | null] {
   return [key, null];
 }
 
-/** What must hold between items. */
+/** Checks the constraints between items. */
 export function check({ schedule, replication, pdServer }: DynamicConfig): void {
   const refuse = (text: string): never => {
     throw new ConfigRefusal(text);
