@@ -59,7 +59,7 @@ export { columnTypeOf, sqlTypeOf, typeKey } from "./values/column-type.ts";
 export { commonType, comparisonType } from "./values/common-type.ts";
 export { converter } from "./values/convert.ts";
 export { complain, defaultEvalSettings, type EvalContext, type EvalSettings, type SessionFunctions } from "./values/eval-context.ts";
-export { toInteger } from "./values/exact.ts";
+export { rangeOf, toInteger } from "./values/exact.ts";
 export { formatter } from "./values/format.ts";
 export { type KeyBound, keyBound } from "./values/key-bound.ts";
 export { comparator, isNativelyOrdered, sortKey, sortKeyPrefix } from "./values/order.ts";

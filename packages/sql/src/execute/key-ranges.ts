@@ -19,7 +19,7 @@ import {
   type Value,
 } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
-import type { IndexPart } from "../catalog/table.ts";
+import type { Index, IndexPart, Table } from "../catalog/table.ts";
 import type { Bound, Equality, KeySearch, ScanNode } from "../plan/plan.ts";
 
 export interface KeyFinder {
@@ -40,14 +40,19 @@ type BoundRange = (prefix: ByteString, row: Row, context: EvalContext) => KeyRan
 
 const noKeys: KeyRange = { start: "", end: "" };
 
+/** Readers and writers must agree on these. */
+export function keyEncoders(table: Table, key: Index): Part[] {
+  return key.parts.map((part): Part => {
+    const { type } = part.column;
+    const isIntHandle = key === table.primaryKey && key.parts.length === 1 && type.kind === "integer";
+    return { ...part, encode: isIntHandle ? (value) => intHandle(value as Integer, type.unsigned) : keyPartEncoder(type, part) };
+  });
+}
+
 export function compileSearches({ source: { table }, key, searches }: ScanNode, compileValue: CompileValue): KeyFinder {
   const isRecords = key === undefined || key === table.primaryKey;
   const space = isRecords ? recordSpace(table.id) : indexSpace(table.id, key.id);
-  const parts = (key?.parts ?? []).map((part, _, all): Part => {
-    const { type } = part.column;
-    const isIntHandle = isRecords && all.length === 1 && type.kind === "integer";
-    return { ...part, encode: isIntHandle ? (value) => intHandle(value as Integer, type.unsigned) : keyPartEncoder(type, part) };
-  });
+  const parts = key === undefined ? [] : keyEncoders(table, key);
   const compiled = searches.map((search) => ({
     prefixes: compilePrefixes(space, search, parts, compileValue),
     bounds: search.bounds.map((bound) => compileBound(bound, parts[search.equalities.length] as Part, compileValue)),
