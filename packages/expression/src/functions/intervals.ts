@@ -23,18 +23,16 @@ export interface Unit {
 function unitsOf(sizes: Readonly<Record<string, number>>, countsMonths: boolean): [string, Unit][] {
   const all = Object.entries(sizes).map(([name, size]) => ({ name, size }));
   return all.flatMap((first, start) =>
-    all
-      .slice(start)
-      .map((smallest, offset): [string, Unit] => [
-        offset === 0 ? first.name : `${first.name}_${smallest.name}`,
-        {
-          parts: all.slice(start, start + offset + 1),
-          smallest,
-          countsMonths,
-          hasDate: countsMonths || first.size >= dayMicros,
-          hasTime: !countsMonths && smallest.size < dayMicros,
-        },
-      ]),
+    all.slice(start).map((smallest, offset): [string, Unit] => [
+      offset === 0 ? first.name : `${first.name}_${smallest.name}`,
+      {
+        parts: all.slice(start, start + offset + 1),
+        smallest,
+        countsMonths,
+        hasDate: countsMonths || first.size >= dayMicros,
+        hasTime: !countsMonths && smallest.size < dayMicros,
+      },
+    ]),
   );
 }
 
