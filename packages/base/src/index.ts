@@ -54,6 +54,7 @@ export {
   ValueRefusal,
   type Words,
 } from "./core/config-values.ts";
+export { crc64 } from "./core/crc64.ts";
 export { formatDuration, parseDuration } from "./core/duration.ts";
 export {
   CodedError,

@@ -1,4 +1,4 @@
-import { seededRandom } from "@skein/base";
+import { crc64, seededRandom } from "@skein/base";
 import { Simulation } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { RegionError } from "../region-kv.ts";
@@ -7,7 +7,6 @@ import { ConcurrencyManager, Leads } from "../txn/concurrency.ts";
 import { encodeKey, versionKey } from "../txn/core/keys.ts";
 import type { CommandContext } from "../txn/scheduler.ts";
 import { kvrpcpb } from "../wire/index.ts";
-import { crc64 } from "./core/crc64.ts";
 import { RawKv } from "./raw-kv.ts";
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));

@@ -1,5 +1,5 @@
 /** The raw requests of `tikvpb.Tikv`, but for their region errors: those are thrown as `RegionError`. */
-import { type Clock, compareBytes, copyBytes, keyText } from "@skein/base";
+import { type Clock, compareBytes, copyBytes, crc64, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
@@ -10,7 +10,6 @@ import { after } from "../txn/reader.ts";
 import { type CommandContext, checkInRegion, checkWanted } from "../txn/scheduler.ts";
 import { answerBytesMax } from "../txn/transactions.ts";
 import type { kvrpcpb } from "../wire/index.ts";
-import { crc64 } from "./core/crc64.ts";
 import { type RawValue, readExpiry, withExpiry } from "./core/expiry.ts";
 import { RawLatches } from "./raw-latches.ts";
 
