@@ -28,14 +28,11 @@ export class Hold {
   }
 
   /** For `Transaction.commit`. */
-  readonly deadlineMs = (): number => {
-    const lease = this.#lease ?? this.#host.lease;
-    return lease.isLost ? 0 : lease.expiresMs;
-  };
+  readonly deadlineMs = (): number => (this.#lease ?? this.#host.lease).deadlineMs;
 
   /** Call before taking the snapshot ahead of the first statement. */
-  pinSnapshot(): void {
-    this.#snapshotVersion ??= this.#host.state.version;
+  pinSnapshot(version = this.#host.state.version): void {
+    this.#snapshotVersion ??= version;
   }
 
   /** Call before a statement runs. If it returns false, wait for `Catalog.changed` and plan again. After an error, roll back. */

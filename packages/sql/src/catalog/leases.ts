@@ -25,18 +25,22 @@ export interface LeaseRecord extends ServerReport {
 
 export class Lease {
   readonly id: number;
-  /** On the cluster's clock. */
-  expiresMs = 0;
   /** The record was deleted, so schema changes no longer wait for this lease. */
   isLost = false;
   readonly #engine: Engine;
   readonly #clock: Clock;
+  #expiresMs = 0;
   #validUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(id: number, engine: Engine, clock: Clock) {
     this.id = id;
     this.#engine = engine;
     this.#clock = clock;
+  }
+
+  /** The latest time of the cluster's clock at which a commit may take effect. */
+  get deadlineMs(): number {
+    return this.isLost ? 0 : this.#expiresMs;
   }
 
   get isValid(): boolean {
@@ -51,11 +55,11 @@ export class Lease {
     const key = recordKey(leaseFolder, this.id);
     await transact(this.#engine.storage, async (transaction) => {
       transaction.startStatement({ signal });
-      if (this.expiresMs > 0 && (await transaction.snapshot().get(key)) === null) this.isLost = true;
+      if (this.#expiresMs > 0 && (await transaction.snapshot().get(key)) === null) this.isLost = true;
       else transaction.put(key, encodeRecord(record));
     });
     if (this.isLost) return nowMs;
-    this.expiresMs = record.expiresMs;
+    this.#expiresMs = record.expiresMs;
     // The margin covers a cluster clock that lags or advances in steps.
     this.#validUntilMs = askedAtMs + durationMs * 0.9;
     return nowMs;

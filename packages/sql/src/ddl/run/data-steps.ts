@@ -1,0 +1,99 @@
+/** The steps of a job that read or write table data. */
+import { handleOfEntry, handleOfRecord, indexSpace, type KeySpace, type Pair, recordSpace, SqlError } from "@skein/expression";
+import { parseSqlQuery } from "@skein/mysql";
+import { buildSchema } from "../../catalog/build-schema.ts";
+import type { CatalogState } from "../../catalog/entry.ts";
+import type { Index, Table } from "../../catalog/table.ts";
+import type { SessionContext } from "../../context/context.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Transaction } from "../../engine/storage.ts";
+import { transact } from "../../engine/transact.ts";
+import { readRows } from "../../execute/run-query.ts";
+import { prepareQuery } from "../../plan/prepare-query.ts";
+import { autoIncrementCounter, rowIdCounter } from "../../write/id-ranges.ts";
+import { rowInserter } from "../../write/insert-rows.ts";
+import { codecOf } from "../../write/table-codec.ts";
+import type { Step, TableData, ValidateStep } from "../job.ts";
+import { isComputedPerRow } from "../plan/compare-tables.ts";
+import { type BatchOptions, inBatches, lockRecords } from "./batches.ts";
+
+export function spacesOf({ tableId, indexIds, withRows }: TableData): KeySpace[] {
+  return [...(withRows ? [recordSpace(tableId)] : []), ...indexIds.map((id) => indexSpace(tableId, id))];
+}
+
+export async function discard(tables: readonly TableData[], { storage, cluster }: Engine): Promise<void> {
+  const spaces = tables.flatMap(spacesOf);
+  if (spaces.length > 0) await storage.dropSpaces(spaces);
+  for (const { tableId, withRows } of tables)
+    if (withRows) await Promise.all([cluster.dropCounter(autoIncrementCounter(tableId)), cluster.dropCounter(rowIdCounter(tableId))]);
+}
+
+export async function raiseCounter({ tableId, next }: Extract<Step, { kind: "raiseCounter" }>, { cluster }: Engine): Promise<void> {
+  const first = typeof next === "bigint" ? next : await cluster.allocateIds(autoIncrementCounter(next.tableId), 0);
+  await cluster.allocateIds(autoIncrementCounter(tableId), 0, first - 1n);
+}
+
+/** Every writer already maintains the indexes, so indexing each row once, under its lock, completes them. */
+export async function fillIndexes(table: Table, indexIds: readonly number[], options: BatchOptions): Promise<void> {
+  const indexes = table.indexes.filter(({ id }) => indexIds.includes(id));
+  const batches = inBatches(recordSpace(table.id), options, async (pairs, transaction) => {
+    const records = await lockRecords(
+      pairs.map(({ key }) => key),
+      transaction,
+    );
+    for (const index of indexes) await addEntries(table, index, records, transaction);
+  });
+  for await (const _ of batches) await options.world.faults.at("ddl:batch");
+}
+
+async function addEntries(table: Table, index: Index, records: readonly Pair[], transaction: Transaction): Promise<void> {
+  const codec = codecOf(table);
+  const wanted = records.map(({ key, value }) => {
+    const [row, handle] = [codec.decode(key, value), handleOfRecord(key)];
+    return { row, handle, entry: codec.entry(index, row, handle) };
+  });
+  const uniqueKeys = [...new Set(wanted.flatMap(({ entry }) => (entry.isUnique ? [entry.key] : [])))];
+  const found = await transaction.lock(uniqueKeys);
+  const stored = new Map(uniqueKeys.map((key, at) => [key, found[at]]));
+  for (const { row, handle, entry } of wanted) {
+    const occupant = stored.get(entry.key) ?? null;
+    if (occupant !== null && handleOfEntry(occupant) !== handle) throw codec.duplicate(index, row);
+    if (occupant === null) transaction.put(entry.key, entry.value);
+    if (entry.isUnique) stored.set(entry.key, entry.value);
+  }
+}
+
+/** Nothing writes to the source meanwhile. */
+export async function copyRows(source: Table, target: Table, session: SessionContext, options: BatchOptions): Promise<void> {
+  const given = target.columns.flatMap((column) => {
+    const old = source.columns.find(({ id }) => id === column.id);
+    const isComputed = old === undefined ? isComputedPerRow(column) : column.generated !== undefined;
+    return isComputed ? [] : [{ column, old, type: (old ?? column).type }];
+  });
+  // A 0 in a column that is AUTO_INCREMENT already is a value, not a request for one.
+  const keepsZero = given.some(({ column, old }) => column.autoIncrement && old?.autoIncrement);
+  const sqlMode = new Set([...session.settings.sqlMode, ...(keepsZero ? ["NO_AUTO_VALUE_ON_ZERO"] : [])]);
+  const context = { ...session, settings: { ...session.settings, sqlMode } };
+  const insert = rowInserter(target, given, context);
+  const codec = codecOf(source);
+  const convert = ({ key, value }: Pair) => {
+    const row = codec.decode(key, value);
+    return given.map(({ column, old }) => (old === undefined ? column.missingValue : (row[old.offset] ?? null)));
+  };
+  const batches = inBatches(recordSpace(source.id), { ...options, isOptimistic: true }, (pairs, transaction) =>
+    insert(pairs.map(convert), { ...context, transaction }),
+  );
+  for await (const _ of batches) await options.world.faults.at("ddl:batch");
+}
+
+export async function validate({ target, probes }: ValidateStep, state: CatalogState, session: SessionContext): Promise<void> {
+  const context = { ...session, schema: buildSchema(state.version, [...state.entries.values(), target]) };
+  for (const { sql, error } of probes) {
+    const { plan } = prepareQuery(parseSqlQuery(sql), context);
+    await transact(context.engine.storage, async (transaction) => {
+      transaction.startStatement({ signal: context.signal });
+      for await (const rows of readRows(plan, [], { ...context, transaction }))
+        if (rows.length > 0) throw new SqlError(error.errno, error.sqlState, error.message);
+    });
+  }
+}
