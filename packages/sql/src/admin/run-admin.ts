@@ -1,0 +1,114 @@
+/** ADMIN statements and ANALYZE TABLE. They run their own transactions. */
+import type { Row } from "@skein/expression";
+import type { Ast, TableName } from "@skein/mysql";
+import type { Catalog } from "../catalog/catalog.ts";
+import { catalogErrors } from "../catalog/errors.ts";
+import { publicKeys, sameName, type Table } from "../catalog/table.ts";
+import type { SessionContext } from "../context/context.ts";
+import { ok, type StatementResult, textResult } from "../context/result.ts";
+import type { Ddl } from "../ddl/ddl.ts";
+import { ddlErrors } from "../ddl/errors.ts";
+import { historyIdsMax } from "../ddl/job-records.ts";
+import { integer, listing, text } from "../introspection/fields.ts";
+import { filterListing } from "../introspection/filter-listing.ts";
+import { checkIndexes, entryColumns, listEntries } from "./check-indexes.ts";
+import { checksumTable } from "./checksum.ts";
+import { adminErrors } from "./errors.ts";
+import { baseTable, holdTable } from "./held-table.ts";
+import type { TableIndex } from "./index-facts.ts";
+import { jobFields, listJobs } from "./list-jobs.ts";
+import { cleanUpIndex, recoverIndex } from "./repair-index.ts";
+
+type IndexStatement = Extract<Ast.Admin, { index: string }>;
+type CheckIndex = Extract<Ast.Admin, { action: "checkIndex" }>;
+
+export async function runAdmin(statement: Ast.Admin | Ast.AnalyzeTables, context: SessionContext, ddl: Ddl): Promise<StatementResult> {
+  if (statement.kind === "analyzeTables") return analyze(statement.tables, context);
+  context.access.require("SUPER");
+  const { catalog } = ddl;
+  switch (statement.action) {
+    case "checkTable":
+      for (const name of statement.tables) await check(name, undefined, context, catalog);
+      return ok;
+    case "checkIndex":
+      return statement.ranges.length > 0
+        ? showEntries(statement, context, catalog)
+        : check(statement.table, statement.index, context, catalog);
+    case "recoverIndex":
+    case "cleanupIndex":
+      return repair(statement, context, catalog);
+    case "checksumTable":
+      return checksum(statement.tables, context, catalog);
+    case "showDdlJobs": {
+      const jobs = await listJobs(context.engine, catalog.state, Math.min(statement.count ?? 10, historyIdsMax));
+      return filterListing(listing(jobs, jobFields), statement, context);
+    }
+    case "cancelDdlJobs":
+      return cancel(statement.ids, ddl);
+  }
+}
+
+function namedIndex(table: Table, name: string): TableIndex {
+  const index = publicKeys(table).find((key) => sameName(key.name, name));
+  if (index === undefined) throw ddlErrors.unknownKey(name, table.name);
+  if (index === table.primaryKey) throw adminErrors.clusteredKey(table.name);
+  return { table, index };
+}
+
+async function check(name: TableName, index: string | undefined, context: SessionContext, catalog: Catalog): Promise<StatementResult> {
+  await using held = await holdTable(name, "read", context, catalog);
+  const { table, hold, snapshot } = held;
+  const indexes = index === undefined ? table.indexes.filter(({ state }) => state === "public") : [namedIndex(table, index).index];
+  await checkIndexes(table, indexes, snapshot).finally(() => hold.check());
+  return ok;
+}
+
+function showEntries({ table, index, ranges }: CheckIndex, context: SessionContext, catalog: Catalog): StatementResult {
+  const target = namedIndex(baseTable(table, catalog.schema, context), index);
+  async function* batches(): AsyncGenerator<Row[]> {
+    await using held = await holdTable(table, "read", context, catalog);
+    if (held.table !== target.table) throw catalogErrors.definitionChanged(table.name);
+    yield* listEntries(target, ranges, held.snapshot);
+    held.hold.check();
+  }
+  return { kind: "rows", columns: entryColumns(target), batches: batches() };
+}
+
+async function repair({ action, table, index }: IndexStatement, context: SessionContext, catalog: Catalog): Promise<StatementResult> {
+  await using held = await holdTable(table, "write", context, catalog);
+  const target = namedIndex(held.table, index);
+  const options = { ...context, deadlineMs: held.hold.deadlineMs, lockWaitMs: context.settings.rowLockWaitMs };
+  if (action === "cleanupIndex") return listing([await cleanUpIndex(target, options)], { REMOVED_COUNT: integer((removed) => removed) });
+  const total = await recoverIndex(target, options, (warning) => context.evaluation.warn(warning));
+  return listing([total], { ADDED_COUNT: integer(({ added }) => added), SCAN_COUNT: integer(({ scanned }) => scanned) });
+}
+
+async function checksum(names: readonly TableName[], context: SessionContext, catalog: Catalog): Promise<StatementResult> {
+  const sums = [];
+  for (const name of names) {
+    await using held = await holdTable(name, "read", context, catalog);
+    sums.push({ table: held.table, ...(await checksumTable(held.table, held.snapshot)) });
+    held.hold.check();
+  }
+  return listing(sums, {
+    Db_name: text((sum) => sum.table.database),
+    Table_name: text((sum) => sum.table.name),
+    Checksum_crc64_xor: integer((sum) => sum.checksum),
+    Total_kvs: integer((sum) => sum.pairs),
+    Total_bytes: integer((sum) => sum.bytes),
+  });
+}
+
+async function cancel(ids: readonly number[], ddl: Ddl): Promise<StatementResult> {
+  const rows: string[][] = [];
+  for (const id of ids)
+    rows.push([String(id), (await ddl.cancel(id)) ? "successful" : "error: the job is not running, or has already committed"]);
+  return textResult(["JOB_ID", "RESULT"], rows);
+}
+
+/** Answers as MySQL does for a storage engine that keeps no statistics. */
+function analyze(names: readonly TableName[], context: SessionContext): StatementResult {
+  const tables = names.map((name) => baseTable(name, context.schema, context));
+  const rows = tables.map(({ database, name }) => [`${database}.${name}`, "analyze", "note", "This server keeps no table statistics"]);
+  return textResult(["Table", "Op", "Msg_type", "Msg_text"], rows);
+}

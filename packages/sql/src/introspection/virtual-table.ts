@@ -1,0 +1,116 @@
+/** information_schema. Each account sees only the objects that it has some privilege on. */
+import { collations, SqlError } from "@skein/expression";
+import { sameName, type Table } from "../catalog/table.ts";
+import type { SessionContext, VirtualTable } from "../context/context.ts";
+import type { Engine, EngineRows } from "../engine/engine.ts";
+import { absentTables } from "./absent-objects.ts";
+import { type ColumnItem, columnFields, columnItems } from "./columns.ts";
+import { applicabilityFields, charsetFields, charsets, collationFields, engineFields, engines } from "./features.ts";
+import { columnsOf, type Fields, listing } from "./fields.ts";
+import {
+  checkFields,
+  constraintFields,
+  constraintsOf,
+  indexPartItems,
+  keyColumnFields,
+  keyColumnItems,
+  referenceFields,
+  referenceItems,
+  statisticsFields,
+} from "./keys.ts";
+import {
+  databaseFields,
+  informationSchema,
+  type Listed,
+  tableFields,
+  viewFields,
+  visibleDatabases,
+  visibleTables,
+  withNextNumbers,
+} from "./tables.ts";
+
+export function virtualTable(database: string, name: string, engine: Engine): VirtualTable | undefined {
+  if (!sameName(database, informationSchema.name)) return undefined;
+  const ofEngine = engine.extension.tables.get(name.toUpperCase());
+  return ofEngine === undefined ? ownTables.get(name.toUpperCase()) : engineTable(ofEngine);
+}
+
+/** Defined by the layers above, which `context.virtualTable` includes. */
+const sessionTables = ["PROCESSLIST", "USER_PRIVILEGES"];
+
+export function listTables(database: string, context: SessionContext): Listed[] {
+  if (!sameName(database, informationSchema.name)) return visibleTables(context, database);
+  const names = [...ownTables.keys(), ...context.engine.extension.tables.keys(), ...sessionTables];
+  return names.sort().map((name) => ({ kind: "system", database: informationSchema.name, name }));
+}
+
+function engineTable(table: EngineRows): VirtualTable {
+  return {
+    columns: table.columns,
+    async *rows({ access }) {
+      access.require("PROCESS");
+      yield await table.rows();
+    },
+  };
+}
+
+function listOf<T>(fields: Fields<T>, itemsOf: (context: SessionContext) => readonly T[] | Promise<readonly T[]>): VirtualTable {
+  return {
+    columns: columnsOf(fields),
+    async *rows(context) {
+      yield* listing(await itemsOf(context), fields).batches;
+    },
+  };
+}
+
+const allTables = (context: SessionContext) => visibleDatabases(context).flatMap(({ name }) => listTables(name, context));
+
+/** One batch for each table, so that a large catalog is never in memory as rows. */
+function perTable<T>(fields: Fields<T>, itemsOf: (table: Listed, context: SessionContext) => readonly T[]): VirtualTable {
+  return {
+    columns: columnsOf(fields),
+    *rows(context) {
+      for (const table of allTables(context)) {
+        const items = itemsOf(table, context);
+        if (items.length > 0) yield* listing(items, fields).batches;
+      }
+    },
+  };
+}
+
+function perBaseTable<T>(fields: Fields<T>, itemsOf: (table: Table, context: SessionContext) => readonly T[]): VirtualTable {
+  return perTable(fields, (table, context) => (table.kind === "table" ? itemsOf(table, context) : []));
+}
+
+/** One broken view must not hide the columns of all other tables. */
+function columnsOrWarning(table: Listed, context: SessionContext): ColumnItem[] {
+  try {
+    return columnItems(table, context);
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    context.evaluation.warn(error);
+    return [];
+  }
+}
+
+const ownTables: ReadonlyMap<string, VirtualTable> = new Map([
+  ["CHARACTER_SETS", listOf(charsetFields, () => charsets)],
+  ["CHECK_CONSTRAINTS", perBaseTable(checkFields, (table) => constraintsOf(table).filter(({ check }) => check))],
+  ["COLLATIONS", listOf(collationFields, () => collations)],
+  ["COLLATION_CHARACTER_SET_APPLICABILITY", listOf(applicabilityFields, () => collations)],
+  ["COLUMNS", perTable(columnFields, columnsOrWarning)],
+  ["ENGINES", listOf(engineFields, () => engines)],
+  ["KEY_COLUMN_USAGE", perBaseTable(keyColumnFields, keyColumnItems)],
+  ["REFERENTIAL_CONSTRAINTS", perBaseTable(referenceFields, referenceItems)],
+  ["SCHEMATA", listOf(databaseFields, visibleDatabases)],
+  ["STATISTICS", perBaseTable(statisticsFields, indexPartItems)],
+  ["TABLES", listOf(tableFields, (context) => withNextNumbers(allTables(context), context))],
+  ["TABLE_CONSTRAINTS", perBaseTable(constraintFields, constraintsOf)],
+  [
+    "VIEWS",
+    perTable(viewFields, (table, { access }) =>
+      table.kind === "view" ? [{ table, mayShow: access.has("SHOW VIEW", table.database, table.name) }] : [],
+    ),
+  ],
+  ...Object.entries(absentTables).map(([name, fields]): [string, VirtualTable] => [name, listOf(fields, () => [])]),
+]);
