@@ -48,12 +48,22 @@ unpack() (
 # from_debian SUITE PACKAGE. The tree includes every dependency down to the loader. apt checks the signatures, but not
 # their age, since a mirror may be a snapshot.
 from_debian() {
-  mirror=$(cat /etc/apt/sources.list /etc/apt/sources.list.d/* 2>/dev/null | tr ' ' '\n' | grep -E '^https?://.*/debian/?$' | head -n 1)
+  mirror=${SKEIN_DEBIAN_MIRROR:-$(debian_mirror)}
+  [ -n "$mirror" ] || { echo "apt has no source for Debian: set SKEIN_DEBIAN_MIRROR to the URL of a Debian mirror"; return 1; }
   mkdir -p state/lists/partial archives/partial
   : >state/status
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} $1 main" >sources.list
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $1 main" >sources.list
   private_apt update && private_apt --no-install-recommends --download-only install "$2" &&
     for file in archives/*.deb; do dpkg -x "$file" tree || return; done
+}
+
+# Only downloaded lists say whose archive a source is. Without them, the path has to show it.
+# shellcheck disable=SC2016 # apt expands the field
+debian_mirror() {
+  {
+    apt-get indextargets --format '$(REPO_URI)' 'Label: Debian'
+    apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Component: main' | grep -E '/debian(\.list)?/?$'
+  } | head -n 1
 }
 
 private_apt() {
