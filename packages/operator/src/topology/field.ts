@@ -38,9 +38,15 @@ export function takeLine(given: Given): string {
   return line;
 }
 
+/** Templates and JSON generators often put numbers in quotes. */
+function unquoted(given: Given): Given {
+  const { value } = given;
+  return typeof value === "string" && /^\s*[-+]?\d+\s*$/.test(value) ? { value: Number(value), typed: value.trim() } : given;
+}
+
 export const text = (about: string, format?: Format): Field => ({ about, shape: { kind: "scalar", take: takeLine, format } });
 export const flag = (about: string): Field => ({ about, shape: { kind: "scalar", take: takeBoolean } });
-export const integer = (about: string): Field => ({ about, shape: { kind: "scalar", take: takeInteger } });
+export const integer = (about: string): Field => ({ about, shape: { kind: "scalar", take: (given) => takeInteger(unquoted(given)) } });
 export const table = (about: string): Field => ({ about, shape: { kind: "table" }, isEditable: true });
 export const textTable = (about: string): Field => ({ about, shape: { kind: "table", holdsTexts: true }, isEditable: true });
 export const anything = (about: string): Field => ({ about, shape: { kind: "any" }, isEditable: true });
@@ -53,7 +59,7 @@ export function word(about: string, words: readonly string[], also: Readonly<Rec
 
 /** 0 selects the default. */
 export function port(about: string): Field {
-  const take = (given: Given) => (given.value === 0 ? undefined : takeInteger(given, { min: 1, max: 65_535 }));
+  const take = (given: Given) => (unquoted(given).value === 0 ? undefined : takeInteger(unquoted(given), { min: 1, max: 65_535 }));
   return { about, shape: { kind: "scalar", take } };
 }
 

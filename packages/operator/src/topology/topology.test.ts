@@ -64,6 +64,13 @@ test("anchors, CRLF, empty sections and unquoted text are read as meant", () => 
   expect(formatTopology(topology)).toContain('name: "no"');
 });
 
+test("a number in quotes is that number", () => {
+  const layout = 'global: {ssh_port: "2222"}\nmaster_servers: [{host: a, port: "9261", peer_port: "0"}]';
+  expect(instancesOf(dm(layout))).toMatchObject([{ sshPort: 2222, ports: [9261, 8291] }]);
+  expect(() => dm('master_servers: [{host: a, port: "70000"}]')).toThrow(/port: 70000 /);
+  expect(() => dm('master_servers: [{host: a, port: "82x"}]')).toThrow(/not a whole number/);
+});
+
 test.each([
   ["master_servers:\n  - host: a\n    prot: 1", /t.yaml:3: master_servers\[0\].prot: unknown key; did you mean port/],
   [
