@@ -1,10 +1,8 @@
 /** Lets the test process act as the control machine inside the hosts' network namespace. */
 import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { connect, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
-import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { type Network, nodeWorld, unlessAborted, type World } from "@skein/base";
 import type { SocketRequest } from "./socket-helper.ts";
 
@@ -20,18 +18,18 @@ export const controlAddress = "203.0.113.1";
 export function enterNetwork(namespace: string, cleanup: AsyncDisposableStack): Inside {
   const enter = `--net=${namespace}`;
   const open = startHelper(enter, cleanup);
-  const connectInside: Network["connect"] = async ({ host, port, timeoutMs = 60_000, signal, tls }) => {
+  const outside = nodeWorld();
+  const connectPlain: Network["connect"] = ({ host, port, timeoutMs = 60_000, signal }) => {
     const limit = signal ?? new AbortController().signal;
     const opening = (open({ action: "connect", host, port, timeoutMs }) as Promise<Socket>).then((socket) =>
       limit.aborted ? socket.destroy() : socket.setNoDelay(),
     );
-    const socket = await unlessAborted(opening, limit);
-    if (tls === undefined) return socket;
-    const secure = connectTls({ ...(tls as ConnectionOptions), socket, host });
-    await once(secure, "secureConnect", { signal: limit });
-    return secure;
+    return unlessAborted(opening, limit);
   };
-  const outside = nodeWorld();
+  const connectInside: Network["connect"] = async (options) => {
+    const over = options.over ?? (await connectPlain(options));
+    return options.tls === undefined ? over : outside.network.connect({ ...options, over });
+  };
   return {
     world: {
       ...outside,

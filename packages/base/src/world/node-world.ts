@@ -178,21 +178,23 @@ const nodeNetwork: Network = {
           : connectTls({
               host: options.host,
               port: options.port,
+              socket: options.over,
               // Server name indication has no addresses; without a name the certificate is checked against the host.
               ...serverName(options.tls.serverName ?? options.host),
               ...tlsMaterial(options.tls),
               ...deadPeers,
             });
-      const timer =
-        options.timeoutMs === undefined
-          ? undefined
-          : setTimeout(
-              () => finish(Object.assign(new Error(`connect ETIMEDOUT ${options.host}:${options.port}`), { code: "ETIMEDOUT" })),
-              options.timeoutMs,
-            );
+      // Timers run before I/O. After this process has stalled, a connection that was made in time must be noticed first.
+      let lastChance: NodeJS.Immediate | undefined;
+      const expire = () => {
+        const error = Object.assign(new Error(`connect ETIMEDOUT ${options.host}:${options.port}`), { code: "ETIMEDOUT" });
+        lastChance = setImmediate(finish, error);
+      };
+      const timer = options.timeoutMs === undefined ? undefined : setTimeout(expire, options.timeoutMs);
       const onAbort = () => finish(options.signal?.reason);
       const finish = (error: unknown) => {
         clearTimeout(timer);
+        clearImmediate(lastChance);
         options.signal?.removeEventListener("abort", onAbort);
         socket.off("error", finish);
         if (error !== undefined) {

@@ -90,6 +90,8 @@ export interface Network {
     readonly timeoutMs?: number;
     readonly signal?: AbortSignal;
     readonly tls?: TlsFiles;
+    /** With `tls`: an open stream to that address, which is secured instead of a new one. */
+    readonly over?: Duplex;
   }): Promise<Duplex>;
   listen(
     options: {

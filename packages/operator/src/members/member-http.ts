@@ -76,13 +76,12 @@ async function send(world: World, address: string, asked: MemberRequest, options
   const timer = world.clock.timer(options.timeoutMs, () => late.abort(new Error(`timed out after ${options.timeoutMs / 1000} s`)));
   cleanup.defer(() => timer.cancel());
   const colon = address.lastIndexOf(":");
-  const socket = await world.network.connect({
-    host: address.slice(0, colon).replaceAll(/[[\]]/g, ""),
-    port: Number(address.slice(colon + 1)),
-    timeoutMs: connectMsMax,
-    signal,
-    ...(options.tls === undefined || asked.plain ? {} : { tls: options.tls }),
-  });
+  const peer = { host: address.slice(0, colon).replaceAll(/[[\]]/g, ""), port: Number(address.slice(colon + 1)), signal };
+  const plain = await world.network.connect({ ...peer, timeoutMs: connectMsMax });
+  cleanup.defer(() => plain.destroy());
+  // The kernel accepts a connection at once, but a busy server is as slow to shake hands as it is to respond.
+  const { tls } = options;
+  const socket = tls === undefined || asked.plain ? plain : await world.network.connect({ ...peer, tls, over: plain });
   cleanup.defer(() => socket.destroy());
   const response = new Promise<IncomingMessage>((resolve, reject) => {
     const headers = { host: address, "content-type": "application/json" };

@@ -1,7 +1,9 @@
 /** Responses that healthy servers do not give on demand. The tests on real hosts cover the ordinary ones. */
+
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { nodeWorld } from "@skein/base";
 import { expect, onTestFinished, test } from "vitest";
 import { instancesOf } from "../topology/instances.ts";
@@ -27,6 +29,14 @@ const at = (...ports: number[]) => ports.map((port) => `127.0.0.1:${port}`);
 test("a read does not wait for a frozen member, or believe one that has no leader", async () => {
   const healthy = await replying({ result: true, members: [{ leader: { name: "m3" } }] });
   expect(await dmApi(http, at(await frozen(), await replying({ result: false }), healthy)).leader()).toBe("m3");
+});
+
+test("a live member is not taken for dead when this process stalls while connecting", async () => {
+  const port = await replying("");
+  await setImmediate(); // the next phase of the event loop runs timers
+  const connecting = nodeWorld().network.connect({ host: "127.0.0.1", port, timeoutMs: 50 });
+  process.nextTick(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200));
+  expect((await connecting).end().destroyed).toBe(false);
 });
 
 test("a response that never ends times out", async () => {
