@@ -17,6 +17,8 @@ export interface DmApi {
   /** Slow while a master is down, because the leader probes each of them. */
   masters(): Promise<DmMaster[]>;
   workers(): Promise<DmWorker[]>;
+  /** An evicted master gives up the leadership and stays out of elections. Applies to the master that is asked. */
+  setEvicted(isEvicted: boolean): Promise<void>;
   /** Succeeds if the member is already gone. A worker must be offline first. */
   removeMember(kind: "master" | "worker", name: string): Promise<void>;
 }
@@ -46,6 +48,9 @@ export function dmApi(http: MemberHttp, addresses: readonly string[]): DmApi {
       http.ask(addresses, { path: `${path}?master=true` }, (text) => membersOf(text).flatMap((each) => each.master?.masters ?? [])),
     workers: () =>
       http.ask(addresses, { path: `${path}?worker=true` }, (text) => membersOf(text).flatMap((each) => each.worker?.workers ?? [])),
+    setEvicted: async (isEvicted) => {
+      await http.ask(addresses, { method: "PUT", path: `/apis/v1alpha1/leader/${isEvicted ? 1 : 2}`, body: {} }, membersOf);
+    },
     removeMember: (kind, name) =>
       http.ask(addresses, { method: "DELETE", path: `${path}/${kind}/${encodeURIComponent(name)}` }, (text) => {
         if (!text.includes("not exist")) membersOf(text);

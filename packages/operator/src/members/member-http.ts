@@ -3,7 +3,7 @@ import { type TlsFiles, unlessAborted, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
 
 export interface MemberRequest {
-  readonly method?: "POST" | "DELETE";
+  readonly method?: "POST" | "PUT" | "DELETE";
   readonly path: string;
   readonly body?: unknown;
   /** The text of a failure that means the work is already done. */

@@ -17,7 +17,6 @@ export interface Store {
 /** Every change can be repeated. */
 export interface PdApi {
   leader(): Promise<string>;
-  members(): Promise<string[]>;
   resignLeader(): Promise<void>;
   removeMember(name: string): Promise<void>;
   /** Includes tombstones. */
@@ -47,7 +46,6 @@ export function pdApi(http: MemberHttp, addresses: readonly string[]): PdApi {
         if (!name) throw new Error("the placement drivers have no leader");
         return name;
       }),
-    members: async () => (await get<{ members: { name: string }[] }>("members")).members.map(({ name }) => name),
     resignLeader: () => change("POST", "leader/resign"),
     removeMember: (name) => remove(`members/name/${encodeURIComponent(name)}`),
     stores: () =>

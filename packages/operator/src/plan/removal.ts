@@ -94,8 +94,10 @@ function coordinatorStages(topology: Topology, instance: Instance, gone: readonl
   // One of two must vote for its own removal.
   const isNeeded = instancesOf(topology).filter(isCoordinator).length - gone.length <= 2;
   const [first, second] = isNeeded || instance.role === "pd" ? [leave, stop] : [stop, leave];
+  const handOver: Step = { kind: "evict-leaders", id: instance.id };
+  const jobs = first.jobs.map((job) => ({ ...job, steps: [handOver, ...job.steps] }));
   return [
-    { ...first, guard: { kind: "await-spare", id: instance.id, gone: gone.map(({ id }) => id) } },
+    { ...first, jobs, guard: { kind: "await-spare", id: instance.id, gone: gone.map(({ id }) => id) } },
     { ...second, followsAtOnce: true },
   ];
 }
@@ -109,10 +111,7 @@ function stopStage(topology: Topology, instances: readonly Instance[]): Stage {
 
 /** Its jobs have no target, because the instances' hosts may be dead. */
 function leaveStage(instances: readonly Instance[]): Stage {
-  const jobs = instances.map(({ role, id }) => {
-    const resign: Step[] = role === "pd" ? [{ kind: "evict-leaders", id }] : [];
-    return { label: `${role} ${id}`, steps: [...resign, { kind: "remove-member", id } as const] };
-  });
+  const jobs = instances.map(({ role, id }) => ({ label: `${role} ${id}`, steps: [{ kind: "remove-member", id } as const] }));
   return { title: `Remove ${rolesIn(instances)} from the cluster`, jobs };
 }
 

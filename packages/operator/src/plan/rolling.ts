@@ -107,7 +107,7 @@ function restarting({ meta, movesLeaders }: Rollout, instance: Instance, change:
   // A store that is being scaled in may turn into a tombstone at any moment, and then never becomes ready.
   if (offline) return steps;
   steps.push({ kind: "await-ready", id });
-  if (movesLeaders && (role === "pd" || role === "tikv")) steps.unshift({ kind: "evict-leaders", id });
+  if (movesLeaders && (isCoordinator(instance) || role === "tikv")) steps.unshift({ kind: "evict-leaders", id });
   if (movesLeaders && role === "tikv") steps.push({ kind: "allow-leaders", id });
   return steps;
 }

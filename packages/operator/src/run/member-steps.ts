@@ -4,7 +4,7 @@ import { operationErrors } from "../errors/operation-errors.ts";
 import { type DmApi, dmApi } from "../members/dm-api.ts";
 import type { MemberHttp } from "../members/member-http.ts";
 import { type PdApi, pdApi, storeAt } from "../members/pd-api.ts";
-import { apiAddressesOf, leaderCountOf, whyNotReady, whyNotResponding } from "../members/readiness.ts";
+import { apiAddressesOf, apiAddressOf, leaderCountOf, whyNotReady, whyNotResponding } from "../members/readiness.ts";
 import { describeStep } from "../plan/describe.ts";
 import type { Guard, MemberStep, RegistryStep } from "../plan/plan.ts";
 import { isCoordinator, isStore, majorityOf } from "../plan/roles.ts";
@@ -74,12 +74,11 @@ export class MemberSteps {
 
   /** A timeout is only a warning: leaders that remain are replaced by elections. */
   async evictLeaders({ id }: MemberStep, report: Report): Promise<void> {
-    const { http, transferMs, warn } = this.#options;
+    const { transferMs, warn } = this.#options;
     const instance = this.#instance(id);
-    const reason = await this.#poll(transferMs, report, async () => {
-      if ((await whyNotResponding(http, instance)) !== null) return null;
-      return instance.role === "pd" ? this.#resign(instance) : this.#drain(instance);
-    });
+    const reason = await (isCoordinator(instance)
+      ? this.#handOver(instance, report)
+      : this.#poll(transferMs, report, () => this.#drain(instance)));
     if (reason !== null) warn(`Warning: continuing with leaders on ${id} after --transfer-timeout: ${reason}`);
   }
 
@@ -148,13 +147,29 @@ export class MemberSteps {
     return behind === 0 ? null : `${behind} regions have a replica that is catching up`;
   }
 
-  async #resign({ name }: Instance): Promise<string | null> {
-    if ((await this.#pd.leader()) !== name || (await this.#pd.members()).length < 2) return null;
-    await this.#pd.resignLeader();
-    return "it is still the leader";
+  /** Waits until another coordinator leads. One that is down, or knows no leader, has nothing to hand over. */
+  async #handOver(instance: Instance, report: Report): Promise<string | null> {
+    const { http, transferMs } = this.#options;
+    const { role, name } = instance;
+    const own = [apiAddressOf(instance)];
+    const others = apiAddressesOf(this.#peersOf(instance), role);
+    const leaderAt = (addresses: readonly string[]) => (role === "pd" ? pdApi : dmApi)(http, addresses).leader();
+    if (others.length === 0 || (await leaderAt(own).catch(() => null)) !== name) return null;
+    const reason = await this.#poll(transferMs, report, async () => {
+      if ((await leaderAt(others)) !== name) return null;
+      await (role === "pd" ? pdApi(http, own).resignLeader() : dmApi(http, own).setEvicted(true));
+      return "it is still the leader";
+    });
+    // It must be electable if the operation ends here. If this call fails, the stop that follows ends the eviction.
+    if (role === "dm-master")
+      await dmApi(http, own)
+        .setEvicted(false)
+        .catch(() => {});
+    return reason;
   }
 
   async #drain(instance: Instance): Promise<string | null> {
+    if ((await whyNotResponding(this.#options.http, instance)) !== null) return null;
     const stores = await this.#pd.stores();
     const store = storeAt(stores, instance);
     if (store === undefined || !stores.some((other) => other !== store && other.state === "Up")) return null;
