@@ -5,7 +5,7 @@ import { operationErrors } from "../errors/operation-errors.ts";
 import { createMemberHttp } from "../members/member-http.ts";
 import { findCredential } from "../remote/credentials.ts";
 import { createHostPool, type HostPool, type SshClient } from "../remote/host-pool.ts";
-import { keyFileOf } from "../run/cluster-store.ts";
+import { type Cluster, keyFileOf } from "../run/cluster-store.ts";
 import type { Account, Context } from "./command.ts";
 
 type Basics = Pick<Context, "world" | "env" | "flags" | "prompts">;
@@ -21,7 +21,7 @@ export function createAccess(
   let account: Promise<Account> | undefined;
   return {
     account: (topology) => (account ??= findAccount(basics, chosenClient(basics) ?? topology?.global.ssh_type)),
-    host: (cluster, at, as = { user: cluster.meta.user, credential: { kind: "key", file: keyFileOf(cluster) } }) => {
+    host: (cluster, at, as = deployAccount(cluster, keyFileOf(cluster))) => {
       pool ??= resources.use(
         createHostPool(world, {
           client: chosenClient(basics) ?? cluster.meta.topology.global.ssh_type,
@@ -46,6 +46,8 @@ export function createAccess(
     },
   };
 }
+
+export const deployAccount = ({ meta }: Cluster, file: string): Account => ({ user: meta.user, credential: { kind: "key", file } });
 
 /** Undefined leaves the choice to the topology. */
 export function chosenClient({ flags, env }: Pick<Basics, "flags" | "env">): SshClient | undefined {

@@ -2,7 +2,7 @@
 import { operationErrors } from "../errors/operation-errors.ts";
 import { formatSummary, summarize } from "../plan/describe.ts";
 import { forced, type Plan, type Target } from "../plan/plan.ts";
-import type { Cluster } from "../run/cluster-store.ts";
+import { type Cluster, nextKeyFileOf } from "../run/cluster-store.ts";
 import { createDiagnosis } from "../run/diagnosis.ts";
 import { beginJournal, beginning, type Journal, operationFile, type Position, readJournal, savePosition } from "../run/journal.ts";
 import { MemberSteps } from "../run/member-steps.ts";
@@ -12,6 +12,7 @@ import { createProgress } from "../run/progress.ts";
 import { type Runner, routeOf, runPlan } from "../run/runner.ts";
 import { exportersOf, instancesOf } from "../topology/instances.ts";
 import { formatMeta, parseMeta } from "../topology/meta.ts";
+import { deployAccount } from "./access.ts";
 import type { Account, Context } from "./command.ts";
 import { transferTimeoutFlag } from "./flags.ts";
 
@@ -94,7 +95,8 @@ async function runnerFor(context: Context, cluster: Cluster, plan: Plan, given?:
   const { topology } = cluster.meta;
   const needsAccount = plan.some(({ jobs }) => jobs.some(({ target }) => target?.firstLogin));
   const account = given ?? (needsAccount ? await context.account(topology) : undefined);
-  const hostOf = (target: Target) => context.host(cluster, target, target.firstLogin && account);
+  const hostOf = (target: Target) =>
+    context.host(cluster, target, target.usesNextKey ? deployAccount(cluster, nextKeyFileOf(cluster)) : target.firstLogin && account);
   const progress = createProgress(world.clock, context.output);
   const waitMs = flags.number("wait-timeout") * 1000;
   const members = new MemberSteps({

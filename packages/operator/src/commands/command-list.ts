@@ -15,6 +15,7 @@ import { reloadCommand } from "./reload.ts";
 import { destroyCommand, pruneCommand, scaleInCommand } from "./removal.ts";
 import { renameCommand } from "./rename.ts";
 import { replayCommand, resumeCommand, rollbackCommand } from "./resume.ts";
+import { rotateSshCommand } from "./rotate-ssh.ts";
 import { scaleOutCommand } from "./scale-out.ts";
 import { disableCommand, enableCommand, restartCommand, startCommand, stopCommand } from "./services.ts";
 import { templateCommand } from "./template.ts";
@@ -49,6 +50,7 @@ export const commandList: readonly Command[] = [
   renameCommand,
   cleanCommand,
   tlsCommand,
+  rotateSshCommand,
   metaCommand,
   importCommand,
   resumeCommand,

@@ -21,10 +21,10 @@ export function createUser({ global: { user, group = user, systemd_mode } }: Top
   );
 }
 
-export function authorizeKey(topology: Topology, publicKey: string): ShellStep {
+export function authorizeKey(topology: Topology, publicKey: string, sudo = ""): ShellStep {
   return shell(
     `authorize the cluster's key for ${topology.global.user}`,
-    ...findKeyFile(topology, ""),
+    ...findKeyFile(topology, sudo),
     '[ -d "${file%/*}" ] || install -d -m 700 -o "$user" -g "$(id -g "$user")" "${file%/*}"',
     '[ -e "$file" ] || install -m 600 -o "$user" -g "$(id -g "$user")" /dev/null "$file"',
     '[ -z "$(tail -c 1 "$file")" ] || echo >> "$file"',

@@ -67,6 +67,8 @@ export function describeStep(step: Step): string {
       return `keep the patch for future ${step.component} instances`;
     case "drop-patches":
       return "delete kept patches";
+    case "switch-key":
+      return "replace the cluster's private key";
     case "pause":
       return `pause for ${step.ms / 1000} s`;
   }

@@ -33,6 +33,8 @@ export interface Job {
 export interface Target extends Pick<Instance, "manageHost" | "sshPort"> {
   /** Use the account given with `--user`, because the deploy user may not exist. */
   readonly firstLogin?: "plain" | "sudo";
+  /** Log in with the key that is about to replace the cluster's. */
+  readonly usesNextKey?: boolean;
 }
 
 export type Step = ShellStep | UploadStep | MemberStep | Guard | RegistryStep | LocalStep;
@@ -77,6 +79,7 @@ export type LocalStep =
   | { readonly kind: "forget-cluster" }
   | { readonly kind: "keep-patch"; readonly from: string; readonly component: string }
   | { readonly kind: "drop-patches" }
+  | { readonly kind: "switch-key" }
   | { readonly kind: "pause"; readonly ms: number };
 
 export const shell = (about: string, ...lines: string[]): ShellStep => ({ kind: "shell", about, script: lines.join("\n") });

@@ -30,6 +30,8 @@ const backupCountMax = 100;
 
 export const keyFileOf = (cluster: Pick<Cluster, "folder">): string => join(cluster.folder, "ssh", "id_rsa");
 
+export const nextKeyFileOf = (cluster: Pick<Cluster, "folder">): string => `${keyFileOf(cluster)}.next`;
+
 export function openClusterStore({ disk, clock }: World, kind: Kind, storage: string): ClusterStore {
   const root = join(storage, "clusters");
   const folderOf = (name: string) => {

@@ -1,12 +1,12 @@
 /** What each kind of step does. */
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { World } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { describeStep } from "../plan/describe.ts";
 import type { Job, ShellStep, Step, Target } from "../plan/plan.ts";
 import type { Host } from "../remote/host.ts";
 import { parseMeta } from "../topology/meta.ts";
-import type { Cluster, ClusterStore } from "./cluster-store.ts";
+import { type Cluster, type ClusterStore, keyFileOf, nextKeyFileOf } from "./cluster-store.ts";
 import type { MemberSteps } from "./member-steps.ts";
 import type { Report } from "./progress.ts";
 
@@ -84,7 +84,15 @@ async function performStep(tools: Tools, step: Exclude<Step, ShellStep>, target:
       );
     case "drop-patches":
       return world.disk.remove(join(cluster.folder, "patch"), { recursive: true });
+    case "switch-key":
+      return switchKey(world, cluster);
     case "pause":
       return world.clock.sleep(step.ms);
   }
+}
+
+async function switchKey({ disk }: World, cluster: Cluster): Promise<void> {
+  const [current, next] = [keyFileOf(cluster), nextKeyFileOf(cluster)];
+  for (const suffix of ["", ".pub"]) if ((await disk.stat(next + suffix)) !== null) await disk.rename(next + suffix, current + suffix);
+  await disk.syncFolder(dirname(current));
 }
