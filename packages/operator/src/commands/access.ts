@@ -1,10 +1,14 @@
 /** How a command reaches hosts and members. */
 import { userInfo } from "node:os";
 import { join } from "node:path";
+import { isCodedError, type World } from "@skein/base";
+import { hostErrors } from "../errors/host-errors.ts";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { createMemberHttp } from "../members/member-http.ts";
 import { findCredential } from "../remote/credentials.ts";
 import { createHostPool, type HostPool, type SshClient } from "../remote/host-pool.ts";
+import { openJumpHost } from "../remote/jump-host.ts";
+import { openKnownHosts } from "../remote/known-hosts.ts";
 import { type Cluster, keyFileOf } from "../run/cluster-store.ts";
 import type { Account, Context } from "./command.ts";
 
@@ -28,6 +32,7 @@ export function createAccess(
           knownHostsFile: isTrial || cluster.folder === "" ? undefined : join(cluster.folder, "ssh", "known_hosts"),
           connectTimeoutMs: flags.number("ssh-timeout") * 1000,
           commandTimeoutMs: flags.number("wait-timeout") * 1000,
+          hasJumpHost: flags.has("ssh-proxy-host"),
           env,
         }),
       );
@@ -45,6 +50,31 @@ export function createAccess(
       });
     },
   };
+}
+
+/** With `--ssh-proxy-host`, a World whose connections go through that host. */
+export async function withJumpHost(
+  { world, env, flags, prompts }: Basics,
+  storage: string,
+  resources: AsyncDisposableStack,
+): Promise<World> {
+  if (!flags.has("ssh-proxy-host")) return world;
+  const host = flags.text("ssh-proxy-host");
+  try {
+    const credential = await findCredential(world, {
+      usePassword: flags.bool("ssh-proxy-use-password"),
+      identityFile: flags.text("ssh-proxy-identity-file"),
+      env,
+      askSecret: (prompt) => prompts.askSecret(`Jump host ${host}: ${prompt}`),
+    });
+    const login = { host, port: flags.number("ssh-proxy-port"), user: flags.text("ssh-proxy-user") || userInfo().username, credential };
+    const knownHosts = openKnownHosts(world, join(storage, "known_jump_hosts"));
+    const network = await openJumpHost(world, login, { knownHosts, connectTimeoutMs: flags.number("ssh-proxy-timeout") * 1000 });
+    return { ...world, network: resources.use(network) };
+  } catch (error) {
+    if (!isCodedError(error) || error.code === hostErrors.hostKeyChanged.code) throw error;
+    throw error.with({ workaround: `Check the jump host ${host} and the --ssh-proxy-* flags.` });
+  }
 }
 
 export const deployAccount = ({ meta }: Cluster, file: string): Account => ({ user: meta.user, credential: { kind: "key", file } });

@@ -14,7 +14,7 @@ export interface Invocation {
   readonly help?: string;
 }
 
-const positiveFlags = ["ssh-timeout", "wait-timeout", "concurrency"];
+const positiveFlags = ["ssh-timeout", "ssh-proxy-timeout", "ssh-proxy-port", "wait-timeout", "concurrency"];
 /** A longer timeout means "no limit", but a timer of more than 24 days fires at once. */
 const timeoutSecondsMax = 7 * 86_400;
 
@@ -80,6 +80,9 @@ function problemOf({ command, args, flags }: Invocation): string | undefined {
   for (const [name, choices] of Object.entries(flagChoices))
     if (flags.has(name) && !choices.includes(flags.text(name))) return `--${name} must be one of ${choices.join(", ")}`;
   for (const name of positiveFlags) if (flags.number(name) < 1) return `--${name} must be at least 1`;
+  // Without the jump host, the same private addresses may lead to other machines.
+  const proxyFlag = globalFlags.find(({ name }) => name.startsWith("ssh-proxy-") && flags.has(name));
+  if (proxyFlag !== undefined && flags.text("ssh-proxy-host") === "") return "name the jump host with --ssh-proxy-host";
   return flags.number("transfer-timeout") < 0 ? "--transfer-timeout must not be negative" : undefined;
 }
 

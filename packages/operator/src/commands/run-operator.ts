@@ -10,7 +10,7 @@ import { asCoded, formatFailure } from "../run/failure.ts";
 import { readJournal } from "../run/journal.ts";
 import { createOutput, type Screen } from "../run/output.ts";
 import type { Kind } from "../topology/types.ts";
-import { createAccess } from "./access.ts";
+import { createAccess, withJumpHost } from "./access.ts";
 import { continueOperation } from "./carry-out.ts";
 import type { Context } from "./command.ts";
 import { commandList } from "./command-list.ts";
@@ -77,15 +77,16 @@ async function createContext(
   audit: AuditLog,
   resources: AsyncDisposableStack,
 ): Promise<Context> {
-  const { world, env, signal } = around;
+  const { env, signal } = around;
   const { argv, args, flags } = invocation;
   const storage = storageFolder(env, kind);
-  const clusters = openClusterStore(world, kind, storage);
+  const clusters = openClusterStore(around.world, kind, storage);
   const commandLine = ["tiup", kind, ...argv].map(quote).join(" ");
   const isDryRun = flags.bool("dry-run");
   const format = flags.bool("json") ? "json" : flags.text("format");
   const output = createOutput({ ...around, format, record: (level, message) => audit.log(level, message) });
   const prompts = createPrompts(around.stdin, output.isJson ? around.stderr : around.stdout, flags.bool("yes") || isDryRun, signal);
+  const world = await withJumpHost({ ...around, flags, prompts }, storage, resources);
   const basics = { world, env, kind, commandLine, args, flags, isDryRun, signal, output, prompts, storage, clusters };
   return {
     ...basics,

@@ -1,3 +1,4 @@
+import { type Duplex, duplexPair } from "node:stream";
 import { isCodedError, unlessAborted, type World } from "@skein/base";
 import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from "ssh2";
 import { hostErrors } from "../errors/host-errors.ts";
@@ -10,10 +11,15 @@ export interface BuiltinOptions {
   readonly connectTimeoutMs: number;
 }
 
+export interface BuiltinConnection extends Connection {
+  /** A TCP connection that the host opens. */
+  tunnel(host: string, port: number): Promise<Duplex>;
+}
+
 /** An sshd that waits for DNS or a directory server accepts connections at once, but is slow to log in. */
 const loginMsMax = 30_000;
 
-export async function connectBuiltin(world: World, login: Login, options: BuiltinOptions, signal: AbortSignal): Promise<Connection> {
+export async function connectBuiltin(world: World, login: Login, options: BuiltinOptions, signal: AbortSignal): Promise<BuiltinConnection> {
   // Loading the library takes longer than most commands that need no host.
   const { default: ssh2 } = await import("ssh2");
   const { host, port, credential } = login;
@@ -60,6 +66,7 @@ export async function connectBuiltin(world: World, login: Login, options: Builti
   return {
     closed,
     start: (command) => start(client, command),
+    tunnel: (to, toPort) => tunnel(client, to, toPort),
     close: () => {
       client.end();
       socket.destroy();
@@ -89,6 +96,19 @@ function start(client: Client, command: string): Promise<RemoteProcess> {
         channel.once("close", () => exited(null));
       });
       resolve({ stdin: channel, stdout: channel, stderr: channel.stderr, exitCode, abandon: () => channel.close() });
+    });
+  });
+}
+
+function tunnel(client: Client, host: string, port: number): Promise<Duplex> {
+  return new Promise((resolve, reject) => {
+    client.forwardOut("127.0.0.1", 0, host, port, (error, channel) => {
+      if (error) return reject(error);
+      // A channel closes only once its peer agrees, but callers expect `destroy` to act at once, as on a socket.
+      const [near, far] = duplexPair({ allowHalfOpen: false });
+      for (const side of [channel, far]) side.on("error", () => near.destroy());
+      far.pipe(channel).pipe(far);
+      resolve(near.once("close", () => channel.unpipe().resume().close()));
     });
   });
 }

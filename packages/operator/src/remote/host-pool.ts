@@ -5,12 +5,14 @@ import type { Host } from "./host.ts";
 import { openKnownHosts } from "./known-hosts.ts";
 import { connectLocal } from "./local-shell.ts";
 import { ShellHost } from "./shell-host.ts";
-import { connectSystem } from "./system-ssh.ts";
+import { connectSystem, connectSystemRelayed } from "./system-ssh.ts";
 
 export type SshClient = "builtin" | "system" | "none";
 
 export interface HostPoolOptions {
   readonly client: SshClient;
+  /** Only the World's network leads to the hosts. */
+  readonly hasJumpHost?: boolean;
   /** Undefined: host keys are neither checked nor recorded. */
   readonly knownHostsFile: string | undefined;
   readonly connectTimeoutMs: number;
@@ -25,7 +27,8 @@ export interface HostPool extends AsyncDisposable {
 
 export function createHostPool(world: World, options: HostPoolOptions): HostPool {
   const knownHosts = openKnownHosts(world, options.knownHostsFile);
-  const connect = { builtin: connectBuiltin, system: connectSystem, none: connectLocal }[options.client];
+  const system = options.hasJumpHost ? connectSystemRelayed : connectSystem;
+  const connect = { builtin: connectBuiltin, system, none: connectLocal }[options.client];
   const hosts = new Map<string, ShellHost>();
   return {
     get: (login) => {

@@ -46,6 +46,6 @@ export function hostKeyChanged(endpoint: Endpoint, file: string): CodedError {
     .with({ workaround: `If the host was reinstalled, remove its old key: ssh-keygen -R ${quote(name)} -f ${quote(file)}` });
 }
 
-function nameOf({ host, port }: Endpoint): string {
+export function nameOf({ host, port }: Endpoint): string {
   return (port === 22 ? host : `[${host}]:${port}`).toLowerCase();
 }

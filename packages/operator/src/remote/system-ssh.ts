@@ -1,14 +1,34 @@
 /** The machine's own `ssh`, with the user's configuration (jump hosts, Kerberos). One login serves all commands. */
 import { dirname, join } from "node:path";
+import { pipeline } from "node:stream";
 import { type CodedError, causeText, unlessAborted, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
 import { type Connection, type Login, labelOf, processOf } from "./connection.ts";
-import { hostKeyChanged } from "./known-hosts.ts";
+import { hostKeyChanged, nameOf } from "./known-hosts.ts";
 
 export interface SystemOptions {
   readonly knownHostsFile: string | undefined;
   readonly connectTimeoutMs: number;
+  /** Settings that override where `ssh` connects to. */
+  readonly route?: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** `ssh` cannot use the World's network, so it gets a local port that passes one connection on to the host. */
+export async function connectSystemRelayed(world: World, login: Login, options: SystemOptions, signal: AbortSignal): Promise<Connection> {
+  await using opening = new AsyncDisposableStack();
+  const { host, port } = login;
+  const remote = await world.network.connect({ host, port, timeoutMs: options.connectTimeoutMs, signal }).catch((error: unknown) => {
+    throw hostErrors.unreachable([labelOf(login)], error);
+  });
+  opening.defer(() => void remote.destroy());
+  const relay = opening.use(
+    await world.network.listen({ host: "127.0.0.1", port: 0, connectionsMax: 1 }, (local) => pipeline(local, remote, local, () => {})),
+  );
+  const route = ["HostName=127.0.0.1", `Port=${relay.port}`, `HostKeyAlias=${nameOf(login)}`, "CheckHostIP=no", "ProxyCommand=none"];
+  const connection = opening.adopt(await connectSystem(world, login, { ...options, route }, signal), (each) => each.close());
+  const open = opening.move();
+  return { ...connection, close: () => open.disposeAsync() };
 }
 
 export async function connectSystem(world: World, login: Login, options: SystemOptions, signal: AbortSignal): Promise<Connection> {
@@ -57,8 +77,12 @@ export async function connectSystem(world: World, login: Login, options: SystemO
   };
 }
 
-function argumentsOf({ port, user, credential }: Login, { knownHostsFile = "/dev/null", connectTimeoutMs }: SystemOptions): string[] {
+function argumentsOf(
+  { port, user, credential }: Login,
+  { knownHostsFile = "/dev/null", connectTimeoutMs, route = [] }: SystemOptions,
+): string[] {
   const settings = [
+    ...route,
     `UserKnownHostsFile=${JSON.stringify(knownHostsFile.replaceAll("%", "%%"))}`,
     "StrictHostKeyChecking=accept-new",
     "HashKnownHosts=no",
