@@ -143,6 +143,40 @@ test("clones a part with new keys, and merges the rest", async () => {
   await refused("list", "not signed by enough trusted keys");
 });
 
+test("withdraws a version or a component, and offers it again", async () => {
+  await ok("mirror modify hello:v1.10.0 --yank");
+  await ok("hello");
+  expect(await lastRun()).toContain("v1.9.0");
+  await ok("mirror modify hello --yank");
+  await ok("mirror modify hello --desc Waves");
+  await refused("list hello", "unknown component");
+  for (const what of ["hello", "hello:v1.10.0"]) await ok(`mirror modify ${what} --yank=false`);
+  expect(await versions()).toContain("v1.10.0");
+  expect(await ok("list")).toContain("Waves");
+});
+
+test("a component's new owner replaces the old one", async () => {
+  for (const line of ["genkey -n dba", "grant dba -k ~/keys/dba.json", "transfer-owner hello dba -k ~/keys/dba.json"])
+    await ok(`mirror ${line}`);
+  expect(await ok("list")).toMatch(/hello +dba/);
+  await refused("mirror modify hello --yank", "may not publish");
+});
+
+test("a home follows a rotation of the mirror's keys, and then refuses the old ones", async () => {
+  await ok("mirror rotate");
+  await ok("install hello");
+  await cp(join(top, "first/mirror"), join(home, "mirror"), { recursive: true });
+  await refused("list", "not signed by enough trusted keys");
+});
+
+test("an edited manifest is valid once its owner has signed it", async () => {
+  const file = join(home, "mirror/3.hello.json");
+  await writeFile(file, (await readFile(file, "utf8")).replace("Greets", "Shouts"));
+  await refused("list hello", "not signed by enough trusted keys");
+  await ok("mirror sign ~/mirror/3.hello.json");
+  expect(await ok("list")).toContain("Shouts");
+});
+
 test("keeps secrets private", async () => {
   const { stderr } = await tiup("-T kept hello --password hunter2");
   expect(await lastRun()).toContain("hunter2");
@@ -174,6 +208,11 @@ test.each([
   ["mirror sett", "unknown command: sett"],
   ["mirror set ~/nothing", "cannot read root.json"],
   ["mirror init ~/mirror", "not an empty directory"],
+  ["mirror modify hello", "say what to change"],
+  ["mirror modify hello: --yank", "not a valid SemVer"],
+  ["mirror modify hello:v3.0.0 --yank", "unknown version"],
+  ["mirror transfer-owner hello nobody", "The owners are: ops"],
+  ["mirror sign ^/hello", "is damaged"],
   ["mirror grant ops", "owner ops exists"],
   ["mirror clone ~/mirror --full", "into itself"],
   ["mirror clone ~/clone --helo all", "unknown component helo"],

@@ -15,9 +15,10 @@ import {
   parseEnvelope,
   type Release,
   type Role,
+  releasesOf,
   roles,
 } from "./core/manifests.ts";
-import { generateKey, type Key, readPrivateKeys, signersOf, signManifest, writeKey } from "./keys.ts";
+import { addSignatures, generateKey, type Key, readPrivateKeys, signersOf, signManifest, writeKey } from "./keys.ts";
 import { fetchText } from "./source.ts";
 
 /** Nothing re-signs a mirror in a folder, so a short lifetime would only make it fail when it is needed. */
@@ -33,6 +34,17 @@ export interface Publication extends Omit<Release, "url" | "released"> {
   readonly content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 }
 
+/** What is left out stays as it is. */
+export interface Modification {
+  /** Limits `yanked` to this version. */
+  readonly version?: string | undefined;
+  readonly yanked?: boolean | undefined;
+  readonly hidden?: boolean | undefined;
+  readonly standalone?: boolean | undefined;
+  readonly description?: string | undefined;
+  readonly owner?: string | undefined;
+}
+
 export interface MirrorEditor {
   /** The private keys in the mirror's own `keys/`. */
   readonly keys: readonly Key[];
@@ -42,21 +54,19 @@ export interface MirrorEditor {
   ensureOwner(id: string): Promise<void>;
   /** `keys` must include the owner's. Publishing the same package again changes nothing. */
   publish(publication: Publication, keys: readonly Key[]): Promise<void>;
+  /** `keys` must include that of the component's owner, or of its new owner. */
+  modify(component: string, change: Modification, keys: readonly Key[]): Promise<void>;
+  /** Replaces the mirror's own keys. The old ones sign the new root too, so homes that trust them follow by themselves. */
+  rotate(): Promise<void>;
   /** Extends the lifetime of the root manifest, and of the components that `keys` can sign. */
   renew(keys: readonly Key[]): Promise<void>;
 }
 
 export async function initMirror(world: World, folder: string, keyFolder = join(folder, "keys")): Promise<void> {
   if ((await listIfPresent(world.disk, folder)).length > 0) throw tiupErrors.notEmpty([folder]);
-  const keys: Key[] = [];
-  const role = async (name: Role, count = 1) => {
-    const own = await Promise.all(Array.from({ length: count }, () => createKey(world, keyFolder, name)));
-    keys.push(...own);
-    return { ...signersOf(own), url: `/${name}.json` };
-  };
-  const [root, index, snapshot, timestamp] = await Promise.all([role("root", 3), role("index"), role("snapshot"), role("timestamp")]);
+  const { keys, signers } = await createRoleKeys(world, keyFolder);
   const editor = new Editor(world, folder, keys, {
-    root: { ...unwritten("root"), roles: { root, index, snapshot, timestamp } },
+    root: { ...unwritten("root"), roles: signers },
     index: { ...unwritten("index"), owners: {}, components: {}, default_components: [] },
     snapshot: { ...unwritten("snapshot"), meta: {} },
     timestamp: { ...unwritten("timestamp"), meta: { "/snapshot.json": { hashes: { sha256: "" }, length: 0 } } },
@@ -94,6 +104,25 @@ async function createKey(world: World, folder: string, name: string): Promise<Ke
   const key = await generateKey();
   await writeKey(world.disk, join(folder, `${key.id.slice(0, 16)}-${name}.json`), key);
   return key;
+}
+
+async function createRoleKeys(world: World, keyFolder: string) {
+  const keys: Key[] = [];
+  const role = async (name: Role, count = 1) => {
+    const own = await Promise.all(Array.from({ length: count }, () => createKey(world, keyFolder, name)));
+    keys.push(...own);
+    return { ...signersOf(own), url: `/${name}.json` };
+  };
+  const [root, index, snapshot, timestamp] = await Promise.all([role("root", 3), role("index"), role("snapshot"), role("timestamp")]);
+  return { keys, signers: { root, index, snapshot, timestamp } };
+}
+
+/** Those of every platform, including withdrawn ones. */
+function packagesOf({ id, platforms }: Manifest<"component">, version: string) {
+  const found = Object.values(platforms).flatMap((versions) => lookUp(versions, version) ?? []);
+  if (found.length > 0) return found;
+  const known = new Set(Object.values(platforms).flatMap(Object.keys));
+  throw tiupErrors.unknownVersion([version, "any platform", id, [...known].slice(-5).join(", ")]);
 }
 
 type Manifests = { readonly [R in Role]: Manifest<R> };
@@ -158,16 +187,44 @@ class Editor implements MirrorEditor {
     const item = { url, entry, released, length, hashes: { sha256 }, yanked: false, dependencies: null };
     manifest.platforms[platform] = { ...manifest.platforms[platform], [version]: item };
     manifest.description = publication.description || manifest.description;
-    manifest.nightly = selectVersion(Object.values(manifest.platforms).flatMap(Object.keys), "nightly") ?? "";
     if (!this.#stageComponent(manifest, keys)) throw tiupErrors.notOwner([component]);
     await this.#store(join(this.#folder, url), publication);
   }
 
+  async modify(component: string, change: Modification, keys: readonly Key[]): Promise<void> {
+    const { version, yanked } = change;
+    const { components, owners } = this.#manifests.index;
+    const listed = lookUp(components, component);
+    if (listed === undefined) throw tiupErrors.unknownComponent([component, this.#folder]);
+    const manifest = await this.#component(component);
+    for (const item of version === undefined ? [listed] : packagesOf(manifest, version)) item.yanked = yanked ?? item.yanked ?? false;
+    listed.hidden = change.hidden ?? listed.hidden ?? false;
+    listed.standalone = change.standalone ?? listed.standalone ?? false;
+    listed.owner = change.owner ?? listed.owner;
+    manifest.description = change.description ?? manifest.description;
+    if (!Object.hasOwn(owners, listed.owner))
+      throw tiupErrors.badName(["owner id", listed.owner]).with({ workaround: `The owners are: ${Object.keys(owners).join(", ")}.` });
+    if (!this.#stageComponent(manifest, keys)) throw tiupErrors.notOwner([component]);
+  }
+
+  async rotate(): Promise<void> {
+    const { root } = this.#manifests;
+    const previous = root.roles.root;
+    const { keys, signers } = await createRoleKeys(this.#world, join(this.#folder, "keys"));
+    root.roles = signers;
+    const endorsed = parseEnvelope("root", this.#sign("root", previous), "root.json");
+    this.keys.push(...keys);
+    this.#stageRoot(
+      addSignatures(
+        endorsed,
+        keys.filter(({ id }) => id in signers.root.keys),
+      ),
+    );
+  }
+
   async renew(keys: readonly Key[]): Promise<void> {
     for (const name of Object.keys(this.#manifests.index.components)) this.#stageComponent(await this.#component(name), keys);
-    const root = this.#sign("root");
-    this.#stage("root", this.#manifests.root, root);
-    this.#staged.set("root.json", root);
+    this.#stageRoot(this.#sign("root"));
   }
 
   async commit(): Promise<void> {
@@ -208,8 +265,13 @@ class Editor implements MirrorEditor {
     return { ...manifest, version: manifest.version + 1, expires: dateText(this.#world.clock.nowMs() + lifetimeMs) };
   }
 
-  #sign(role: Role): string {
-    const text = signManifest(this.#next(this.#manifests[role]), this.#manifests.root.roles[role], this.keys);
+  #stageRoot(text: string): void {
+    this.#stage("root", this.#manifests.root, text);
+    this.#staged.set("root.json", text);
+  }
+
+  #sign(role: Role, signers = this.#manifests.root.roles[role]): string {
+    const text = signManifest(this.#next(this.#manifests[role]), signers, this.keys);
     if (text === null) throw tiupErrors.readOnly([this.#folder, `a private key for ${role}.json is missing`]);
     return text;
   }
@@ -218,6 +280,11 @@ class Editor implements MirrorEditor {
   #stageComponent(manifest: Manifest<"component">, keys: readonly Key[]): boolean {
     const { owners, components } = this.#manifests.index;
     const owner = lookUp(owners, components[manifest.id]?.owner ?? "");
+    manifest.nightly =
+      selectVersion(
+        releasesOf(manifest).map(({ version }) => version),
+        "nightly",
+      ) ?? "";
     const text = owner === undefined ? null : signManifest(this.#next(manifest), owner, keys);
     if (text !== null) this.#stage(manifest.id, manifest, text);
     return text !== null;

@@ -63,12 +63,18 @@ export const signersOf = (keys: readonly Key[]): Signers => ({
 
 /** The text of the manifest's file, or null if `keys` has too few of the signers' private keys. */
 export function signManifest(signed: Manifest, signers: Signers, keys: readonly Key[]): string | null {
+  const usable = Object.keys(signers.keys).flatMap((id) => keys.find((key) => key.id === id && key.private !== null) ?? []);
+  return usable.length < signers.threshold ? null : addSignatures({ signed, signatures: [] }, usable);
+}
+
+/** Returns the text of the manifest's file. Earlier signatures by the same keys are replaced. */
+export function addSignatures({ signed, signatures }: Envelope, keys: readonly Key[]): string {
   const payload = Buffer.from(canonicalJson(signed));
-  const signatures = Object.keys(signers.keys).flatMap((keyid) => {
-    const key = keys.find(({ id }) => id === keyid)?.private ?? null;
-    return key === null ? [] : [{ keyid, sig: sign("sha256", payload, { key, padding }).toString("base64") }];
-  });
-  return signatures.length < signers.threshold ? null : canonicalJson({ signatures, signed });
+  const added = keys.flatMap(({ id, private: key }) =>
+    key === null ? [] : [{ keyid: id, sig: sign("sha256", payload, { key, padding }).toString("base64") }],
+  );
+  const kept = signatures.filter(({ keyid }) => !added.some((each) => each.keyid === keyid));
+  return canonicalJson({ signatures: [...kept, ...added], signed });
 }
 
 export function isSignedBy({ signed, signatures }: Envelope, signers: Signers): boolean {

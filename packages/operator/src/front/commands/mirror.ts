@@ -1,11 +1,12 @@
 import { join, normalize, resolve } from "node:path";
 import { CommandLineError, type Flag, type World } from "@skein/base";
 import { tiupErrors } from "../../errors/tiup-errors.ts";
-import { checkName, checksumOf, exists, readChunks, readText } from "../../home/files.ts";
+import { checkName, checksumOf, exists, readChunks, readText, writeText } from "../../home/files.ts";
 import { normalizeVersion } from "../../home/version.ts";
 import { withoutPassword } from "../../mirror/core/address.ts";
+import { parseEnvelope, roles } from "../../mirror/core/manifests.ts";
 import { editMirror, initMirror, type MirrorEditor } from "../../mirror/editor.ts";
-import { generateKey, readKey, readPrivateKeys, writeKey } from "../../mirror/keys.ts";
+import { addSignatures, generateKey, readKey, readPrivateKeys, writeKey } from "../../mirror/keys.ts";
 import { localPlatform } from "../../mirror/repository.ts";
 import { fetchText, normalizeAddress } from "../../mirror/source.ts";
 import { forgetMirror, mirrorAddress, setMirror } from "../../mirror/trust.ts";
@@ -16,7 +17,7 @@ import { cloneCommand, mergeCommand } from "./mirror-copy.ts";
 export const mirrorCommand = (argv: readonly string[]): Command => ({
   usage: "mirror",
   about: "Select, create and fill mirrors of packages",
-  subcommands: [show, set, init, genkey, grant, publish, renew, cloneCommand(argv), mergeCommand],
+  subcommands: [show, set, init, genkey, grant, publish, modify, transferOwner, renew, rotate, sign, cloneCommand(argv), mergeCommand],
 });
 
 const keyFlag: Flag = { name: "key", short: "k", kind: "string", about: "The owner's key file (default: keys/private.json in the home)" };
@@ -154,6 +155,80 @@ async function checkEntry(world: World, tarball: string, entry: string): Promise
     .filter((path) => !/^(\.\.)?\/|\/$/.test(path));
   if (!files.includes(entry)) throw tiupErrors.badPackage([tarball, `it lacks the entry ${entry}`]);
 }
+
+const modify: Command = {
+  usage: "modify <component>[:version]",
+  about: "Withdraw a component or a version, or change how it is listed",
+  examples: ["tiup mirror modify dm-worker:v8.5.1 --yank"],
+  argCount: [1, 1],
+  flags: [
+    keyFlag,
+    { name: "yank", kind: "bool", about: "Withdraw it; --yank=false offers it again" },
+    { name: "hide", kind: "bool", about: "Hide the component from `tiup list`" },
+    { name: "standalone", kind: "bool", about: "Mark the component as runnable by itself" },
+    { name: "desc", kind: "string", about: "Description of the component" },
+  ],
+  async run(context) {
+    const { args, text, list, isSet } = context;
+    const [component = "", given] = (args[0] ?? "").split(":");
+    const choice = (flag: string) => (list(flag).length > 0 ? isSet(flag) : undefined);
+    const change = {
+      yanked: choice("yank"),
+      hidden: choice("hide"),
+      standalone: choice("standalone"),
+      description: text("desc") || undefined,
+    };
+    if (Object.values(change).every((value) => value === undefined))
+      throw new CommandLineError("say what to change: --yank, --hide, --standalone or --desc");
+    if (given !== undefined && (change.hidden ?? change.standalone ?? change.description) !== undefined)
+      throw new CommandLineError("only --yank applies to a single version");
+    const version = given === undefined ? undefined : normalizeVersion(given);
+    const key = await ownerKey(context);
+    await editCurrent(context, (editor) => editor.modify(component, { ...change, version }, [key]));
+    print(context, `Modified ${args[0]}`);
+  },
+};
+
+const transferOwner: Command = {
+  usage: "transfer-owner <component> <new-owner>",
+  about: "Give a component to another owner; --key is the new owner's",
+  argCount: [2, 2],
+  flags: [keyFlag],
+  async run(context) {
+    const [component = "", owner] = context.args;
+    const key = await ownerKey(context);
+    await editCurrent(context, (editor) => editor.modify(component, { owner }, [key]));
+    print(context, `${component} now belongs to ${owner}`);
+  },
+};
+
+const rotate: Command = {
+  usage: "rotate",
+  about: "Replace the current mirror's own keys; the owners keep theirs",
+  async run(context) {
+    await editCurrent(context, (editor) => editor.rotate());
+    print(context, "Replaced the mirror's keys; back up its keys/ again. Homes that trust the old keys switch at their next command.");
+  },
+};
+
+const sign: Command = {
+  usage: "sign <manifest-file>",
+  about: "Add a signature to a manifest",
+  argCount: [1, 1],
+  flags: [keyFlag],
+  async run(context) {
+    const { disk } = context.world;
+    const [file = ""] = context.args;
+    const key = await ownerKey(context);
+    if (key.private === null) throw tiupErrors.badKey([context.text("key")], "it is a public key");
+    if (!(await exists(disk, file))) throw new CommandLineError(`${file} is not a local file`);
+    const json = await readText(disk, file);
+    const type = /"_type"\s*:\s*"(\w+)"/.exec(json)?.[1];
+    const envelope = parseEnvelope(roles.find((role) => role === type) ?? "component", json, file);
+    await writeText(disk, file, addSignatures(envelope, [key]));
+    print(context, `Signed ${file} with the key ${key.id}`);
+  },
+};
 
 const renew: Command = {
   usage: "renew",
