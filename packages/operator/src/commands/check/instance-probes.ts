@@ -26,6 +26,7 @@ export function instanceProbes(
     requireAll("command", programs, 'command -v "$it"', "is not installed", `${programs.join(", ")} are installed`),
     ...placement,
     disks(instances),
+    ...instances.filter(({ role }) => role === "tikv").flatMap(({ dataDirs }) => dataDirs.map(mountOptions)),
     ...(options.measuresDisk ? [...new Set(instances.flatMap(({ dataDirs }) => dataDirs))].map(syncTime) : []),
   ];
 }
@@ -86,6 +87,17 @@ function judgeMount({ path, type, freeGib, stores }: Mount): Finding {
   if (freeGib < freeGibMin) return fail("disk", `${facts}; at least ${freeGibMin} GiB is needed`);
   if (stores.length > 1) return warn("disk", `${facts}; the stores ${stores.join(", ")} share it`);
   return type === "ext4" || type === "xfs" ? pass("disk", facts) : warn("disk", `${facts}; ext4 or xfs is recommended`);
+}
+
+function mountOptions(dir: string): Probe {
+  return {
+    script: `${nearest(dir)}; findmnt -n -o FSTYPE,OPTIONS -T "$dir" | tail -n 1`,
+    judge: (output) => {
+      const [type, ...options] = output.split(/[\s,]+/);
+      const missing = ["noatime", ...(type === "ext4" ? ["nodelalloc"] : [])].filter((option) => !options.includes(option));
+      return missing.length === 0 ? [] : [warn("disk", `the file system of ${dir} should be mounted with ${missing.join(",")}`)];
+    },
+  };
 }
 
 function syncTime(dir: string): Probe {

@@ -12,7 +12,7 @@ import { mapConcurrently } from "../each-host.ts";
 import { combine, type Finding, fail, pass, warn } from "./finding.ts";
 import { instanceProbes } from "./instance-probes.ts";
 import { connectSecondsMax, judgeRoutes, listenScript, routeProbe, routesBetween } from "./routes.ts";
-import { judgeClock, systemProbes } from "./system-probes.ts";
+import { judgeClock, serviceProbes, systemProbes } from "./system-probes.ts";
 
 export interface Subject {
   readonly cluster: Cluster;
@@ -79,6 +79,7 @@ async function inspect(context: Context, { cluster, account }: Subject, visit: V
   const sudo = topology.global.systemd_mode === "system";
   const probe = combine([
     ...systemProbes({ cpu: flags.bool("enable-cpu"), memory: flags.bool("enable-mem") }),
+    ...serviceProbes(topology.global),
     ...instanceProbes(topology, visit.group, { isDeployed, measuresDisk: flags.bool("enable-disk") }),
   ]);
   // The permissions of deployed instances have to be tested as their own user.
@@ -93,9 +94,9 @@ async function inspect(context: Context, { cluster, account }: Subject, visit: V
 async function applyFix({ isDryRun, signal }: Context, host: Host, finding: Finding): Promise<Finding> {
   const { name, message, fix } = finding;
   if (fix === undefined) return finding;
-  if (isDryRun) return warn(name, `${message}; would run: ${fix}`);
+  if (isDryRun) return { ...finding, message: `${message}; would run: ${fix}` };
   const { code, stderr } = await host.run(fix, { sudo: true, signal });
-  return code === 0 ? pass(name, `fixed: ${message}`) : warn(name, `${message}; the fix failed: ${stderr.trim()}`);
+  return code === 0 ? pass(name, `fixed: ${message}`) : { ...finding, message: `${message}; the fix failed: ${stderr.trim()}` };
 }
 
 function compareZones(visits: readonly Visit[]): void {

@@ -1,5 +1,6 @@
 /** Checks of a host's hardware and operating system. */
 import { quote } from "../../remote/quote.ts";
+import type { GlobalOptions } from "../../topology/types.ts";
 import { type Finding, fail, type Probe, pass, warn } from "./finding.ts";
 
 const coresMin = 16;
@@ -7,6 +8,65 @@ const coresMin = 16;
 const memoryGibMin = 30;
 const hugePages = "/sys/kernel/mm/transparent_hugepage/enabled";
 const governors = "/sys/devices/system/cpu/cpu*/cpufreq/scaling_governor";
+const linkMbitMin = 1000;
+
+const isOlder = (version: string, least: string) => version.localeCompare(least, "en", { numeric: true }) < 0;
+
+/** What the Node in each package needs. */
+const runtimeProbes = [
+  probe("uname -r", (kernel) =>
+    isOlder(kernel, "4.18") ? warn("kernel", `Linux ${kernel} is unsupported; use 4.18 or later`) : pass("kernel", `Linux ${kernel}`),
+  ),
+  probe("getconf GNU_LIBC_VERSION", (glibc) =>
+    isOlder(glibc, "glibc 2.28")
+      ? fail("libraries", `${glibc || "no glibc"}; the servers need glibc 2.28 or later`)
+      : pass("libraries", glibc),
+  ),
+  probe("ldconfig -p | grep -F libstdc++.so.6", (found) =>
+    found === "" ? fail("libraries", "libstdc++ is not installed") : pass("libraries", "libstdc++ is installed"),
+  ),
+];
+
+const networkProbes = [
+  probe("grep -H . /sys/class/net/*/speed", (speeds) => {
+    // Virtual interfaces report -1 or nothing.
+    const slow = [...speeds.matchAll(/([^/]+)\/speed:([1-9]\d*)/g)].filter(([, , mbit]) => Number(mbit) < linkMbitMin);
+    return slow.length === 0
+      ? pass("network", "no link is slower than 1 Gbit/s")
+      : warn("network", `${slow.map(([, name, mbit]) => `${name} runs at ${mbit} Mbit/s`).join(", ")}; 1 Gbit/s is recommended`);
+  }),
+  probe("systemctl is-active irqbalance", (state) =>
+    state === "active"
+      ? pass("service", "irqbalance is running")
+      : warn("service", "irqbalance is not running; one core may get all interrupts"),
+  ),
+  probe("systemctl is-active firewalld", (state) =>
+    state === "active"
+      ? warn("service", "firewalld is running; it must also admit the cluster's clients")
+      : pass("service", "firewalld is not running"),
+  ),
+];
+
+/** System services get their limits from their units and need no session. User services depend on the user's manager for both. */
+export function serviceProbes({ systemd_mode, user }: GlobalOptions): Probe[] {
+  const isSystem = systemd_mode === "system";
+  const remedy = isSystem ? "fs.nr_open" : "LimitNOFILE of user@.service";
+  const limits = probe(isSystem ? "cat /proc/sys/fs/nr_open" : "systemctl --user show -p DefaultLimitNOFILE --value", (count) => {
+    if (count === "") return fail("limits", isSystem ? "cannot read fs.nr_open" : "`systemctl --user` fails; sshd must use pam_systemd");
+    const facts = `a service may open ${count} files`;
+    return Number(count) < 1_000_000 ? warn("limits", `${facts}; raise ${remedy} to 1000000`) : pass("limits", facts);
+  });
+  const name = quote(user);
+  const linger = probe(`id ${name} >/dev/null && [ ! -e /var/lib/systemd/linger/${name} ] && echo off`, (state) =>
+    state === "off"
+      ? {
+          ...fail("linger", `the services would stop at logout; run \`loginctl enable-linger ${user}\``),
+          fix: `loginctl enable-linger ${name}`,
+        }
+      : pass("linger", "the services will keep running after logout"),
+  );
+  return isSystem ? [limits] : [limits, linger];
+}
 
 export function systemProbes(enforced: { readonly cpu: boolean; readonly memory: boolean }): Probe[] {
   return [
@@ -47,6 +107,8 @@ export function systemProbes(enforced: { readonly cpu: boolean; readonly memory:
         ? warn("selinux", "SELinux is enforcing; its policy must let systemd run the deployed programs")
         : pass("selinux", "SELinux is not enforcing"),
     ),
+    ...runtimeProbes,
+    ...networkProbes,
     sysctl("fs.file-max", "at least", 1_000_000),
     sysctl("net.core.somaxconn", "at least", 32_768),
     sysctl("vm.swappiness", "at most", 0),
