@@ -34,6 +34,7 @@ import { createMasterService } from "./master-service.ts";
 import { createMasterMetrics } from "./metrics.ts";
 import { splitAddress } from "./probe.ts";
 import type { MasterMethod, MasterParts, MasterService } from "./service-context.ts";
+import { withdrawStaleCandidacies } from "./stale-candidacies.ts";
 import { unseatLostLeaders } from "./unseat-leader.ts";
 import { createWorkerClients, type WorkerClients } from "./worker-client.ts";
 
@@ -285,7 +286,9 @@ class MasterProcess implements Master {
       const options = { world: this.#world, store, ownAddr: config.advertiseAddr, log: this.#log, ...(tls === undefined ? {} : { tls }) };
       watching.spawn((own) => unseatLostLeaders(options, own));
     }
-    const value = encode.leader({ id: config.name, addr: config.advertiseAddr });
+    const own = { id: config.name, addr: config.advertiseAddr };
+    await unlessAborted(withdrawStaleCandidacies(store, own), signal);
+    const value = encode.leader(own);
     return await campaign(store, session, { prefix: prefixes.leader, value, signal });
   }
 
