@@ -1,11 +1,14 @@
 import { type IncomingMessage, request } from "node:http";
 import { type TlsFiles, unlessAborted, type World } from "@skein/base";
 import { hostErrors } from "../errors/host-errors.ts";
+import { callGrpc } from "./grpc-call.ts";
 
 export interface MemberRequest {
   readonly method?: "POST" | "PUT" | "DELETE";
   readonly path: string;
   readonly body?: unknown;
+  /** Makes the request a gRPC call with this encoded message. Only its status is returned. */
+  readonly grpcMessage?: Uint8Array;
   /** The text of a failure that means the work is already done. */
   readonly tolerate?: RegExp;
   /** Monitoring servers speak plain HTTP even in a cluster with TLS. */
@@ -83,6 +86,7 @@ async function send(world: World, address: string, asked: MemberRequest, options
   const { tls } = options;
   const socket = tls === undefined || asked.plain ? plain : await world.network.connect({ ...peer, tls, over: plain });
   cleanup.defer(() => socket.destroy());
+  if (asked.grpcMessage !== undefined) return await unlessAborted(callGrpc(socket, address, asked.path, asked.grpcMessage), signal);
   const response = new Promise<IncomingMessage>((resolve, reject) => {
     const headers = { host: address, "content-type": "application/json" };
     request({ method: asked.method, path: asked.path, headers, createConnection: () => socket }, resolve)

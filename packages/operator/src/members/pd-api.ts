@@ -25,6 +25,8 @@ export interface PdApi {
   removeTombstones(): Promise<void>;
   evictLeaders(storeId: number): Promise<void>;
   cancelEviction(storeId: number): Promise<void>;
+  /** Writes a key in the placement drivers' etcd; null deletes it. */
+  setKey(key: string, value: string | null): Promise<void>;
   replication(): Promise<{ readonly maxReplicas: number; readonly locationLabels: string }>;
   countRegions(state: "miss-peer" | "pending-peer" | "down-peer"): Promise<number>;
 }
@@ -56,6 +58,14 @@ export function pdApi(http: MemberHttp, addresses: readonly string[]): PdApi {
     removeTombstones: () => change("DELETE", "stores/remove-tombstone"),
     evictLeaders: (storeId) => change("POST", "schedulers", { body: { name: "evict-leader-scheduler", store_id: storeId } }),
     cancelEviction: (storeId) => remove(`schedulers/evict-leader-scheduler-${storeId}`),
+    setKey: async (key, value) => {
+      // Loaded on demand, to keep the start of other commands fast.
+      const { message, text } = await import("@skein/rpc");
+      // A deletion has its key in the same field, and an empty second field limits it to that key.
+      const request = message<{ key: string; value: string }>("PutRequest", { key: text(1), value: text(2) });
+      const path = `/etcdserverpb.KV/${value === null ? "DeleteRange" : "Put"}`;
+      await http.ask(addresses, { method: "POST", path, grpcMessage: request.encode({ key, value: value ?? "" }) }, () => {});
+    },
     replication: async () => {
       const config = await get<{ "max-replicas": number; "location-labels": string }>("config/replicate");
       return { maxReplicas: config["max-replicas"], locationLabels: config["location-labels"] };

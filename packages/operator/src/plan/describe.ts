@@ -57,6 +57,8 @@ export function describeStep(step: Step): string {
       return `remove ${step.id} from the cluster's members`;
     case "drop-member":
       return `remove the record of ${step.type} ${step.name}`;
+    case "set-key":
+      return `${step.value === null ? "clear" : "set"} ${step.key} in the placement driver`;
     case "drop-tombstones":
       return "remove the records of tombstone stores";
     case "save-meta":

@@ -69,9 +69,10 @@ export interface Guard {
   readonly gone: readonly string[];
 }
 
-/** Removes records of members that are no longer in the topology. */
+/** Brings the coordinators' records in line with the topology. */
 export type RegistryStep =
   | { readonly kind: "drop-member"; readonly type: "master" | "worker"; readonly name: string }
+  | { readonly kind: "set-key"; readonly key: string; readonly value: string | null }
   | { readonly kind: "drop-tombstones" };
 
 export type LocalStep =

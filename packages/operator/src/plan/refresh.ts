@@ -5,6 +5,7 @@ import { instancesOf } from "../topology/instances.ts";
 import type { Instance, Topology } from "../topology/types.ts";
 import { writeFiles } from "./files.ts";
 import { jobOn, jobsByHost, type Stage, shell } from "./plan.ts";
+import { planRegistration } from "./registration.ts";
 import { isCoordinator, isMonitor } from "./roles.ts";
 import { controlUnits, ownsUnit, systemdOf } from "./systemd.ts";
 
@@ -33,5 +34,6 @@ export function planRefresh(topology: Topology, renderer: Renderer, changed: rea
   return [
     { ...writeFilesStage(topology, listing, changed.some(isCoordinator) ? all : all.filter(isMonitor)), tolerates: "failures" },
     { title: "Reload monitoring", jobs, tolerates: "failures" },
+    ...planRegistration(topology, changed),
   ];
 }

@@ -1,7 +1,9 @@
 /** Plans for start, stop, restart, enable and disable. Instances are given in start order. */
+
 import { exportersOf, instancesOf } from "../topology/instances.ts";
 import type { Instance, Topology } from "../topology/types.ts";
 import { groupsOf, jobOn, jobsByHost, type Stage } from "./plan.ts";
+import { planRegistration } from "./registration.ts";
 import { isMonitor, rolesIn } from "./roles.ts";
 import { controlUnits, enableUnits, startUnits, systemdOf } from "./systemd.ts";
 
@@ -9,7 +11,7 @@ import { controlUnits, enableUnits, startUnits, systemdOf } from "./systemd.ts";
 export function planStart(topology: Topology, instances: readonly Instance[], hasMajority = true): Stage[] {
   const hosts = new Set(instances.map(({ host }) => host));
   const exporters = exportersOf(topology).filter(({ host }) => hosts.has(host));
-  return tiersOf([...instances, ...exporters]).flatMap((tier): Stage[] => [
+  const stages = tiersOf([...instances, ...exporters]).flatMap((tier): Stage[] => [
     {
       title: `Start ${rolesIn(tier)}`,
       jobs: jobsByHost(tier, (here) => ({ steps: [startUnits(systemdOf(topology), here)] })),
@@ -24,6 +26,7 @@ export function planStart(topology: Topology, instances: readonly Instance[], ha
       tolerates: "dead-hosts",
     },
   ]);
+  return [...stages, ...planRegistration(topology, instances)];
 }
 
 export function planStop(topology: Topology, instances: readonly Instance[]): Stage[] {

@@ -28,7 +28,13 @@ export function planTlsSwitch(meta: Meta, renderer: Renderer): Stage[] {
     saveMetaStage(meta),
     ...planStart(topology, affected),
   ];
-  return stages.map(({ title, jobs }) => ({ title, jobs, commits: true, followsAtOnce: true }));
+  return stages.map(({ title, jobs, tolerates }) => ({
+    title,
+    jobs,
+    ...(tolerates === "failures" && { tolerates }),
+    commits: true,
+    followsAtOnce: true,
+  }));
 }
 
 export function deleteCertificatesStage(topology: Topology): Stage {

@@ -115,7 +115,8 @@ export class MemberSteps {
     });
   }
 
-  async dropRecords(step: RegistryStep): Promise<void> {
+  async updateRecords(step: RegistryStep): Promise<void> {
+    if (step.kind === "set-key") return this.#pd.setKey(step.key, step.value);
     if (step.kind === "drop-member") return this.#dm.removeMember(step.type, step.name);
     try {
       await this.#pd.removeTombstones();

@@ -70,8 +70,9 @@ async function performStep(tools: Tools, step: Exclude<Step, ShellStep>, target:
     case "remove-member":
       return members.removeMember(step, report);
     case "drop-member":
+    case "set-key":
     case "drop-tombstones":
-      return members.dropRecords(step);
+      return members.updateRecords(step);
     case "save-meta":
       return clusters.save(cluster.name, parseMeta(cluster.meta.topology.kind, step.text, "meta.yaml"));
     case "forget-cluster":
