@@ -4,9 +4,18 @@ import { formatSummary, summarize } from "../plan/describe.ts";
 import { forced, type Plan, type Target } from "../plan/plan.ts";
 import { type Cluster, nextKeyFileOf } from "../run/cluster-store.ts";
 import { createDiagnosis } from "../run/diagnosis.ts";
-import { beginJournal, beginning, type Journal, operationFile, type Position, readJournal, savePosition } from "../run/journal.ts";
+import {
+  beginJournal,
+  beginning,
+  type Journal,
+  type Operation,
+  operationFile,
+  type Position,
+  readJournal,
+  savePosition,
+} from "../run/journal.ts";
 import { MemberSteps } from "../run/member-steps.ts";
-import { runOperation, turned } from "../run/operation.ts";
+import { runJournallingEnd, runOperation, turned } from "../run/operation.ts";
 import { performJob } from "../run/perform.ts";
 import { createProgress } from "../run/progress.ts";
 import { type Runner, routeOf, runPlan } from "../run/runner.ts";
@@ -18,6 +27,8 @@ import { transferTimeoutFlag } from "./flags.ts";
 
 export interface CarryOptions {
   readonly success: string;
+  /** The plan continues after saving metadata with which the command could not be repeated. */
+  readonly journalsEnd?: boolean;
   /** For first logins, in place of the one that the flags describe. */
   readonly account?: Account | undefined;
 }
@@ -28,7 +39,10 @@ export const apiTimeoutMs = 5000;
 export async function carryOut(context: Context, cluster: Cluster, plan: Plan, options: CarryOptions): Promise<void> {
   if (context.isDryRun) return show(context, plan);
   if (context.signal.aborted) throw operationErrors.interrupted([]);
-  await runPlan(await runnerFor(context, cluster, plan, options.account), plan);
+  const runner = await runnerFor(context, cluster, plan, options.account);
+  if (options.journalsEnd)
+    await runJournallingEnd(runner, context.world.disk, cluster.folder, operationOf(context, cluster, plan, options));
+  else await runPlan(runner, plan);
   context.output.info(options.success);
 }
 
@@ -46,8 +60,7 @@ export async function carryOutReversibly(
   const earlier = await readJournal(disk, cluster.folder);
   if (earlier !== null) throw operationErrors.unfinished([cluster.name, earlier.command]);
   const runner = await runnerFor(context, cluster, plan, options.account);
-  const { commandLine: command, identity } = context;
-  const operation = { command, identity, metaText: formatMeta(cluster.meta), plan, success: options.success };
+  const operation = operationOf(context, cluster, plan, options);
   await beginJournal(disk, cluster.folder, operation);
   if (part.length === plan.length) return finish(context, cluster, runner, { ...operation, position: beginning }, "forward");
   const save = (position: Position) => savePosition(disk, cluster.folder, position);
@@ -82,6 +95,10 @@ async function finish(
     commandFor: (verb) => `tiup ${context.kind} ${verb} ${cluster.name}`,
   });
   context.output.info(direction === "forward" ? journal.success : `Rolled back \`${journal.command}\``);
+}
+
+function operationOf({ commandLine, identity }: Context, { meta }: Cluster, plan: Plan, { success }: CarryOptions): Operation {
+  return { command: commandLine, identity, metaText: formatMeta(meta), plan, success };
 }
 
 function show({ output, flags }: Context, plan: Plan): void {

@@ -49,6 +49,7 @@ export const scaleInCommand: Command = {
     const plan = planScaleIn(await removalOf(context, cluster), leaving, await loadRenderInputs(context.world, cluster, context));
     const next = `\nRegions are moving away. When \`display\` shows Tombstone, run \`tiup cluster prune ${name}\``;
     await remove(context, cluster, plan, {
+      journalsEnd: true,
       success: `Scaled cluster \`${name}\` in successfully${leaving.some(isStore) && !flags.bool("force") ? next : ""}`,
     });
   },
@@ -64,6 +65,7 @@ export const pruneCommand: Command = {
     const cluster = await context.cluster();
     const plan = await (context.kind === "dm" ? pruneMembers : pruneStores)(context, cluster);
     await remove(context, cluster, plan, {
+      journalsEnd: true,
       success: plan.length === 0 ? "Nothing to prune" : `Pruned cluster \`${cluster.name}\` successfully`,
     });
   },

@@ -10,7 +10,7 @@ const forceFlag = { name: "force", kind: "bool", about: "Skip availability check
 
 export const resumeCommand: Command = {
   usage: "resume <cluster-name>",
-  about: "Complete an unfinished deploy, scale-out, upgrade, patch or reload",
+  about: "Complete an unfinished operation",
   argCount: [1, 1],
   flags: [forceFlag, transferTimeoutFlag, ...loginFlags],
   changes: true,
@@ -20,7 +20,7 @@ export const resumeCommand: Command = {
 
 export const rollbackCommand: Command = {
   usage: "rollback <cluster-name>",
-  about: "Undo an unfinished deploy, scale-out, upgrade, patch or reload",
+  about: "Undo an unfinished operation",
   argCount: [1, 1],
   flags: [forceFlag, transferTimeoutFlag],
   changes: true,

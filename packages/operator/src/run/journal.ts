@@ -41,9 +41,9 @@ export async function readJournal(disk: Disk, folder: string): Promise<Journal |
   };
 }
 
-export async function beginJournal(disk: Disk, folder: string, operation: Operation): Promise<void> {
+export async function beginJournal(disk: Disk, folder: string, operation: Operation, position = beginning): Promise<void> {
   await disk.makeFolder(folder);
-  await savePosition(disk, folder, beginning);
+  await savePosition(disk, folder, position);
   await write(disk, join(folder, operationFile), operation);
 }
 

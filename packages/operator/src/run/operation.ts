@@ -2,7 +2,7 @@
 import type { Disk } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { asCoded, reasonOf } from "./failure.ts";
-import { endJournal, type Journal, type Position, savePosition } from "./journal.ts";
+import { beginJournal, beginning, endJournal, type Journal, type Operation, type Position, savePosition } from "./journal.ts";
 import { type Runner, runPlan } from "./runner.ts";
 
 export interface Course {
@@ -37,6 +37,20 @@ export async function runOperation(runner: Runner, disk: Disk, folder: string, j
       throw unfinished(error);
     });
     throw asCoded(error).with({ workaround: `The operation was rolled back. ${asCoded(error).workaround}` });
+  }
+}
+
+/**
+ * For a command that can be repeated only until it has saved the metadata, because its instances are then unknown. From there
+ * on it keeps a journal, so that the remaining stages still run if the control machine dies.
+ */
+export async function runJournallingEnd(runner: Runner, disk: Disk, folder: string, operation: Operation): Promise<void> {
+  try {
+    await runPlan(runner, operation.plan, beginning, async (position) => {
+      if (isCommitted({ ...operation, position })) await beginJournal(disk, folder, operation, position);
+    });
+  } finally {
+    await endJournal(disk, folder);
   }
 }
 
