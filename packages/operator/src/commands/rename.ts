@@ -1,9 +1,8 @@
 import { dirname } from "node:path";
 import { topologyErrors } from "../errors/topology-errors.ts";
 import { exists } from "../home/files.ts";
-import { jobOn, type Plan } from "../plan/plan.ts";
-import { writeFilesStage } from "../plan/refresh.ts";
-import { controlUnits, systemdOf } from "../plan/systemd.ts";
+import type { Plan } from "../plan/plan.ts";
+import { planMonitorRestart } from "../plan/refresh.ts";
 import type { Cluster } from "../run/cluster-store.ts";
 import { instancesOf } from "../topology/instances.ts";
 import { carryOut } from "./carry-out.ts";
@@ -39,8 +38,6 @@ async function planRelabel(context: Context, cluster: Cluster, name: string): Pr
   const monitors = instancesOf(topology).filter(({ role }) => role === "prometheus" || role === "grafana");
   const hosts = await surveyHosts(context, cluster, monitors);
   const reachable = hosts.flatMap(({ here }) => here);
-  const jobs = hosts
-    .flatMap(({ here, stopped }) => here.filter(({ id }) => !stopped.includes(id)))
-    .map((one) => jobOn(one, [controlUnits(systemdOf(topology), "try-restart", [one]), { kind: "await-ready", id: one.id }]));
-  return [writeFilesStage(topology, await rendererOf(context, { ...cluster, name }), reachable), { title: "Restart monitoring", jobs }];
+  const stopped = hosts.flatMap((host) => host.stopped);
+  return planMonitorRestart(topology, await rendererOf(context, { ...cluster, name }), reachable, stopped);
 }

@@ -37,3 +37,16 @@ export function planRefresh(topology: Topology, renderer: Renderer, changed: rea
     ...planRegistration(topology, changed),
   ];
 }
+
+/** Rewrites the monitors' files and restarts those that run. */
+export function planMonitorRestart(
+  topology: Topology,
+  renderer: Renderer,
+  monitors: readonly Instance[],
+  stopped: readonly string[],
+): Stage[] {
+  const jobs = monitors
+    .filter(({ id }) => !stopped.includes(id))
+    .map((one) => jobOn(one, [controlUnits(systemdOf(topology), "try-restart", [one]), { kind: "await-ready", id: one.id }]));
+  return [writeFilesStage(topology, renderer, monitors), { title: "Restart monitoring", jobs }];
+}

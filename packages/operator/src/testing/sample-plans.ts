@@ -20,7 +20,7 @@ export function metaOf(content: Record<string, unknown>): Meta {
 }
 
 const packagesOf: PackagesOf = ({ role }) => [{ path: `/packages/${role}.tar.gz`, sizeBytes: 2 ** 20, version: "v2.0.0" }];
-const rendererOf = (meta: Meta) => createRenderer({ name: "sample", meta, inputs: noInputs });
+export const rendererOf = (meta: Meta) => createRenderer({ name: "sample", meta, inputs: noInputs });
 
 export function installationOf(meta: Meta, isAdded = (_instance: Instance) => true): Installation {
   return {
@@ -28,7 +28,7 @@ export function installationOf(meta: Meta, isAdded = (_instance: Instance) => tr
     added: withOwnExporters(meta.topology, instancesOf(meta.topology).filter(isAdded)),
     renderer: rendererOf(meta),
     packagesOf,
-    publicKey: "ssh-rsa AAAA",
+    publicKey: "first-key",
     firstLogin: "sudo",
     createsUser: true,
     checksConfig: true,
