@@ -8,6 +8,8 @@ import type { ByteString } from "@skein/mysql";
 export interface Storage {
   /** Costs nothing until the first read or write. Every transaction must end with `commit` or `rollback`. */
   begin(options?: TransactionOptions): Transaction;
+  /** Names the data as it is now, for `asOf`. */
+  currentVersion(): Promise<bigint>;
   /** Must precede the first write to a space, except for `metaSpace`. Safe to repeat. */
   createSpaces(spaces: readonly KeySpace[]): Promise<void>;
   /** The keys are removed once no older transaction can read them. A dropped space is never used again. Safe to repeat. */
@@ -21,6 +23,8 @@ export interface TransactionOptions {
   readonly isReadCommitted?: boolean;
   /** A promise that the transaction reads one key, once, and writes nothing. It then needs no snapshot. */
   readonly isSingleRead?: boolean;
+  /** The version that `snapshot` reads, for a transaction that writes nothing. Reads fail once it has been garbage collected. */
+  readonly asOf?: bigint;
 }
 
 export const defaultLockWaitMs = 50_000;

@@ -53,6 +53,7 @@ export function createMemoryDatabase(world: World): MemoryDatabase {
 function memoryStorage(data: MemoryData): Storage {
   return {
     begin: (options = {}) => new MemoryTransaction(data, options),
+    currentVersion: async () => BigInt(data.commitNumber),
     createSpaces: async (spaces) => {
       for (const space of spaces) data.createSpace(space);
     },

@@ -45,6 +45,7 @@ export class MemoryTransaction implements Transaction {
     this.#isOptimistic = options.isOptimistic ?? false;
     this.#isReadCommitted = options.isReadCommitted ?? false;
     this.#locks = new RowLocks(data.clock, data.lockHolders);
+    if (options.asOf !== undefined) this.#startNumber = Number(options.asOf);
   }
 
   async takeSnapshot(): Promise<void> {

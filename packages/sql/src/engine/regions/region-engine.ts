@@ -49,6 +49,7 @@ export async function openRegionEngine(world: World, options: RegionEngineOption
 function regionStorage(tools: TransactionTools): Storage {
   const storage: Storage = {
     begin: (options = {}) => new RegionTransaction(tools, options),
+    currentVersion: () => tools.client.timestamp().catch(throwAsSqlError),
     createSpaces: (spaces) => splitOffTables(tools, spaces),
     dropSpaces: async (spaces) => scheduleRemoval(storage, spaces, await tools.client.timestamp().catch(throwAsSqlError)),
   };

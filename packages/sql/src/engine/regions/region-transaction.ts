@@ -61,6 +61,7 @@ export class RegionTransaction implements Transaction {
     this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
     this.#mayReadNewest = options.isSingleRead ?? false;
     this.#writes = new WriteBuffer(tools.bytesMax);
+    if (options.asOf !== undefined) this.#snapshotTs = Promise.resolve(options.asOf);
   }
 
   async takeSnapshot(): Promise<void> {
