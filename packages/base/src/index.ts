@@ -95,6 +95,7 @@ export { logFile } from "./world/log-file.ts";
 export { nodeClock, nodeDisk, nodeWorld } from "./world/node-world.ts";
 export { type RunningServer, runServerProcess, type ServerLog, type ServerText } from "./world/server-process.ts";
 export { readPemFile, readTextFile } from "./world/start-files.ts";
+export { createTlsUpgrade, type TlsUpgrade } from "./world/tls-upgrade.ts";
 export type {
   Child,
   Clock,

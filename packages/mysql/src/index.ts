@@ -61,6 +61,7 @@ export { createPool, type Lease, type Pool, type PoolOptions } from "./client/po
 export { type ListedReplica, listReplicas, replicaHost } from "./client/replicas.ts";
 export { charsetOfCollation, decodeText, utf8ByteString } from "./core/charset.ts";
 export { exactJsonSql, hasJsonMarks, jsonTypesSql, markJson, withoutJsonMarks } from "./core/exact-json.ts";
+export { framePacket, PacketFramer, partBytesMax } from "./core/packet-framer.ts";
 export { parametersMax, type RowSpan } from "./core/prepared-rows.ts";
 export { quoteByteString, quoteIdentifier, quoteTable, quoteText } from "./core/quote.ts";
 export type { ResultColumn } from "./core/result-packets.ts";

@@ -1,0 +1,57 @@
+import type { Row } from "@skein/expression";
+import type { OkResult, ResultColumn } from "../context/result.ts";
+import type { Settings } from "../context/settings.ts";
+import type { RowSink } from "../session/request.ts";
+import type { Session } from "../session/session.ts";
+import { packedInteger } from "./fields.ts";
+import type { PacketStream } from "./packet-stream.ts";
+import { eofPacket, okPacket, serverStatus } from "./packets.ts";
+import { type RowFormat, resultEncoding } from "./rows.ts";
+
+/** Drivers read from these flags how to escape strings and whether to send COMMIT. */
+export function statusOf({ settings, isInTransaction }: { readonly settings: Settings; readonly isInTransaction: boolean }): number {
+  let status = isInTransaction ? serverStatus.inTransaction : 0;
+  if (settings.autocommit) status |= serverStatus.autocommit;
+  if (settings.sqlMode.has("NO_BACKSLASH_ESCAPES")) status |= serverStatus.noBackslashEscapes;
+  return status;
+}
+
+export function writeColumns(stream: PacketStream, session: Session, columns: readonly ResultColumn[]): void {
+  for (const packet of resultEncoding(columns, session.settings.resultsCharset).columnPackets) stream.write(packet);
+  stream.write(eofPacket(statusOf(session), 0));
+}
+
+/** Sends the result of one statement, no faster than the client reads it. */
+export class ResultWriter implements RowSink {
+  readonly #stream: PacketStream;
+  readonly #session: Session;
+  readonly #format: RowFormat;
+  #hasColumns = false;
+
+  constructor(stream: PacketStream, session: Session, format: RowFormat) {
+    this.#stream = stream;
+    this.#session = session;
+    this.#format = format;
+  }
+
+  async write(columns: readonly ResultColumn[], rows: readonly Row[]): Promise<void> {
+    const stream = this.#stream;
+    const { settings, variables } = this.#session;
+    const encode = resultEncoding(columns, settings.resultsCharset)[this.#format];
+    if (!this.#hasColumns) {
+      this.#hasColumns = true;
+      stream.write(packedInteger(columns.length));
+      writeColumns(stream, this.#session, columns);
+    }
+    for (const row of rows) {
+      stream.write(encode(row, settings));
+      if (stream.isCongested) await stream.drain(variables.number("net_write_timeout") * 1000);
+    }
+  }
+
+  finish(result: OkResult, isLast: boolean): void {
+    const status = statusOf(this.#session) | (isLast ? 0 : serverStatus.moreResults);
+    const { warningCount } = this.#session;
+    this.#stream.write(this.#hasColumns ? eofPacket(status, warningCount) : okPacket(result, status, warningCount));
+  }
+}

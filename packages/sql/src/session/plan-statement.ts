@@ -1,0 +1,108 @@
+import { notSupported, typeKey } from "@skein/expression";
+import type { Ast } from "@skein/mysql";
+import { recordTables } from "../catalog/schema.ts";
+import type { PlanningContext } from "../context/context.ts";
+import { textResult } from "../context/result.ts";
+import { explain } from "../execute/explain.ts";
+import { runQuery } from "../execute/run-query.ts";
+import { type PreparedQuery, prepareQuery } from "../plan/prepare-query.ts";
+import { prepareWrite, runWrite } from "../write/write.ts";
+import type { Plan, Request, Runnable } from "./request.ts";
+import type { SessionState } from "./session-state.ts";
+import { isSessionTable } from "./session-tables.ts";
+import { show } from "./show.ts";
+
+const plannedKinds = ["query", "insert", "update", "delete", "loadData", "do", "explain", "show"] as const;
+
+/** The statements that run inside a transaction. */
+export type PlannedStatement = Extract<Ast.Statement, { kind: (typeof plannedKinds)[number] }>;
+
+export const isPlanned = (statement: Ast.Statement): statement is PlannedStatement => plannedKinds.some((kind) => kind === statement.kind);
+
+const plansPerStatementMax = 8;
+
+/** A cached plan if one fits. The request must hold a `PlannedStatement`. */
+export function planOf(state: SessionState, { statement }: Request, context: PlanningContext): Plan {
+  const { schema, access, database } = context;
+  const { settingsKey } = state.variables;
+  const typesKey = context.parameterTypes.map(typeKey).join();
+  const cached = statement.plans.find(
+    (plan) =>
+      plan.typesKey === typesKey &&
+      plan.access === access &&
+      plan.database === database &&
+      plan.settingsKey === settingsKey &&
+      plan.schema === schema,
+  );
+  if (cached !== undefined) {
+    state.service.statistics.planCacheHits++;
+    return cached;
+  }
+  state.service.statistics.planCacheMisses++;
+  state.service.statements.dropPlansBefore(schema.version);
+  const { isShareable, ...planned } = planAfresh(state, statement.parsed.statement as PlannedStatement, context);
+  const plan = { ...planned, schema, access, database, settingsKey, typesKey };
+  if (isShareable) statement.plans = [plan, ...statement.plans.filter((other) => other.schema === schema)].slice(0, plansPerStatementMax);
+  return plan;
+}
+
+/** Notes the tables that the plan uses, and whether it refers to this session. */
+function planAfresh(state: SessionState, statement: PlannedStatement, context: PlanningContext) {
+  const { schema, tables } = recordTables(context.schema);
+  let isShareable = statement.kind !== "show";
+  const runnable = prepare(state, statement, {
+    ...context,
+    schema,
+    variable: (variable) => {
+      isShareable = false;
+      return context.variable(variable);
+    },
+    virtualTable: (database, name) => {
+      isShareable &&= !isSessionTable(database, name);
+      return context.virtualTable(database, name);
+    },
+  });
+  return { ...runnable, tables, isShareable };
+}
+
+function prepare(state: SessionState, statement: PlannedStatement, planning: PlanningContext): Runnable {
+  switch (statement.kind) {
+    case "query":
+      return runnableQuery(prepareQuery(statement, planning));
+    case "do":
+      // sql_select_limit applies only to rows that go to the client.
+      return runnableQuery({ ...prepareQuery(statement.query, planning), hasLimit: true });
+    case "show":
+      return { columns: [], effect: "read", run: (context) => show(state, statement, context) };
+    case "explain":
+      return runnableExplain(statement, planning);
+    default: {
+      const prepared = prepareWrite(statement, planning);
+      return { columns: [], effect: "write", run: (context) => runWrite(prepared, context) };
+    }
+  }
+}
+
+function runnableQuery(prepared: PreparedQuery): Runnable {
+  const read = prepared.isSingleRead ? "singleRead" : "read";
+  return {
+    columns: prepared.columns,
+    effect: prepared.isLocking ? "lock" : read,
+    run: (context) => runQuery(prepared, context.evaluation.parameters, context),
+  };
+}
+
+/** A write is explained by the part that finds its rows. */
+function runnableExplain({ statement, analyze }: Ast.Explain, planning: PlanningContext): Runnable {
+  if (analyze && statement.kind !== "query") throw notSupported("EXPLAIN ANALYZE of a write");
+  const { plan, isLocking } =
+    statement.kind === "query" ? prepareQuery(statement, planning) : { ...prepareWrite(statement, planning), isLocking: true };
+  return {
+    columns: [],
+    effect: analyze && isLocking ? "lock" : "read",
+    run: (context) =>
+      plan === undefined
+        ? textResult(["EXPLAIN"], [["Insert the listed rows"]])
+        : explain(plan, { analyze }, context.evaluation.parameters, context),
+  };
+}

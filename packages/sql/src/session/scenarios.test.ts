@@ -1,0 +1,3 @@
+import { sqlScenarios } from "../testing/index.ts";
+
+sqlScenarios(new URL("scenarios", import.meta.url));

@@ -1,0 +1,2 @@
+export { openDatabase, type TestDatabase, type TestResult, type TestSession, type TextRow } from "./open-database.ts";
+export { sqlScenarios } from "./sql-scenarios.ts";
