@@ -14,6 +14,7 @@ const sections = [
   { title: "Client of the placement driver", last: 71999 },
   { title: "Region store", last: 72999 },
   { title: "Client of the region store", last: 73999 },
+  { title: "SQL server", last: 74999 },
   { title: "Operator", last: 80999 },
   { title: "Tools", last: 99999 },
 ] as const;

@@ -34,6 +34,7 @@ export const playgroundCommand: Command = {
     const { values, positionals } = parseFlags(context.args, {
       pd: { type: "string" },
       stores: { type: "string" },
+      sql: { type: "string" },
       zones: { type: "string" },
       labels: { type: "string", multiple: true },
       network: { type: "string", default: "auto" },
@@ -47,6 +48,8 @@ export const playgroundCommand: Command = {
     const network = networkKind(values.network);
     const hasCentres = values["two-centres"];
     if (values.drill && !hasCentres) throw new UsageError("--drill needs --two-centres");
+    if (values.drill && values.sql !== undefined) throw new UsageError("--drill does not use SQL: leave out --sql");
+    const sqlServers = numberFlag("sql", values.sql, { byDefault: 0, min: 0, max: 8 });
     const clash = (["pd", "stores", "zones", "labels", "data"] as const).find((flag) => values[flag] !== undefined);
     if (hasCentres && clash !== undefined) throw new UsageError(`--two-centres starts a fixed, temporary cluster: leave out --${clash}`);
     if (values.drill) return () => inTemporaryFolder(context.world, (folder) => runDrill(context, folder, network));
@@ -72,10 +75,10 @@ export const playgroundCommand: Command = {
       }
       if (data !== null) {
         await world.disk.makeFolder(data);
-        return await play(context, { topology, network, name: values.name, folder: data, saved, hasCentres });
+        return await play(context, { topology, network, name: values.name, folder: data, saved, hasCentres, sqlServers });
       }
       return await inTemporaryFolder(world, (folder) =>
-        play(context, { topology, network, name: values.name, folder, saved: null, hasCentres }),
+        play(context, { topology, network, name: values.name, folder, saved: null, hasCentres, sqlServers }),
       );
     };
   },
@@ -115,6 +118,7 @@ async function readSaved(world: World, folder: string): Promise<SavedPlayground 
 
 interface PlayOptions {
   readonly hasCentres: boolean;
+  readonly sqlServers: number;
   readonly topology: Topology;
   readonly network: NetworkKind;
   readonly name: string;
@@ -123,7 +127,10 @@ interface PlayOptions {
   readonly saved: SavedPlayground | null;
 }
 
-async function play(context: CommandContext, { topology, network, name, folder, saved, hasCentres }: PlayOptions): Promise<number> {
+async function play(
+  context: CommandContext,
+  { topology, network, name, folder, saved, hasCentres, sqlServers }: PlayOptions,
+): Promise<number> {
   const { world, io } = context;
   const screen = createScreen(io);
   const stop = new AbortController();
@@ -163,8 +170,12 @@ async function play(context: CommandContext, { topology, network, name, folder, 
   const ctl = `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
   await cluster.untilReady(signal);
   await centres?.start();
+  while (cluster.sqlServers.length < sqlServers) await cluster.addSqlServer();
+  await save();
   orders = { centres, cluster, watcher, screen, save };
   screen.say(`ready: --pd ${cluster.pdEndpoints.join(",")} for clients; logs in ${folder}`);
+  for (const { address } of cluster.sqlServers) screen.say(`connect: mysql -h ${address.replace(":", " -P ")} -u root test`);
+  if (sqlServers === 0) screen.say("for a MySQL-compatible server on top, start it with --sql 1");
   screen.say(`inspect it: ${asTyped("pd-ctl")} -u http://${cluster.pdEndpoints[0]} store`);
   if (cluster.network.whyNoPartition !== null) screen.say(`${ctl} partition is not available: ${cluster.network.whyNoPartition}`);
   screen.say(
@@ -191,7 +202,7 @@ async function show(
   const ended = new Set<string>();
   for (let look = 0; ; look++) {
     const view = await watcher.look();
-    for (const each of [...cluster.pds, ...cluster.stores]) {
+    for (const each of cluster.processes) {
       if (!each.hasEndedByItself) ended.delete(each.name);
       else if (!ended.has(each.name)) {
         ended.add(each.name);

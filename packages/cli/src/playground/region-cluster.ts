@@ -1,4 +1,4 @@
-/** pd-servers and tikv-servers as an operator starts them: real processes, each on its host of a playground's network. */
+/** The servers of a cluster as an operator starts them: real processes, each on its host of a playground's network. */
 import { join } from "node:path";
 import { type Child, causeText, freePort, isPortFree, type TlsFiles, type World } from "@skein/base";
 import { checkoutFolder, isAnyRunningWith, logEnd } from "@skein/servers";
@@ -8,10 +8,10 @@ import { createNetwork, type NetworkKind, type PlaygroundHost, type PlaygroundNe
 
 export interface RegionProcess {
   readonly name: string;
-  readonly role: "pd" | "store";
+  readonly role: "pd" | "store" | "sql";
   /** `127.0.0.1:20160`: where clients talk to it. */
   readonly address: string;
-  /** `127.0.0.1:20180`: metrics of a store; of a pd-server the same as its address. */
+  /** `127.0.0.1:20180`: metrics of a store or a tidb-server; of a pd-server the same as its address. */
   readonly statusAddress: string;
   readonly labels: ReadonlyMap<string, string>;
   readonly dataFolder: string;
@@ -53,6 +53,9 @@ export interface RegionCluster extends AsyncDisposable {
   readonly network: PlaygroundNetwork;
   readonly pds: readonly RegionProcess[];
   readonly stores: readonly RegionProcess[];
+  readonly sqlServers: readonly RegionProcess[];
+  /** Of every role. */
+  readonly processes: readonly RegionProcess[];
   /** `127.0.0.1:2379`, one for each pd-server. */
   readonly pdEndpoints: readonly string[];
   /** For the next start on this folder. */
@@ -60,6 +63,10 @@ export interface RegionCluster extends AsyncDisposable {
   /** By name; throws when there is none. */
   find(name: string): RegionProcess;
   addStore(labels: ReadonlyMap<string, string>): Promise<RegionProcess>;
+  /** Starts a tidb-server and waits until it accepts clients. Add one at a time. */
+  addSqlServer(flags?: readonly string[]): Promise<RegionProcess>;
+  /** Waits until a tidb-server accepts clients, as after a restart. */
+  untilServing(server: RegionProcess): Promise<void>;
   /** The JSON response of any running pd-server; null if none responds. */
   ask(path: string, signal?: AbortSignal): Promise<unknown>;
   /** Sends JSON; gives status and text of the first pd-server that answers. */
@@ -104,6 +111,7 @@ class Cluster implements RegionCluster {
   readonly network: PlaygroundNetwork;
   readonly pds: RegionProcess[] = [];
   readonly stores: RegionProcess[] = [];
+  readonly sqlServers: RegionProcess[] = [];
   readonly #world: World;
   readonly #options: RegionClusterOptions;
   /** This cluster's loopback ports, including those of processes that are not listening; as in `KeptAddresses`. */
@@ -117,6 +125,10 @@ class Cluster implements RegionCluster {
     this.folder = folder;
     this.#options = options;
     this.network = network;
+  }
+
+  get processes(): readonly RegionProcess[] {
+    return [...this.pds, ...this.stores, ...this.sqlServers];
   }
 
   get pdEndpoints(): readonly string[] {
@@ -183,9 +195,8 @@ class Cluster implements RegionCluster {
   }
 
   find(name: string): RegionProcess {
-    const found = [...this.pds, ...this.stores].find((each) => each.name === name);
-    if (found === undefined)
-      throw new Error(`there is no ${name}; choose from: ${[...this.pds, ...this.stores].map((each) => each.name).join(", ")}`);
+    const found = this.processes.find((each) => each.name === name);
+    if (found === undefined) throw new Error(`there is no ${name}; choose from: ${this.processes.map((each) => each.name).join(", ")}`);
     return found;
   }
 
@@ -215,6 +226,38 @@ class Cluster implements RegionCluster {
     ]);
     this.stores.push(store);
     return store;
+  }
+
+  async addSqlServer(flags: readonly string[] = []): Promise<RegionProcess> {
+    const name = `sql-${this.sqlServers.length + 1}`;
+    const host = await this.network.addHost(name);
+    const [address, statusAddress] = [await this.#address(name, host, 4000), await this.#address(name, host, 10080)];
+    const server = await this.#process(
+      { name, role: "sql", host, address, statusAddress, labels: new Map() },
+      "tidb-server",
+      (dataFolder) => [
+        `--host=${host.address}`,
+        `-P=${address.split(":")[1]}`,
+        `--status=${statusAddress.split(":")[1]}`,
+        `--path=${this.pdEndpoints.join(",")}`,
+        `--temp-dir=${dataFolder}`,
+        ...flags,
+      ],
+    );
+    this.sqlServers.push(server);
+    await this.untilServing(server);
+    return server;
+  }
+
+  async untilServing(server: RegionProcess): Promise<void> {
+    const { signal, tls } = this.#options;
+    const endMs = this.#world.clock.monotonicMs() + readyTimeoutMs;
+    const askStatus = () => httpCall(this.#world, server.statusAddress, "GET", "/status", "", signal, tls).catch(() => null);
+    while ((await askStatus())?.status !== 200) {
+      if (server.state === "dead" || this.#world.clock.monotonicMs() > endMs)
+        throw new Error(`${server.name} did not start\n${await this.logs()}`);
+      await this.#world.clock.sleep(100, signal); // there is no event to wait for
+    }
   }
 
   async ask(path: string, signal?: AbortSignal): Promise<unknown> {
@@ -254,7 +297,7 @@ class Cluster implements RegionCluster {
           (peers?.length ?? 0) >= replicas && (leader?.id ?? 0) > 0;
         if ((regions?.regions?.length ?? 0) > 0 && regions?.regions?.every(isReady) === true) return;
       }
-      for (const each of [...this.pds, ...this.stores])
+      for (const each of this.processes)
         if (each.state === "dead") throw new Error(`${each.name} exited unexpectedly\n${await this.logs()}`);
       if (this.#world.clock.monotonicMs() > endMs)
         throw new Error(`the cluster was not ready within ${readyTimeoutMs / 1000} s\n${await this.logs()}`);
@@ -264,7 +307,7 @@ class Cluster implements RegionCluster {
 
   async logs(lines = 15): Promise<string> {
     const parts: string[] = [];
-    for (const { name, logFile } of [...this.pds, ...this.stores])
+    for (const { name, logFile } of this.processes)
       for (const file of [logFile, this.#file(`${name}.out`)]) {
         const end = await logEnd(this.#world, file, lines);
         if (end !== "") parts.push(`── ${file}\n${end}`);
@@ -274,7 +317,7 @@ class Cluster implements RegionCluster {
 
   async [Symbol.asyncDispose](): Promise<void> {
     // stores first: they would complain about a placement driver that is gone
-    for (const each of [...this.stores, ...this.pds]) await each.kill("SIGKILL");
+    for (const each of [...this.sqlServers, ...this.stores, ...this.pds]) await each.kill("SIGKILL");
     await this.#untilEtcdHasEnded();
     await this.network[Symbol.asyncDispose]();
   }

@@ -68,6 +68,12 @@ export function watchCluster(world: World, cluster: RegionCluster, describeRepli
           address,
         };
       }),
+      sqlServers: cluster.sqlServers.map(({ name, state, address }) => ({
+        name,
+        process: state,
+        isCutOff: cluster.network.cutOff.has(name),
+        address,
+      })),
       regions: regions?.count ?? null,
       ...(replication === undefined ? {} : { replication }),
     };

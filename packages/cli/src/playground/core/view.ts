@@ -29,6 +29,7 @@ export interface PdView {
 export interface PlaygroundView {
   readonly pds: readonly PdView[];
   readonly stores: readonly StoreView[];
+  readonly sqlServers?: readonly Pick<StoreView, "name" | "process" | "isCutOff" | "address">[];
   /** Regions of the cluster; null while no placement driver answers. */
   readonly regions: number | null;
   /** One line about DR Auto-Sync, in a playground with two centres. */
@@ -56,9 +57,15 @@ export function renderTable(view: PlaygroundView, columns: number = Number.POSIT
     return `${pd.name} ${pd.url}${pd.isLeader ? " (leader)" : ""}${what === "running" ? "" : ` (${what})`}`;
   });
   const facts = `${count(view.regions)} ${view.regions === 1 ? "region" : "regions"} · ${Math.round(sum)} requests/s`;
+  const sqlServers = (view.sqlServers ?? []).map((server) => `${server.name} ${server.address} (${processText(server)})`);
   const oneLine = [facts, ...pds].join(" · ");
   return fitted(
-    [...(oneLine.length <= columns ? [oneLine] : [facts, ...pds]), ...(view.replication === undefined ? [] : [view.replication]), ...table],
+    [
+      ...(oneLine.length <= columns ? [oneLine] : [facts, ...pds]),
+      ...(view.replication === undefined ? [] : [view.replication]),
+      ...sqlServers,
+      ...table,
+    ],
     columns,
   );
 }
