@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { createSimulatedCluster } from "../testing/simulated-cluster.ts";
 
 test("a one-phase commit stays atomic when its region splits twice", async () => {
-  const simulation = new Simulation(1);
+  const simulation = new Simulation({ seed: 1 });
   // One step for each message: the first request meets a split, and one of its two successors meets another.
   const splits = ["m", null, "n"];
   using cluster = createSimulatedCluster(simulation, {
