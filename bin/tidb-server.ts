@@ -1,4 +1,4 @@
 /** Launcher of tidb-server. */
-import { runTidbServer } from "../packages/sql/src/server/main.ts";
+import { runTidbServer } from "@skein/sql";
 
 await runTidbServer(process.argv.slice(2));

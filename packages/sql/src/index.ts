@@ -1,2 +1,2 @@
 /** The SQL server: MySQL's protocol and dialect on a transactional storage engine. */
-export {};
+export { runTidbServer } from "./server/main.ts";

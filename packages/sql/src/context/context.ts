@@ -59,4 +59,7 @@ export interface Client {
   warningCount(): number;
   /** For LOAD DATA LOCAL. A statement that has called it is never retried. */
   readFile(name: ByteString): AsyncIterable<Uint8Array>;
+  callLockFunction(name: LockFunction, args: readonly unknown[]): Promise<number | null>;
 }
+
+export type LockFunction = "get_lock" | "release_lock" | "is_free_lock" | "release_all_locks";

@@ -24,6 +24,7 @@ export interface Cluster {
 
   /** Waits until this server is the one that has the role, such as "ddl". */
   campaign(role: string, signal: AbortSignal): Promise<Ownership>;
+  hasOwner(role: string): Promise<boolean>;
 }
 
 export interface ServerInfo {

@@ -1,5 +1,5 @@
 /** The operators that need no more than a few lines each. */
-import { cast, constant, doubleType, type Expression, type Value } from "@skein/expression";
+import { cast, constant, decodeUtf8, doubleType, type Expression, type Value } from "@skein/expression";
 import { planErrors } from "../plan/errors.ts";
 import { type ColumnId, integer } from "../plan/expressions.ts";
 import type * as Node from "../plan/nodes.ts";
@@ -131,6 +131,7 @@ export function buildEffect({ input: plan, id, effect, expression, guards }: Nod
       context.client.userVariables.set(effect.variable, constant(value, expression.type));
       return value;
     }
+    if (effect.kind !== "sleep") return context.client.callLockFunction(effect.kind, JSON.parse(decodeUtf8(String(value))) as unknown[]);
     if (typeof value !== "number" || value < 0) throw planErrors.wrongArguments("sleep");
     await context.world.clock.sleep(Math.min(value * 1000, sleepMsMax), context.signal);
     return 0;

@@ -5,7 +5,7 @@
 import type { Aggregate, ColumnExpression, Expression, Row } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { Table } from "../catalog/table.ts";
-import type { VirtualTable } from "../context/context.ts";
+import type { LockFunction, VirtualTable } from "../context/context.ts";
 import type { ColumnId } from "./expressions.ts";
 
 export interface Computed {
@@ -60,7 +60,7 @@ export interface ComputeNode<Input> {
 export interface EffectNode<Input> extends Computed {
   readonly kind: "effect";
   readonly input: Input;
-  readonly effect: { readonly kind: "sleep" } | { readonly kind: "assign"; readonly variable: string };
+  readonly effect: { readonly kind: "sleep" | LockFunction } | { readonly kind: "assign"; readonly variable: string };
   /** Rows that fail one of these get NULL instead. */
   readonly guards: readonly Expression[];
 }

@@ -66,7 +66,7 @@ class Printer {
       case "compute":
         return ["Compute", list("", node.values, this.#computed)];
       case "effect":
-        return [node.effect.kind === "sleep" ? "Sleep" : "Assign", this.#computed(node)];
+        return ["Effect", node.effect.kind, this.#computed(node)];
       case "sort":
         return [node.limit ? "TopN" : "Sort", this.#order("", node.order), this.#limit(node.limit)];
       case "limit":

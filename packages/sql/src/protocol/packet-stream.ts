@@ -13,6 +13,7 @@ const loginBytesMax = 128 * 1024;
 export class PacketStream {
   readonly #socket: Duplex;
   readonly #clock: Clock;
+  readonly #packetBytesMax: number;
   readonly #framer: PacketFramer;
   readonly #received: { readonly payload: Buffer; readonly sequence: number }[] = [];
   #inputBytesLeft = loginBytesMax;
@@ -25,6 +26,7 @@ export class PacketStream {
   constructor(socket: Duplex, clock: Clock, packetBytesMax: number) {
     this.#socket = socket;
     this.#clock = clock;
+    this.#packetBytesMax = packetBytesMax;
     this.#framer = new PacketFramer(
       (bytes, start, end, _first, sequence) => this.#received.push({ payload: bytes.subarray(start, end), sequence }),
       packetBytesMax,
@@ -53,7 +55,8 @@ export class PacketStream {
         return packet.payload;
       }
       if (this.#failure !== null) {
-        this.#sequence = 1;
+        // The error answers the part with which the packet passed the limit.
+        this.#sequence = Math.ceil(this.#packetBytesMax / partBytesMax);
         throw this.#failure;
       }
       this.#socket.resume();

@@ -1,4 +1,6 @@
+import { nodeWorld } from "@skein/base";
 import { expect, test } from "vitest";
+import { createMemoryDatabase } from "../engine/memory/memory-engine.ts";
 import { openDatabase } from "../testing/index.ts";
 
 const table = "CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0), (2, 0)";
@@ -41,4 +43,22 @@ test("tidb_snapshot reads the data of a position, and never a table that was reb
   await writer.execute("ALTER TABLE t MODIFY n TEXT");
   await expect(reader.execute("SELECT n FROM t")).rejects.toMatchObject({ errno: 1412 });
   expect(await reader.query("SET tidb_snapshot = ''; SELECT n FROM t WHERE id = 1")).toEqual([["5"]]);
+});
+
+test("named locks are counted, exclude other servers, and end with their session", async () => {
+  const cluster = createMemoryDatabase(nodeWorld());
+  await using first = await openDatabase({ engine: cluster.connect() });
+  await using second = await openDatabase({ engine: cluster.connect() });
+  const [a, b] = [await first.connect(), await second.connect()];
+  expect(await a.query("DO GET_LOCK('é', 0), GET_LOCK('É', 0); COMMIT; SELECT RELEASE_LOCK('é'), RELEASE_LOCK('x')")).toEqual([
+    ["1", null],
+  ]);
+  expect(await b.query("SELECT GET_LOCK('é', 0), GET_LOCK('é', 0.001), RELEASE_LOCK('é'), IS_FREE_LOCK('é')")).toEqual([
+    ["0", "0", "0", "0"],
+  ]);
+  const waiting = b.query("SELECT GET_LOCK('é', -1)");
+  await a[Symbol.asyncDispose]();
+  expect(await waiting).toEqual([["1"]]);
+  expect(await b.query("SELECT RELEASE_ALL_LOCKS()")).toEqual([["1"]]);
+  await expect(b.query("SELECT GET_LOCK(NULL, 0)")).rejects.toMatchObject({ errno: 3057 });
 });

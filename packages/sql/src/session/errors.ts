@@ -66,6 +66,7 @@ export const sessionErrors = {
   readOnly: defineSqlError(1792, "25006", () => "Cannot execute statement in a READ ONLY transaction"),
   internal: defineSqlError(1815, "HY000", (cause: string) => `Internal error: ${cause}; see the server's log`),
   timeLimit: defineSqlError(3024, "HY000", () => "Query execution was interrupted, maximum statement execution time exceeded"),
+  badLockName: defineSqlError(3057, "42000", (lengthMax: number) => `The name of a lock must have 1 to ${lengthMax} characters`),
 };
 
 /** Any failure as a client receives it. */

@@ -6,6 +6,7 @@ import { contextErrors } from "../context/errors.ts";
 import type { Access } from "../context/privileges.ts";
 import type { Activity, Login, Peer } from "./activity.ts";
 import { Diagnostics } from "./diagnostics.ts";
+import { NamedLocks } from "./named-locks.ts";
 import { PreparedStatements } from "./prepared-statements.ts";
 import type { SessionTransaction, TransactionTraits } from "./session-transaction.ts";
 import type { SnapshotPosition } from "./snapshot-positions.ts";
@@ -20,6 +21,7 @@ export class SessionState implements Activity {
   readonly login: Login;
   readonly variables: SessionVariables;
   readonly prepared: PreparedStatements;
+  readonly namedLocks: NamedLocks;
   readonly client: Client;
   database: string | null = null;
 
@@ -39,7 +41,7 @@ export class SessionState implements Activity {
 
   runningText: ByteString | null = null;
   sinceMs: number;
-  /** False once the running statement has sent rows or read a file. */
+  /** False once the running statement has sent rows, read a file or used a named lock. */
   canRetry = true;
   /** Replaced only after it has aborted: creating one for each statement is slow. */
   interruption = new AbortController();
@@ -67,6 +69,7 @@ export class SessionState implements Activity {
     this.login = login;
     this.variables = variablesAtLogin(service, login);
     this.prepared = new PreparedStatements(service);
+    this.namedLocks = new NamedLocks(service.engine.cluster, service.world.clock, peer.disconnect);
     this.diagnostics = new Diagnostics(this.variables);
     this.previousDiagnostics = this.diagnostics;
     this.sinceMs = service.world.clock.monotonicMs();
@@ -74,6 +77,10 @@ export class SessionState implements Activity {
       countsFoundRows: login.countsFoundRows,
       userVariables: new Map(),
       warningCount: () => this.diagnostics.count,
+      callLockFunction: (name, args) => {
+        this.canRetry = false;
+        return this.namedLocks.call(name, args, this.interruption.signal);
+      },
       readFile: (name) => {
         this.canRetry = false;
         return peer.readFile(name);

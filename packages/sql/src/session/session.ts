@@ -118,7 +118,8 @@ export class Session implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const state = this.#state;
     this.prepared.clear();
-    await endTransaction(state, "rollback").finally(() => state.service.sessions.delete(state.peer.id));
+    state.service.sessions.delete(state.peer.id);
+    await endTransaction(state, "rollback").finally(() => state.namedLocks.releaseAll());
   }
 
   #start(statement: Ast.Statement, text: ByteString): void {

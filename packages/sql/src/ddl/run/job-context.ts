@@ -42,7 +42,13 @@ export function jobContext(job: Job, surroundings: Surroundings): SessionContext
     virtualTable: () => undefined,
     text: encodeUtf8(job.sql),
     evaluation,
-    client: { countsFoundRows: false, userVariables: new Map(), warningCount: () => 0, readFile: needsSession },
+    client: {
+      countsFoundRows: false,
+      userVariables: new Map(),
+      warningCount: () => 0,
+      readFile: needsSession,
+      callLockFunction: needsSession,
+    },
   };
 }
 

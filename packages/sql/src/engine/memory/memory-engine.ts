@@ -82,6 +82,7 @@ function memoryCluster({ data, servers, counters, roles }: Shared, server: Serve
     },
     subscribe: (topic, refresh) => server.subscriptions.add(topic, refresh),
     now: async () => data.nowMs(),
+    hasOwner: async (role) => (roles.get(role)?.held ?? 0) > 0,
     campaign: async (role, signal) => {
       const seat = roles.get(role) ?? new Semaphore(1);
       roles.set(role, seat);

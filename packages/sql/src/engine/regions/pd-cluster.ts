@@ -1,6 +1,6 @@
 /** The SQL servers coordinate through the etcd API on PD's client port. */
 import { TaskGroup, unlessAborted, type World } from "@skein/base";
-import { campaign, follow, type Metastore, openSession, type Session, textOf } from "@skein/metastore";
+import { campaign, electionLeader, follow, type Metastore, openSession, type Session, textOf } from "@skein/metastore";
 import type { PdClient } from "@skein/placement/client";
 import type { Cluster, Ownership, ServerInfo } from "../cluster.ts";
 import type { Storage } from "../storage.ts";
@@ -96,6 +96,10 @@ export class PdCluster implements Cluster, AsyncDisposable {
         await world.clock.sleep(retryMs, signal);
       }
     }
+  }
+
+  hasOwner(role: string): Promise<boolean> {
+    return electionLeader(this.#parts.metastore, ownersPrefix + role).then((owner) => owner !== null, throwAsSqlError);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -33,7 +33,7 @@ export class Block implements Host, Parent {
   effect(effect: EffectNode<unknown>["effect"], expression: Expression, site: Site): Expression {
     const { statement } = this.environment;
     if (effect.kind === "assign") statement.useVariable(effect.variable, "assign");
-    const result = statement.newColumn(effect.kind === "sleep" ? bigintType : expression.type);
+    const result = statement.newColumn(effect.kind === "assign" ? expression.type : bigintType);
     const node = { kind: "effect", id: result.index, effect, expression, guards: site.guards?.() ?? [] } as const;
     this.steps.add({ gives: [result], needs: columnsIn([expression, ...node.guards]), attach: (input) => ({ ...node, input }) });
     return result;

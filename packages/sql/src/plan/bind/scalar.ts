@@ -17,6 +17,7 @@ import { planErrors } from "../errors.ts";
 import { anyOf, not } from "../expressions.ts";
 import type { EffectNode } from "../nodes.ts";
 import { compareRows } from "./compare-rows.ts";
+import { isLockFunction, lockArguments } from "./lock-functions.ts";
 import { referenceText, type Scope } from "./scope.ts";
 
 /** Where an expression stands. */
@@ -148,6 +149,7 @@ function bindCall(ast: Ast.Call, site: Site): Expression {
   if (ast.over !== undefined) throw planErrors.misplacedWindow(name);
   if (name === "any_value") return single(bindAll(args, site));
   if (isAggregateName(name) || name === "grouping") throw planErrors.misplacedAggregate();
+  if (isLockFunction(name)) return hostOf(site, "a named lock").effect({ kind: name }, lockArguments(name, bindAll(args, site)), site);
   if (name === "sleep") return hostOf(site, "SLEEP()").effect({ kind: "sleep" }, single(bindAll(args, site)), site);
   if (name === "if" && args.length === 3) {
     const [when, result, otherwise] = args as [Ast.Expression, Ast.Expression, Ast.Expression];
