@@ -12,9 +12,9 @@ export { type ClusterProcess, type DmCluster, startCluster } from "./demo/cluste
 export { Centres } from "./playground/centres.ts";
 export { sumOfMetric } from "./playground/core/metrics.ts";
 export { planTopology, type StorePlan, type Topology } from "./playground/core/topology.ts";
+export { httpCall } from "./playground/http-call.ts";
 export { type NetworkKind, type PlaygroundNetwork, whyNoNamespaces } from "./playground/network.ts";
 export {
-  httpCall,
   type RegionCluster,
   type RegionClusterOptions,
   type RegionProcess,

@@ -5,8 +5,9 @@ import type { World } from "@skein/base";
 import type { DrStatus } from "@skein/placement";
 import { checkoutFolder } from "@skein/servers";
 import { UsageError } from "../command.ts";
+import { httpCall } from "./http-call.ts";
 import { Ledger } from "./ledger.ts";
-import { httpCall, type RegionCluster, type RegionProcess } from "./region-cluster.ts";
+import type { RegionCluster, RegionProcess } from "./region-cluster.ts";
 import { enableDrAutoSync, untilDrState } from "./two-centres.ts";
 
 export const centreVerbs: readonly string[] = ["cut", "promote", "rejoin", "demote"];

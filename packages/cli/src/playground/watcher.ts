@@ -3,7 +3,8 @@ import type { World } from "@skein/base";
 import { sumOfMetric } from "./core/metrics.ts";
 import { labelText } from "./core/topology.ts";
 import type { PlaygroundView, StoreView } from "./core/view.ts";
-import { httpCall, type RegionCluster, type RegionProcess } from "./region-cluster.ts";
+import { httpCall } from "./http-call.ts";
+import type { RegionCluster, RegionProcess } from "./region-cluster.ts";
 
 export interface Watcher extends AsyncDisposable {
   /** Concurrent callers share one poll. */

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { nodeWorld } from "@skein/base";
 import { expect, test } from "vitest";
-import { httpCall } from "./region-cluster.ts";
+import { httpCall } from "./http-call.ts";
 
 test("a pending HTTP call can be cancelled immediately", async () => {
   const gaveUp = new AbortController();
