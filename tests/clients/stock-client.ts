@@ -1,5 +1,5 @@
 /** Builds and caches the programs that use standard clients, and reads their reports. */
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import type { World } from "@skein/base";
 import { checkoutFolder, findProgram, serverErrors } from "@skein/servers";
 
@@ -23,7 +23,7 @@ export interface ClientReport {
 
 const sources = join(checkoutFolder, "tests", "clients");
 const cache = join(checkoutFolder, ".cache", "clients");
-const inCache = (...parts: readonly string[]) => join(cache, ...parts);
+export const inCache = (...parts: readonly string[]) => join(cache, ...parts);
 const runTimeoutMs = 8 * 60_000;
 
 /** Builds it when the cache does not hold it yet; throws `programMissing` when this machine lacks the toolchain. */
@@ -96,7 +96,7 @@ const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
 };
 
 /** Programs of distributions, and where Go and Rust install themselves. */
-async function toolchain(world: World, name: string, what: string): Promise<string> {
+export async function toolchain(world: World, name: string, what: string): Promise<string> {
   const found = await world.processes.run("sh", ["-c", `PATH="$PATH:/usr/local/go/bin:$HOME/.cargo/bin"; command -v ${name}`]);
   if (found.code === 0) return found.stdout.trim();
   const installed = await findProgram(world, name);
@@ -104,7 +104,7 @@ async function toolchain(world: World, name: string, what: string): Promise<stri
   return installed.command;
 }
 
-async function build(
+export async function build(
   world: World,
   what: string,
   command: string,
@@ -112,12 +112,15 @@ async function build(
   folder: string,
   env: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const { code, stdout, stderr } = await world.processes.run("nice", ["-n", "10", command, ...args], { cwd: join(sources, folder), env });
+  const { code, stdout, stderr } = await world.processes.run("nice", ["-n", "10", command, ...args], {
+    cwd: resolve(sources, folder),
+    env,
+  });
   if (code !== 0) throw new Error(`${what} could not be built:\n${stdout}${stderr}`);
 }
 
 /** Builds once per content of the file. An interrupted build starts over. */
-async function once(world: World, what: string, file: string, make: () => Promise<void>): Promise<void> {
+export async function once(world: World, what: string, file: string, make: () => Promise<void>): Promise<void> {
   const done = inCache(`${what}.done`);
   const wanted = await world.disk.readFile(file);
   if ((await world.disk.stat(done)) !== null && Buffer.compare(await world.disk.readFile(done), wanted) === 0) return;

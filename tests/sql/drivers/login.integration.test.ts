@@ -1,0 +1,80 @@
+import { connect as connectTcp } from "node:net";
+import { expect, test } from "vitest";
+import { newCertificate, serve } from "./served.ts";
+
+const pem = await newCertificate();
+const overTls = { ssl: { ca: pem } };
+const ann = { user: "ann", password: "pä55", database: "" };
+
+test.each([
+  ["mysql_native_password", "plain text", {}],
+  ["mysql_native_password", "TLS", overTls],
+  ["caching_sha2_password", "plain text", {}],
+  ["caching_sha2_password", "TLS", overTls],
+])("%s over %s accepts only the current password", async (plugin, _name, transport) => {
+  const { root, connect } = await serve(pem);
+  await root.execute(`CREATE USER ann IDENTIFIED WITH ${plugin} BY 'pä55'`);
+  // The second round finds the password in the server's cache.
+  for (const announced of ["mysql_native_password", "caching_sha2_password"]) {
+    await root.execute(`SET GLOBAL default_authentication_plugin = ${announced}`);
+    for (const wrong of [{ password: "other" }, { password: "" }, { user: "nobody" }, { user: "root" }])
+      await expect(connect({ ...ann, ...transport, ...wrong })).rejects.toMatchObject({ errno: 1045 });
+    const client = await connect({ ...ann, ...transport });
+    expect(await client.rows("SELECT USER(), CURRENT_USER()")).toEqual([["ann@127.0.0.1", "ann@%"]]);
+  }
+  await root.execute("ALTER USER ann IDENTIFIED BY 'new'");
+  await expect(connect({ ...ann, ...transport })).rejects.toMatchObject({ errno: 1045 });
+});
+
+test("a refused login says why", async () => {
+  const { root, connect } = await serve(pem);
+  await root.execute("CREATE USER ann IDENTIFIED BY 'pä55' REQUIRE SSL ACCOUNT LOCK");
+  await expect(connect({ ...ann, ...overTls })).rejects.toMatchObject({ errno: 3118 });
+  await root.execute("ALTER USER ann ACCOUNT UNLOCK");
+  await expect(connect(ann)).rejects.toMatchObject({ errno: 3159 });
+  await expect(connect({ ...ann, ...overTls, database: "test" })).rejects.toMatchObject({ errno: 1044 });
+  await expect(connect({ database: "missing" })).rejects.toMatchObject({ errno: 1049 });
+  await expect(connect({ charset: "gbk" })).rejects.toMatchObject({ errno: 1115 });
+  await root.execute("SET GLOBAL max_connections = 1");
+  await expect(connect({ ...ann, ...overTls })).rejects.toMatchObject({ errno: 1040 });
+  const administrator = await connect(overTls);
+  await administrator.query("SET GLOBAL require_secure_transport = ON");
+  await expect(connect()).rejects.toMatchObject({ errno: 3159 });
+});
+
+test("the most specific matching host decides", async () => {
+  const { root, connect } = await serve();
+  await root.execute("CREATE USER bo@'127.0.1.0/24', bo@'127.0.0.2'");
+  await expect(connect({ user: "bo", database: "" })).rejects.toMatchObject({ errno: 1045 });
+  for (const host of ["%", "127.%", "127.0.0.0/8", "127.0.0.0/255.255.255.0", "localhost"]) {
+    await root.execute(`CREATE USER bo@'${host}'`);
+    const client = await connect({ user: "bo", database: "" });
+    expect(await client.rows("SELECT CURRENT_USER()")).toEqual([[`bo@${host}`]]);
+  }
+});
+
+test("resetting the connection or changing the user starts a clean session", async () => {
+  const { root, connect } = await serve();
+  await root.execute("CREATE TABLE t (a INT); CREATE USER ann IDENTIFIED BY 'pä55'; GRANT SELECT ON t TO ann");
+  const client = await connect({ multipleStatements: true });
+  for (const restart of [() => client.reset(), () => client.changeUser({ ...ann, database: "test" })]) {
+    await client.query("SET @a = 1, autocommit = 0; INSERT INTO t VALUES (1)");
+    await restart();
+    expect(await client.rows("SELECT @a, @@autocommit, COUNT(*) FROM t")).toEqual([[null, 1, 0]]);
+  }
+  await expect(client.query("DELETE FROM t")).rejects.toMatchObject({ errno: 1142 });
+  await expect(client.changeUser({ user: "root", password: "wrong" })).rejects.toMatchObject({ errno: 1045 });
+});
+
+test("silent, idle and confused clients are disconnected", async () => {
+  const { root, port, connect } = await serve(pem);
+  const idle = await connect();
+  await idle.query("SET wait_timeout = 1");
+  await root.execute("SET GLOBAL connect_timeout = 1");
+  const inputs = ["", "\0\0\0\x01", "GET / HTTP/1.1\r\n\r\n", `\x20\0\0\x01${"not TLS ".repeat(9)}`, "x".repeat(200_000)];
+  const sendAndWait = (input: string) =>
+    new Promise((resolve) => connectTcp(port, "127.0.0.1").on("error", resolve).on("close", resolve).resume().write(input));
+  await Promise.all([idle.closed, ...inputs.map(sendAndWait)]);
+  await root.execute("SET GLOBAL connect_timeout = 120");
+  expect(await (await connect()).rows("SELECT 1")).toEqual([[1]]);
+});

@@ -1,0 +1,50 @@
+/** Programs that use the MySQL drivers of other languages. The drivers are installed into the cache on first use. */
+import { join } from "node:path";
+import { nodeWorld } from "@skein/base";
+import { serverErrors } from "@skein/servers";
+import { openDatabase } from "@skein/sql/testing";
+import { expect } from "vitest";
+import { build, type ClientProgram, inCache, once, runClient, toolchain } from "../../clients/stock-client.ts";
+
+const world = nodeWorld();
+const source = (path: string) => join(import.meta.dirname, path);
+
+export async function pythonProgram(): Promise<ClientProgram> {
+  const python = await toolchain(world, "python3", "Python 3 with pip");
+  const requirements = source("python/requirements.txt");
+  const target = inCache("sql-python");
+  await once(world, "sql-python", requirements, async () => {
+    const install = ["-m", "pip", "install", "-q", "--upgrade", "--no-deps", "--no-compile", "--target", target, "-r", requirements];
+    const { code, stderr } = await world.processes.run(python, install);
+    if (code !== 0) throw serverErrors.programMissing([`PyMySQL and SQLAlchemy (${stderr.trim().split("\n").at(-1)})`]);
+  });
+  return { command: "env", args: [`PYTHONPATH=${target}`, python, source("python/client.py")] };
+}
+
+export async function goProgram(): Promise<ClientProgram> {
+  const go = await toolchain(world, "go", "Go 1.19 or newer");
+  const command = inCache("bin", "sql-go");
+  const env = { CGO_ENABLED: "0", GOCACHE: inCache("go-cache"), GOMODCACHE: inCache("go-modules"), GOTOOLCHAIN: "local" };
+  await build(world, "go-sql-driver", go, ["build", "-gcflags=all=-N -l -dwarf=false", "-o", command, "."], source("go"), env);
+  return { command, args: [] };
+}
+
+export async function javaProgram(): Promise<ClientProgram> {
+  const java = await toolchain(world, "java", "Java 11 or newer");
+  const maven = await toolchain(world, "mvn", "Maven");
+  const archives = inCache("sql-java");
+  const fetch = ["-q", "-B", `-Dmaven.repo.local=${inCache("maven")}`, "dependency:copy-dependencies", `-DoutputDirectory=${archives}`];
+  await once(world, "sql-java", source("java/pom.xml"), () => build(world, "Connector/J", maven, fetch, source("java")));
+  return { command: java, args: ["-XX:TieredStopAtLevel=1", "-cp", `${archives}/*`, source("java/Client.java")] };
+}
+
+/** Runs a program against a new server, and returns the names of its checks, all of which must pass. */
+export async function passedChecks(program: ClientProgram, ...args: string[]): Promise<readonly string[]> {
+  await using database = await openDatabase();
+  const root = await database.connect();
+  await root.execute(`CREATE USER app IDENTIFIED BY 'secret', sha2 IDENTIFIED WITH caching_sha2_password BY 'secret';
+    GRANT ALL ON test.* TO app, sha2`);
+  const { code, failed, passed, text } = await runClient(world, program, [String(await database.listen()), ...args]);
+  expect({ code, failed }, text).toEqual({ code: 0, failed: [] });
+  return passed;
+}

@@ -1,0 +1,6 @@
+import { expect, test } from "vitest";
+import { passedChecks, pythonProgram } from "./programs.ts";
+
+test("PyMySQL and SQLAlchemy", async () => {
+  expect(await passedChecks(await pythonProgram())).toEqual(["batch", "values", "join", "json", "savepoint", "cascade", "reflection"]);
+});
