@@ -63,11 +63,15 @@ async function startServers(): Promise<void> {
   await store.untilReady();
   await using client = createKvClient(world, { endpoints: store.pdEndpoints });
   await client.transact(async (transaction) => transaction.put(Buffer.from("k"), Buffer.from("v")));
+  const sqlServer = await store.addSqlServer();
+  await store.untilServing(sqlServer);
+  await mustRun("mariadb", "--no-defaults", "-h127.0.0.1", `-P${sqlServer.address.split(":")[1]}`, "-uroot", "-e", "SELECT 1");
   targets = {
     dm_master: [migration.master.address],
     dm_worker: migration.workers.map((worker) => worker.address),
     pd: store.pdEndpoints,
     tikv: store.stores.map((each) => each.statusAddress),
+    tidb: [sqlServer.statusAddress],
     "overwritten-nodes": [address.node_exporter],
   };
 }
@@ -140,7 +144,7 @@ test("panels and rules use only metrics and labels that the servers export", asy
   const expressions = [...rules, ...dashboards.flatMap(({ panels }) => panels.flatMap((panel) => panel.targets))].map(({ expr }) => expr);
   // These have samples only after certain events or on certain machines, so only their declaration is checked.
   const occasional =
-    /\w+_exit_with_error_count|dm_syncer_remaining_time|pd_schedule_operators|tikv_grpc_msg_fail_total|node_(filesystem|disk|network)\w+/g;
+    /\w+_exit_with_error_count|dm_syncer_remaining_time|pd_schedule_operators|tikv_grpc_msg_fail_total|tidb_server_execute_error_total|node_(filesystem|disk|network)\w+/g;
   const declarations = (
     await Promise.all(
       Object.values(targets)

@@ -87,6 +87,27 @@ const groups = {
       "<instance> keeps restarting. Read its log.",
     ),
   ],
+  tidb: [
+    down("TiDB_server_down", "tidb"),
+    warning(
+      "TiDB_node_restart",
+      "0s",
+      'changes(process_start_time_seconds{job="tidb"}[15m]) > 2',
+      "<instance> keeps restarting. Read its log.",
+    ),
+    warning(
+      "TiDB_query_duration",
+      "5m",
+      "histogram_quantile(0.99, sum by (instance, le) (rate(tidb_server_handle_query_duration_seconds_bucket[1m]))) > 1",
+      "Over 1% of the statements on <instance> take more than a second. Read its tidb_slow_query.log.",
+    ),
+    critical(
+      "TiDB_schema_behind",
+      "5m",
+      "scalar(max(tidb_domain_schema_version offset 1m) or vector(0)) - tidb_domain_schema_version > 0",
+      "<instance> does not load schema changes. Check that it reaches the stores and the placement driver.",
+    ),
+  ],
   node: [
     down("Node_exporter_server_is_down", "overwritten-nodes"),
     warning(

@@ -12,6 +12,8 @@ const panel = (title: string, unit: string, queries: Readonly<Record<string, str
 const subtask = "{{task}} {{source_id}}";
 const instance = "{{instance}}";
 const up = (job: string) => panel("Reachable", "short", { [instance]: `up{job=~"${job}"}` }, "1 while Prometheus can read its metrics");
+const cpu = (job: string) =>
+  panel("CPU", "percentunit", { [instance]: `rate(process_cpu_seconds_total{job="${job}"}[1m])` }, "100% is one core");
 const memory = (job: string) => panel("Memory", "bytes", { [instance]: `process_resident_memory_bytes{job="${job}"}` });
 
 const migration = [
@@ -65,9 +67,30 @@ const stores = [
   panel("Snapshots in progress", "short", { "{{type}}": "sum by (type) (tikv_raftstore_snapshot_traffic_total)" }),
   panel("Waiting for locks", "short", { [instance]: "tikv_lock_manager_waiter_count" }),
   panel("Free disk space", "bytes", { [instance]: 'tikv_store_size_bytes{type="available"}' }),
-  panel("CPU", "percentunit", { [instance]: 'rate(process_cpu_seconds_total{job="tikv"}[1m])' }, "100% is one core"),
+  cpu("tikv"),
   memory("tikv"),
   up("tikv"),
+];
+
+const sql = [
+  panel("Statements per second", "short", {
+    "{{sql_type}}": "sum by (sql_type) (rate(tidb_server_handle_query_duration_seconds_count[1m]))",
+  }),
+  panel("Statement time, 99th percentile", "s", {
+    "{{sql_type}}": "histogram_quantile(0.99, sum by (sql_type, le) (rate(tidb_server_handle_query_duration_seconds_bucket[1m])))",
+  }),
+  panel("Errors per second", "short", { "{{type}}": "sum by (type) (rate(tidb_server_execute_error_total[1m]))" }, "By MySQL error number"),
+  panel("Connections", "short", { [instance]: "tidb_server_connections" }),
+  panel("Slow statements per second", "short", { [instance]: "rate(tidb_server_slow_query_total[1m])" }),
+  panel("Retries after conflicts per second", "short", { [instance]: "rate(tidb_session_retry_total[1m])" }),
+  panel("Plan cache lookups per second", "short", {
+    hits: "sum(rate(tidb_server_plan_cache_total[1m]))",
+    misses: "sum(rate(tidb_server_plan_cache_miss_total[1m]))",
+  }),
+  panel("Schema version", "short", { [instance]: "tidb_domain_schema_version" }),
+  cpu("tidb"),
+  memory("tidb"),
+  up("tidb"),
 ];
 
 const hosts = [
@@ -87,6 +110,7 @@ export const dashboards: readonly Dashboard[] = [
   { id: "dm", title: "Migration", panels: migration },
   { id: "pd", title: "Placement driver", panels: placement },
   { id: "tikv", title: "Stores", panels: stores },
+  { id: "tidb", title: "SQL servers", panels: sql },
   { id: "node", title: "Hosts", panels: hosts },
 ];
 

@@ -53,8 +53,9 @@ export async function deploy(context: Context, deployment: Deployment): Promise<
   const draft = { name, folder: context.clusters.folderOf(name), meta: { user: global.user, version, topology } };
   const installation = await prepareInstallation(context, draft, instancesOf(topology), deployment);
   const plan = [...(deployment.firstStages ?? []), ...planDeploy(installation, deployment.extraStages)];
+  const init = topology.servers.some(({ role }) => role === "tidb") ? " --init" : "";
   await carryOutReversibly(context, { ...draft, meta: installation.meta }, plan, {
     account,
-    success: `Deployed cluster \`${name}\` successfully; start it with \`tiup ${context.kind} start ${name}\``,
+    success: `Deployed cluster \`${name}\` successfully; start it with \`tiup ${context.kind} start ${name}${init}\``,
   });
 }

@@ -21,7 +21,8 @@ const timeoutSecondsMax = 7 * 86_400;
 export function parseInvocation(kind: Kind, commands: readonly Command[], argv: readonly string[]): Invocation {
   const root: Command = {
     usage: kind,
-    about: kind === "dm" ? "Deploy and manage DM clusters" : "Deploy and manage clusters of placement drivers and region stores",
+    about:
+      kind === "dm" ? "Deploy and manage DM clusters" : "Deploy and manage clusters of placement drivers, region stores and SQL servers",
     flags: [{ name: "version", short: "v", kind: "bool", about: `version for ${kind}` }],
     persistentFlags: globalFlags,
     subcommands: [...commandsOf(kind, commands), { usage: "help [command]", about: "Show the help of a command" }],

@@ -8,13 +8,24 @@ import { instancesOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import { apiTimeoutMs, carryOut } from "./carry-out.ts";
 import type { Command, Context } from "./command.ts";
+import { findSqlServer, initializeRoot } from "./initialize-root.ts";
 import { describeSelection, select, selectionFlags } from "./selection.ts";
 
 type Planner = (context: Context, cluster: Cluster, selected: readonly Instance[]) => Plan | Promise<Plan>;
 
-export const startCommand = serviceCommand("start", "Started", "Start a cluster", async (context, cluster, selected) =>
+const plainStart = serviceCommand("start", "Started", "Start a cluster", async (context, cluster, selected) =>
   planStart(cluster.meta.topology, selected, await willHaveMajority(context, cluster, selected)),
 );
+
+export const startCommand: Command = {
+  ...plainStart,
+  clusterFlags: [{ name: "init", kind: "bool", about: "Give the SQL user root of a new cluster a random password" }],
+  run: async (context) => {
+    const sqlServer = context.flags.bool("init") ? await findSqlServer(context) : undefined;
+    await plainStart.run?.(context);
+    if (sqlServer !== undefined) await initializeRoot(context, sqlServer);
+  },
+};
 
 export const stopCommand = serviceCommand("stop", "Stopped", "Stop a cluster", async ({ prompts, flags }, cluster, selected) => {
   await prompts.confirm(`Will stop the cluster ${cluster.name} with ${describeSelection(flags)}.`);

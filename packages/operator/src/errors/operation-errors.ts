@@ -94,4 +94,19 @@ export const operationErrors = {
     "Pack the files as a .tar.gz with the layout of the instance's bin directory.",
   ),
   unexpected: error(80323, () => "the command failed", "Run `audit` to see how far it got."),
+  rootHasPassword: error(
+    80324,
+    () => "the cluster is started, but --init changed nothing: root already has a password, or may not log in from here",
+    "--init is for a cluster's first start. To change the password, log in and run ALTER USER.",
+  ),
+  rootLoginFailed: error(
+    80325,
+    (instance: string) => `the cluster is started, but root's password is not set: cannot log in to tidb ${instance}`,
+    "Check that this machine can reach that port and repeat `start --init`, or log in yourself and run ALTER USER.",
+  ),
+  rootPasswordUnconfirmed: error(
+    80326,
+    (instance: string) => `tidb ${instance} did not confirm root's new password`,
+    "Keep the password shown above and repeat `start --init`. If root then already has a password, it is that one.",
+  ),
 };

@@ -32,7 +32,6 @@ const monitoring: readonly Monitoring[] = [
 export function launchPrometheus(scene: Scene, instance: Instance): Launch {
   const present = monitoring.filter(({ role }) => scene.all(role).length > 0);
   const ownRules = scene.inputs.rules.get(textOf(instance, "rule_dir") ?? "");
-  const packaged = present.flatMap(({ rules }) => (rules === undefined ? [] : [`${rules}*.rules.yml`]));
   const jobs = [...present.flatMap((each) => scrapeJob(scene, instance, each)), ...pushgatewayJob(instance), ...probeJob(scene, instance)];
   const config = {
     global: {
@@ -41,7 +40,7 @@ export function launchPrometheus(scene: Scene, instance: Instance): Launch {
       evaluation_interval: "15s",
       external_labels: { cluster: scene.name, monitor: "prometheus" },
     },
-    rule_files: ownRules === undefined ? packaged : Object.keys(ownRules),
+    rule_files: ownRules === undefined ? rulePatternsOf(present) : Object.keys(ownRules),
     alerting: { alertmanagers: [{ static_configs: [{ targets: alertmanagersOf(scene, instance) }] }] },
     scrape_configs: jobs.map((job) => extended(job, (instance.spec.additional_scrape_conf ?? {}) as Table)),
     ...(instance.spec.remote_config as Table | undefined),
@@ -54,13 +53,18 @@ export function launchPrometheus(scene: Scene, instance: Instance): Launch {
     "storage.tsdb.retention.time": textOf(instance, "storage_retention_time") ?? textOf(instance, "storage_retention") ?? "30d",
     "storage.tsdb.retention.size": textOf(instance, "storage_retention_size"),
   };
-  const globs = packaged.map((name) => `bin/prometheus/${name}`);
+  // A scale-out may add a role, and only reloads Prometheus. That role's rules must be in place by then.
+  const roles: readonly Role[] = rolesOf(scene.topology.kind);
+  const possible = monitoring.filter((each) => present.includes(each) || roles.includes(each.role));
+  const globs = rulePatternsOf(possible).map((name) => `bin/prometheus/${name}`);
   return {
     args: flags(options, instance.spec.additional_args),
     files: { "conf/prometheus.yml": generatedNotice + formatYaml(config), ...namedFiles(scene.name, ownRules ?? {}, "conf") },
     prepare: ownRules === undefined ? copyPackaged(scene.name, globs, "conf") : [],
   };
 }
+
+const rulePatternsOf = (list: readonly Monitoring[]) => list.flatMap(({ rules }) => (rules === undefined ? [] : [`${rules}*.rules.yml`]));
 
 function alertmanagersOf(scene: Scene, { spec }: Instance): string[] {
   const external = (spec.external_alertmanagers ?? []) as { host: string; web_port: number }[];

@@ -48,8 +48,7 @@ function settingsOf(kind: Kind, { style }: TemplateOptions): Table {
 
 function sectionLines(role: ServerRole, { style, hostsOf }: TemplateOptions): string[] {
   const { key, fields } = sections[role];
-  const given = hostsOf?.(role);
-  const hosts = given ?? (style === "local" ? ["127.0.0.1"] : exampleHosts.slice(0, replicatedRoles.includes(role) ? 3 : 1));
+  const hosts = hostsOf?.(role) ?? (style === "local" ? ["127.0.0.1"] : exampleHosts.slice(0, replicatedRoles.includes(role) ? 3 : 1));
   const entries = hosts.flatMap((host, index) => {
     const labels = style === "multi-dc" && role === "tikv" ? { zone: `zone-${(index % 3) + 1}`, host: `host-${index + 1}` } : undefined;
     const [first, ...rest] = keyLines(
@@ -58,9 +57,7 @@ function sectionLines(role: ServerRole, { style, hostsOf }: TemplateOptions): st
     );
     return [`- ${first}`, ...indented(rest)];
   });
-  const lines = entries.length === 0 ? [] : [`${key}:`, ...indented(entries)];
-  if (role !== "tidb" || given !== undefined) return lines;
-  return ["Needs a mirror with the tidb component.", ...lines].map((line) => `# ${line}`);
+  return entries.length === 0 ? [] : [`${key}:`, ...indented(entries)];
 }
 
 /** The values, then the rest of `described` as comments. */

@@ -213,8 +213,8 @@ test.each([
   ["dm", "minimal", 9],
   ["dm", "full", 9],
   ["dm", "local", 5],
-  ["cluster", "full", 9],
-  ["cluster", "multi-dc", 9],
+  ["cluster", "full", 10],
+  ["cluster", "multi-dc", 10],
 ] as const)("the %s template %s is valid, also with its keys uncommented", (kind, style, count) => {
   const text = formatTemplate(kind, { style });
   for (const variant of [text, text.replaceAll(/^( +)# /gm, "$1")])

@@ -50,6 +50,7 @@ export const clusterComponents = (): Component[] => [
   component("dmctl", "dmctl/dmctl", "dmctl", "Console for migration clusters"),
   component("pd", "pd-server", "pd-server", "Placement driver of the region store"),
   component("tikv", "tikv-server", "tikv-server", "Storage server of the region store"),
+  component("tidb", "tidb-server", "tidb-server", "MySQL-compatible SQL server on the region store"),
   { ...component("ctl", "pd-ctl", "pd-ctl", "Console for the region store: tiup ctl pd", [ctl]), entry: ctl.path },
 ];
 

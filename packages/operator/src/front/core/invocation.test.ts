@@ -19,8 +19,8 @@ test.each([
 test("translates the playground's flags", () => {
   const translate = (line: string) => playgroundArgs(line.split(" "), { tag: "t", folder: "f" }).join(" ");
   expect(translate("v8.5.0 --mode tikv-slim --kv=2 --db 0 --without-monitor -T t --pd 3")).toBe(
-    "playground --stores 2 --pd 3 --name t --data f",
+    "playground --stores 2 --sql 0 --pd 3 --name t --data f",
   );
   expect(translate("display")).toBe("playground ctl status --name t");
-  expect(() => translate("--db 1")).toThrow("--db must be 0");
+  expect(() => translate("--tiflash 1")).toThrow("--tiflash must be 0");
 });

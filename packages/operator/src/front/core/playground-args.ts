@@ -1,9 +1,9 @@
 import { CommandLineError } from "@skein/base";
 
-/** The one value of these TiUP flags that a playground of pd-servers and tikv-servers satisfies. */
+/** The one value of these TiUP flags that the playground satisfies. */
 const fixedFlags = new Map([
   ["--mode", "tikv-slim"],
-  ...["--db", "--tiflash", "--tiproxy", "--ticdc", "--dm-master", "--dm-worker"].map((flag) => [flag, "0"] as const),
+  ...["--tiflash", "--tiproxy", "--ticdc", "--dm-master", "--dm-worker"].map((flag) => [flag, "0"] as const),
 ]);
 
 /** Translates the arguments of `tiup playground` for `skein playground`. The latter's own flags pass through. */
@@ -16,10 +16,13 @@ export function playgroundArgs(args: readonly string[], kept: { readonly tag: st
     const [flag = "", attached] = word.split("=");
     const takeValue = () => attached ?? words.shift() ?? "";
     if (flag === "--kv") result.push("--stores", takeValue());
+    else if (flag === "--db") result.push("--sql", takeValue());
     else if (flag === "--tag" || flag === "-T") takeValue();
     else if (fixedFlags.has(flag)) {
       if (takeValue() !== fixedFlags.get(flag))
-        throw new CommandLineError(`the playground runs only pd-servers and tikv-servers, so ${flag} must be ${fixedFlags.get(flag)}`);
+        throw new CommandLineError(
+          `the playground runs only the servers of --pd, --kv and --db, so ${flag} must be ${fixedFlags.get(flag)}`,
+        );
     } else if (flag !== "--without-monitor") result.push(word);
   }
   if (kept !== null) result.push("--name", kept.tag, ...(result[0] === "ctl" ? [] : ["--data", kept.folder]));
