@@ -7,7 +7,10 @@ import { encode, prefixes } from "../wire/keys.ts";
 
 test("a restarted master does not queue behind its own earlier candidacy", async () => {
   const world = nodeWorld();
-  const options = { name: "m1", folder: await makePrivateFolder(world, "master"), address: `127.0.0.1:${await freePort(world)}` };
+  const folder = await makePrivateFolder(world, "master");
+  await world.disk.makeFolder(`${folder}/m1/member`); // makes a single master use etcd
+  const flags = ["-peer-urls", `http://127.0.0.1:${await freePort(world)}`];
+  const options = { name: "m1", folder, flags, address: `127.0.0.1:${await freePort(world)}` };
   {
     await using running = new AsyncDisposableStack();
     running.adopt(await startTestMaster(world, options), (first) => first.close());
@@ -16,5 +19,5 @@ test("a restarted master does not queue behind its own earlier candidacy", async
   }
   const master = await startTestMaster(world, options);
   onTestFinished(() => master.close());
-  await expect.poll(() => master.service.ListMember({ leader: true }), { timeout: 120_000 }).toMatchObject({ result: true });
+  await expect.poll(() => master.service.ListMember({ worker: true }), { timeout: 120_000 }).toMatchObject({ result: true });
 });

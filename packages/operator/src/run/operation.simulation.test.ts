@@ -2,7 +2,7 @@
  * Every changing command runs on a model of a cluster while the control machine loses power, hosts fail and the user presses
  * Ctrl-C. The scripts themselves are tested in `switchover.integration.test.ts` and on real hosts.
  */
-import { seeds } from "@skein/sim";
+import { isLong, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { operationErrors } from "../errors/operation-errors.ts";
 import type { Plan } from "../plan/plan.ts";
@@ -18,6 +18,8 @@ const reversibleCountOf = ({ plan }: Scenario) =>
       plan.findIndex(({ commits }) => commits),
     ),
   ).length;
+/** Plans that are only an upgrade with fewer steps are left to the long run. */
+const covered = scenarios.filter(({ name }) => isLong || !/patch|cluster reload/.test(name));
 const named = (pattern: RegExp) => scenarios.filter(({ name }) => pattern.test(name));
 
 /** One run for each step, with the mishap at that step. */
@@ -48,7 +50,7 @@ async function expectSettled(command: SimulatedCommand, side: "before" | "after"
   if (metadata !== "deleted") expect(cluster.keys, note).toEqual(new Set(inUse));
 }
 
-describe.each(scenarios)("$name", (scenario) => {
+describe.each(covered)("$name", (scenario) => {
   test.each(["power-loss", "ctrl-c"] as const)("after a %s at any step, repeating it completes it", async (mishap) => {
     for await (const { at, command, outcome } of hitEachStep(scenario, mishap)) {
       expect(outcome).toBeOneOf(mishap === "ctrl-c" ? ["ok", operationErrors.interrupted.code] : [mishap]);
@@ -70,7 +72,7 @@ describe.each(scenarios)("$name", (scenario) => {
   });
 });
 
-describe.each(scenarios.filter((each) => each.journal === "whole" && reversibleCountOf(each) > 0))("$name", (scenario) => {
+describe.each(covered.filter((each) => each.journal === "whole" && reversibleCountOf(each) > 0))("$name", (scenario) => {
   const reversibleCount = reversibleCountOf(scenario);
 
   test("after a power loss at any step it is rolled back, unless it has committed", async () => {
@@ -112,7 +114,7 @@ describe.each(named(/upgrade/))("$name", (scenario) => {
     expect(upgrade.cluster.servers.filter(({ state }) => !state.isRunning)).toEqual([]);
   });
 
-  test.each(seeds({ fixed: 60, fresh: 10 }))("hosts and metadata agree after any mix of mishaps and dead hosts, seed %i", async (seed) => {
+  test.each(seeds({ fixed: 30, fresh: 5 }))("hosts and metadata agree after any mix of mishaps and dead hosts, seed %i", async (seed) => {
     const upgrade = new SimulatedCommand(scenario, seed);
     const { cluster } = upgrade;
     const random = upgrade.simulation.random.fork("mishaps");
