@@ -81,6 +81,15 @@ test("start --init gives root a password once, and stores it nowhere", async () 
   expect(await inDeploy(`grep -rl ${password} */log || true`)).toBe("");
 });
 
+test("the packaged store runs scans in its thread, with the collation tables", async () => {
+  const copies = Array.from({ length: 9 }, (_, index) => `t t${index}`).join();
+  const table = "CREATE TABLE words (id INT AUTO_INCREMENT PRIMARY KEY, word TEXT COLLATE utf8mb4_0900_ai_ci)";
+  expect(await sql(a, `${table}; INSERT INTO words (word) SELECT t0.word FROM ${copies}`)).toBe("");
+  expect(await sql(a, "SET NAMES utf8mb4; SELECT COUNT(*) FROM words WHERE word = 'á'")).toBe(String(2 * 3 ** 8));
+  expect(await run("curl", "-s", "--noproxy", "*", `http://${a}:20180/metrics`)).toMatch(/_count\{type="coprocessor"\} [1-9]/i);
+  expect(await inDeploy("cat tikv-20160/log/*")).not.toContain("scan thread");
+});
+
 test("the SQL server is displayed and monitored, and the monitors are registered", async () => {
   const shown = await cluster("display db --status-timeout 60");
   expect(shown).toMatch(/Cluster type: +tidb.*Cluster name.*Cluster version.*Grafana URL.*4000\/10080 +\S+ +Up .*Total nodes: 5/s);
