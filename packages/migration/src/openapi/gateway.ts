@@ -81,7 +81,7 @@ function requestOf(type: string, params: Readonly<Record<string, string>>, query
     // `2` and `"2"` and `"Pause"` all name an enum's value; another word is a mistake and not the first value.
     if (value === undefined || field.resolvedType === null || !("values" in field.resolvedType)) continue;
     const { values, valuesById } = field.resolvedType;
-    const number = typeof value === "string" && value in values ? values[value] : Number(value);
+    const number = typeof value === "string" && Object.hasOwn(values, value) ? values[value] : Number(value);
     if (number === undefined || valuesById[number] === undefined) throw new Error(`invalid value for enum type: ${JSON.stringify(value)}`);
     fields[name] = number;
   }

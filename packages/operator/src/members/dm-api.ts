@@ -49,7 +49,11 @@ export function dmApi(http: MemberHttp, addresses: readonly string[]): DmApi {
     workers: () =>
       http.ask(addresses, { path: `${path}?worker=true` }, (text) => membersOf(text).flatMap((each) => each.worker?.workers ?? [])),
     setEvicted: async (isEvicted) => {
-      await http.ask(addresses, { method: "PUT", path: `/apis/v1alpha1/leader/${isEvicted ? 1 : 2}`, body: {} }, membersOf);
+      await http.ask(
+        addresses,
+        { method: "PUT", path: `/apis/v1alpha1/leader/${isEvicted ? "EvictLeaderOp" : "CancelEvictLeaderOp"}`, body: {} },
+        membersOf,
+      );
     },
     removeMember: (kind, name) =>
       http.ask(addresses, { method: "DELETE", path: `${path}/${kind}/${encodeURIComponent(name)}` }, (text) => {

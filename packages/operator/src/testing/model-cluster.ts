@@ -128,7 +128,7 @@ export class ModelCluster implements MemberHttp {
   #change(asked: Server, { method, path, body }: MemberRequest): void {
     const storeId = (body as { store_id?: number } | undefined)?.store_id ?? Number(/\d+$/.exec(path)?.[0]);
     const named = path.includes("/members/") ? this.servers.find(({ name }) => path.endsWith(`/${name}`)) : this.servers[storeId];
-    if (method === "PUT") asked.state.isEvicted = path.endsWith("/1");
+    if (method === "PUT") asked.state.isEvicted = path.endsWith("/EvictLeaderOp");
     else if (path.endsWith("/resign")) this.#elect(this.#leader);
     else if (named && path.includes("/schedulers")) named.state.isEvicted = method === "POST";
     else if (named) named.state.isMember = false;
