@@ -1,6 +1,6 @@
 import { readCatalog } from "../catalog/catalog-store.ts";
 import type { CatalogState } from "../catalog/entry.ts";
-import { liveLeases } from "../catalog/leases.ts";
+import { readLeases } from "../catalog/leases.ts";
 import { ddlErrors } from "../ddl/errors.ts";
 import { jobsIn } from "../ddl/job.ts";
 import { type JobSummary, readHistory, summarize } from "../ddl/job-records.ts";
@@ -28,10 +28,10 @@ export const jobFields: Fields<ListedJob> = {
 };
 
 /** All unfinished jobs, then the latest finished ones. */
-export async function listJobs(engine: Engine, known: CatalogState, finishedMax: number): Promise<ListedJob[]> {
-  const leases = await liveLeases(engine);
+export function listJobs(engine: Engine, known: CatalogState, finishedMax: number): Promise<ListedJob[]> {
   return transact(engine.storage, async (transaction) => {
     const reader = transaction.snapshot();
+    const leases = await readLeases(reader);
     const listed: ListedJob[] = [];
     for (const job of jobsIn(await readCatalog(reader, known)).sort((left, right) => right.id - left.id)) {
       const blockers = blockersOf(job, leases).map(({ description }) => description);

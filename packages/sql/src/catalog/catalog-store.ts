@@ -73,6 +73,11 @@ export async function writeCatalog(engine: Engine, transaction: Transaction, cha
   return version;
 }
 
+export async function writeBackups(engine: Engine, transaction: Transaction, entries: readonly Stored[]): Promise<void> {
+  await engine.storage.createSpaces(entries.map(({ id }) => backupSpace(id)));
+  for (const entry of entries) transaction.put(backupKey(entry.id), encodeRecord(entry));
+}
+
 export function readBackups(reader: Reader, ids: readonly number[]): Promise<Backup[]> {
   return readRecords<Backup>(reader, ids.map(backupKey));
 }

@@ -18,6 +18,7 @@ export interface DatabaseEntry extends Database {
 export interface JobEntry {
   readonly kind: "job";
   readonly id: number;
+  readonly tableIds: readonly number[];
 }
 
 /**

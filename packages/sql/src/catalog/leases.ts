@@ -4,6 +4,7 @@
  */
 import type { Clock } from "@skein/base";
 import type { Engine } from "../engine/engine.ts";
+import type { Reader } from "../engine/storage.ts";
 import { transact } from "../engine/transact.ts";
 import { encodeRecord, readFolder, recordKey } from "./records.ts";
 
@@ -71,12 +72,15 @@ export class Lease {
   }
 }
 
-/** Deletes the expired leases and returns the others. A deletion and a renewal conflict, so only one of them succeeds. */
-export async function liveLeases(engine: Engine): Promise<LeaseRecord[]> {
+export const readLeases = (reader: Reader): Promise<LeaseRecord[]> => readFolder(reader, leaseFolder);
+
+/** Deletes the expired leases that are in the way, and returns all others. A deletion and a renewal conflict, so only one of them succeeds. */
+export async function evictExpired(engine: Engine, isInTheWay: (lease: LeaseRecord) => boolean): Promise<LeaseRecord[]> {
   const nowMs = await engine.cluster.now();
   return transact(engine.storage, async (transaction) => {
-    const leases = await readFolder<LeaseRecord>(transaction.snapshot(), leaseFolder);
-    for (const { id, expiresMs } of leases) if (expiresMs < nowMs) transaction.delete(recordKey(leaseFolder, id));
-    return leases.filter(({ expiresMs }) => expiresMs >= nowMs);
+    const leases = await readLeases(transaction.snapshot());
+    const evicted = leases.filter((lease) => lease.expiresMs < nowMs && isInTheWay(lease));
+    for (const { id } of evicted) transaction.delete(recordKey(leaseFolder, id));
+    return leases.filter((lease) => !evicted.includes(lease));
   });
 }

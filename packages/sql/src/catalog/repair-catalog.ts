@@ -5,8 +5,8 @@ import type { Engine } from "../engine/engine.ts";
 import type { Reader } from "../engine/storage.ts";
 import { transact } from "../engine/transact.ts";
 import { nameKey } from "./build-schema.ts";
-import { allocateEntryIds, type Backup, readBackups, readCatalog, writeCatalog } from "./catalog-store.ts";
-import { type CatalogState, type DatabaseEntry, type Entry, emptyCatalog, type Stored } from "./entry.ts";
+import { allocateEntryIds, type Backup, readBackups, readCatalog, writeBackups, writeCatalog } from "./catalog-store.ts";
+import { type CatalogState, type DatabaseEntry, type Entry, emptyCatalog, type Stored, type TableEntry } from "./entry.ts";
 
 const idsPerRead = 4096;
 const initialDatabases = ["mysql", "test"];
@@ -14,6 +14,10 @@ const initialDatabases = ["mysql", "test"];
 interface Damage {
   /** Backups that are newer than what the catalog has. */
   readonly newer: Backup[];
+  /** Entries whose backup is missing or older. */
+  readonly unprotected: Stored[];
+  /** The newest known version of each id, removals included. */
+  readonly versions: Map<number, number>;
   /** Ids with neither an entry nor a backup. Most belong to statements that failed. */
   readonly unknownIds: number[];
 }
@@ -23,16 +27,16 @@ export async function repairCatalog(engine: Engine, log: Logger, signal: AbortSi
     transaction.startStatement({ signal });
     const reader = transaction.snapshot();
     const state = await readCatalog(reader, emptyCatalog);
-    const { newer, unknownIds } = await findDamage(reader, state, await allocateEntryIds(engine, state, 0));
-    const entries = new Map(state.entries);
-    for (const backup of newer) entries.delete(backup.id);
-    const found = newer.filter((backup) => backup.kind !== "removed");
-    const put = withFreeNames(found, [...entries.values()]);
-    const databases = await missingDatabases(engine, state, [...entries.values(), ...put]);
-    if (state.version > 0 && newer.length + databases.length === 0) return { restored: [], orphans: [] };
-    const remove = newer.filter(({ id }) => !put.some((entry) => entry.id === id)).map(({ id }) => id);
-    await writeCatalog(engine, transaction, { put: [...put, ...databases], remove });
-    return { restored: put, orphans: await withRows(reader, unknownIds) };
+    const damage = await findDamage(reader, state, await allocateEntryIds(engine, state, 0));
+    await writeBackups(engine, transaction, damage.unprotected);
+    const entries = repairedEntries(state, damage);
+    const changed = entries.filter((entry) => entry !== state.entries.get(entry.id));
+    const put = [...changed, ...(await missingDatabases(engine, state, entries))];
+    const kept = new Set(entries.map(({ id }) => id));
+    const remove = [...state.entries.values(), ...damage.newer].map(({ id }) => id).filter((id) => !kept.has(id));
+    if (state.version > 0 && put.length + remove.length === 0) return { restored: [], orphans: [] };
+    await writeCatalog(engine, transaction, { put, remove });
+    return { restored: changed, orphans: await withRows(reader, damage.unknownIds) };
   });
   for (const entry of restored)
     log.warn("restored a lost catalog entry from its backup", { kind: entry.kind, id: entry.id, name: pathOf(entry).join(".") });
@@ -40,18 +44,44 @@ export async function repairCatalog(engine: Engine, log: Logger, signal: AbortSi
 }
 
 async function findDamage(reader: Reader, state: CatalogState, nextId: number): Promise<Damage> {
-  const damage: Damage = { newer: [], unknownIds: [] };
+  const damage: Damage = { newer: [], unprotected: [], versions: new Map(), unknownIds: [] };
   for (let first = 1; first < nextId; first += idsPerRead) {
     const ids = Array.from({ length: Math.min(idsPerRead, nextId - first) }, (_, at) => first + at);
     const backups = new Map((await readBackups(reader, ids)).map((backup) => [backup.id, backup]));
-    for (const id of ids) {
-      const [entry, backup] = [state.entries.get(id), backups.get(id)];
-      if (backup === undefined) {
-        if (entry === undefined) damage.unknownIds.push(id);
-      } else if (entry === undefined ? backup.kind !== "removed" : backup.version > entry.version) damage.newer.push(backup);
-    }
+    for (const id of ids) compare(id, state.entries.get(id), backups.get(id), damage);
   }
   return damage;
+}
+
+function compare(id: number, entry: Stored | undefined, backup: Backup | undefined, damage: Damage): void {
+  const [entryVersion, backupVersion] = [entry?.version ?? 0, backup?.version ?? 0];
+  damage.versions.set(id, Math.max(entryVersion, backupVersion));
+  if (entry !== undefined && entryVersion > backupVersion) damage.unprotected.push(entry);
+  else if (backup === undefined) damage.unknownIds.push(id);
+  else if (backupVersion > entryVersion && (entry !== undefined || backup.kind !== "removed")) damage.newer.push(backup);
+}
+
+function repairedEntries(state: CatalogState, { newer, versions }: Damage): Entry[] {
+  const replaced = new Set(newer.map(({ id }) => id));
+  const intact = [...state.entries.values()].filter(({ id }) => !replaced.has(id));
+  if (newer.length === 0) return intact;
+  // A job that is behind its tables would repeat steps, and might discard data that is in use.
+  const isCurrent = (entry: Stored) => entry.kind !== "job" || entry.tableIds.every((id) => (versions.get(id) ?? 0) <= entry.version);
+  const found = newer.filter((backup) => backup.kind !== "removed");
+  const entries = [...intact.filter(isCurrent), ...withFreeNames(found.filter(isCurrent), intact)];
+  const inJobs = new Set(entries.flatMap((entry) => (entry.kind === "job" ? entry.tableIds : [])));
+  // Jobs are rewritten too, so that none ends up older than its restored tables.
+  return entries.map((entry) => {
+    if (entry.kind === "job") return { ...entry };
+    return entry.kind === "table" && !inJobs.has(entry.id) ? atRest(entry) : entry;
+  });
+}
+
+/** Without what a lost job has left half done. */
+function atRest(table: TableEntry): TableEntry {
+  const indexes = table.indexes.filter(({ state }) => state === "public");
+  const isAtRest = table.gate === "open" && table.writeOnlyColumns.length === 0 && indexes.length === table.indexes.length;
+  return isAtRest ? table : { ...table, gate: "open", writeOnlyColumns: [], indexes };
 }
 
 /** A name may have been used again. The newest entry keeps it, and older tables and views get a suffix so that no data is hidden. */

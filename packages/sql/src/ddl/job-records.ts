@@ -1,5 +1,6 @@
 /** What is stored about jobs outside the catalog: the progress of running ones, and the outcome of finished ones. */
 import type { ByteString } from "@skein/mysql";
+import { backupSpace } from "../catalog/catalog-store.ts";
 import { encodeRecord, readFolder, readRecord, recordKey } from "../catalog/records.ts";
 import type { Reader, Transaction } from "../engine/storage.ts";
 import type { Job } from "./job.ts";
@@ -19,7 +20,8 @@ const historyFolder = "ddl/history";
 /** Jobs and tables draw from the same ids. */
 export const historyIdsMax = 20_000;
 
-export const progressKey = (jobId: number): ByteString => recordKey("ddl/progress", jobId);
+/** Next to the job's backup: a copy that is restored without its progress would copy rows twice. */
+export const progressKey = (jobId: number): ByteString => `${backupSpace(jobId)}progress`;
 
 export async function summarize(reader: Reader, { id, subject, sql, startedAtMs, error }: Job): Promise<JobSummary> {
   const progress = await readRecord<Progress>(reader, progressKey(id));

@@ -90,6 +90,8 @@ function octetLength({ column, type }: ColumnItem): number | undefined {
 }
 
 function numericPrecision(type: SqlType): number | undefined {
+  // MySQL reports the signed precision for both forms.
+  if (type.name === "mediumint") return 7;
   return isNumeric(type) && type.name !== "year" ? type.length : undefined;
 }
 

@@ -76,7 +76,7 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
     case "float":
     case "double": {
       const number = Number(digits);
-      if (Number.isNaN(number)) return undefined;
+      if (digits === "" || Number.isNaN(number)) return undefined;
       if (type.decimals !== undefined) return number.toFixed(type.decimals);
       // FLOAT shows six digits.
       return plainNumber(type.name === "float" ? Number(number.toPrecision(6)) : number);
@@ -110,7 +110,8 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
           .split(",")
           .map((member) => member.trimEnd()),
       );
-      return type.members?.filter((member) => wanted.has(member.toLowerCase())).join(",");
+      const members = type.members?.filter((member) => wanted.has(member.toLowerCase())) ?? [];
+      return members.length < [...wanted].filter(Boolean).length ? value : members.join(",");
     }
     default: {
       const text = isHex ? hexText() : value;
@@ -134,7 +135,7 @@ function plainNumber(number: number): string {
 /** Rounded half away from zero to so many digits behind the point. */
 function decimalText(text: string, decimals: number): string | undefined {
   const found = /^(-?)([0-9]*)\.?([0-9]*)(?:e([-+]?[0-9]+))?$/i.exec(text);
-  if (found === null) return undefined;
+  if (found === null || !/\d/.test(text)) return undefined;
   const [, sign = "", whole = "", fraction = "", exponentText = "0"] = found;
   const exponent = Number(exponentText);
   if (Math.abs(exponent) > 400) return undefined;

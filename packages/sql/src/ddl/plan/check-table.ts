@@ -6,7 +6,7 @@ import { ddlErrors } from "../errors.ts";
 import { checkDistinct, checkName } from "./names.ts";
 
 const keyPartsMax = 16;
-const keyBytesMax = 3072;
+export const keyBytesMax = 3072;
 const varcharBytesMax = 65_535;
 const charLengthMax = 255;
 const bitsMax = 64;

@@ -13,11 +13,7 @@ export function reasonToCopy(before: Table, after: Table): string | undefined {
   const keyOf = (table: Table) => table.primaryKey?.parts.map(({ column }) => column.id).join();
   if (keyOf(before) !== keyOf(after)) return "the primary key changes";
   const column = after.columns.find((each) => isRewritten(each, before));
-  if (column !== undefined) return `the values of column '${column.name}' must be rewritten`;
-  const mayComputeDifferently =
-    after.columns.some((each) => counterpart(each, before) === undefined) &&
-    before.columns.some((each) => counterpart(each, after) === undefined);
-  return mayComputeDifferently && after.columns.some(({ generated }) => generated) ? "generated columns must be computed again" : undefined;
+  return column && `the values of column '${column.name}' must be rewritten`;
 }
 
 export function isRewritten(column: Column, before: Table): boolean {

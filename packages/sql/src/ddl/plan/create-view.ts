@@ -1,4 +1,5 @@
-import type { Ast } from "@skein/mysql";
+import { type Ast, parseSqlQuery, quoteIdentifier } from "@skein/mysql";
+import type { PlanningContext } from "../../context/context.ts";
 import { contextErrors } from "../../context/errors.ts";
 import { prepareQuery } from "../../plan/prepare-query.ts";
 import { ddlErrors } from "../errors.ts";
@@ -15,12 +16,14 @@ export function planCreateView(statement: Ast.CreateView, draft: Draft): JobPlan
   const database = draft.database(name.database).name;
   // With the old view gone, a query that refers to it fails instead of forming a cycle.
   removeOldView(name, statement.mode, draft);
-  const { columns } = prepareQuery(statement.query, { ...withoutVariables(context), schema: draft.schema });
+  const planning = { ...withoutVariables(context), schema: draft.schema };
+  const { columns } = prepareQuery(statement.query, planning);
   const columnNames = statement.columns ?? columns.map(usableName);
   if (columnNames.length !== columns.length) throw ddlErrors.viewColumnCount();
   for (const columnName of columnNames) checkName(columnName, ddlErrors.badColumnName);
   checkDistinct(columnNames, ddlErrors.duplicateColumn);
-  const { querySql, security } = statement;
+  const { security } = statement;
+  const querySql = selectsStar(statement.query) ? withFixedColumns(statement.querySql, planning) : statement.querySql;
   const defaultDatabase = context.database ?? undefined;
   draft.put({
     kind: "view",
@@ -34,6 +37,18 @@ export function planCreateView(statement: Ast.CreateView, draft: Draft): JobPlan
     definer: definerOf(statement, draft),
   });
   return jobPlan(draft, "create view", name);
+}
+
+function selectsStar(body: Ast.QueryBody): boolean {
+  if (body.kind === "select") return body.items.some(({ kind }) => kind === "star");
+  return selectsStar(body.kind === "query" ? body.body : body.left);
+}
+
+/** `*` must keep meaning today's columns when a table later gains or moves one. */
+function withFixedColumns(querySql: string, planning: PlanningContext): string {
+  const names = prepareQuery(parseSqlQuery(querySql), planning).columns.map(({ name }) => name);
+  checkDistinct(names, ddlErrors.duplicateColumn);
+  return `SELECT ${names.map(quoteIdentifier).join(", ")} FROM (${querySql}) AS selected`;
 }
 
 function removeOldView(name: FullName, mode: Ast.CreateView["mode"], draft: Draft): void {

@@ -1,5 +1,5 @@
 /** Builds table definitions by MySQL's rules, and refuses or notes the clauses that this server cannot honour. */
-import { notSupported } from "@skein/expression";
+import { collationNamed, notSupported } from "@skein/expression";
 import {
   type BuildContext,
   type ColumnSpec,
@@ -12,6 +12,7 @@ import {
 import { sameName } from "../../catalog/table.ts";
 import { ddlErrors } from "../errors.ts";
 import type { Step } from "../job.ts";
+import { keyBytesMax } from "./check-table.ts";
 import type { Draft, FullName } from "./draft.ts";
 import { chosenCollation } from "./names.ts";
 
@@ -115,5 +116,6 @@ function checkIndexClauses(index: IndexSpec, table: TableDefinition, draft: Draf
     if (prefixLength === undefined || type === undefined) continue;
     const isString = ["text", "bytes", "fixedBytes"].includes(typeFacts[type.name].family);
     if (!isString || prefixLength === 0 || prefixLength > (type.length ?? prefixLength)) throw ddlErrors.badPrefix(column);
+    if (prefixLength * collationNamed(type.collation ?? "binary").bytesMax > keyBytesMax) throw ddlErrors.keyTooLong(keyBytesMax);
   }
 }

@@ -1,8 +1,7 @@
 /** The steps of a job that read or write table data. */
-import { handleOfEntry, handleOfRecord, indexSpace, type KeySpace, type Pair, recordSpace, SqlError } from "@skein/expression";
-import { parseSqlQuery } from "@skein/mysql";
-import { buildSchema } from "../../catalog/build-schema.ts";
-import type { CatalogState } from "../../catalog/entry.ts";
+import { handleOfEntry, handleOfRecord, indexSpace, type KeySpace, type Pair, type Row, recordSpace, SqlError } from "@skein/expression";
+import { parseSqlQuery, quoteTable } from "@skein/mysql";
+import { nameKey, tableOf } from "../../catalog/build-schema.ts";
 import type { Index, Table } from "../../catalog/table.ts";
 import type { SessionContext } from "../../context/context.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -13,6 +12,7 @@ import { prepareQuery } from "../../plan/prepare-query.ts";
 import { autoIncrementCounter, rowIdCounter } from "../../write/id-ranges.ts";
 import { rowInserter } from "../../write/insert-rows.ts";
 import { codecOf } from "../../write/table-codec.ts";
+import { ddlErrors } from "../errors.ts";
 import type { Step, TableData, ValidateStep } from "../job.ts";
 import { isComputedPerRow } from "../plan/compare-tables.ts";
 import { type BatchOptions, inBatches, lockRecords } from "./batches.ts";
@@ -84,16 +84,31 @@ export async function copyRows(source: Table, target: Table, session: SessionCon
     insert(pairs.map(convert), { ...context, transaction }),
   );
   for await (const _ of batches) await options.world.faults.at("ddl:batch");
+  await compareRowCounts(source, target, context);
 }
 
-export async function validate({ target, probes }: ValidateStep, state: CatalogState, session: SessionContext): Promise<void> {
-  const context = { ...session, schema: buildSchema(state.version, [...state.entries.values(), target]) };
-  for (const { sql, error } of probes) {
-    const { plan } = prepareQuery(parseSqlQuery(sql), context);
-    await transact(context.engine.storage, async (transaction) => {
-      transaction.startStatement({ signal: context.signal });
-      for await (const rows of readRows(plan, [], { ...context, transaction }))
-        if (rows.length > 0) throw new SqlError(error.errno, error.sqlState, error.message);
-    });
-  }
+/** The original is about to be dropped, and an unsafe recovery may have struck the copy. */
+async function compareRowCounts(source: Table, target: Table, context: SessionContext): Promise<void> {
+  const count = async (table: Table) =>
+    (await firstRow(`SELECT COUNT(*) FROM ${quoteTable(table.database, table.name)}`, table, context))?.[0];
+  const [expected, copied] = await Promise.all([count(source), count(target)]);
+  if (copied !== expected) throw ddlErrors.jobFailed(`the copy has ${copied} rows instead of ${expected}; run the statement again`);
+}
+
+export async function validate({ target, probes }: ValidateStep, context: SessionContext): Promise<void> {
+  for (const { sql, error } of probes)
+    if ((await firstRow(sql, tableOf(target), context)) !== undefined) throw new SqlError(error.errno, error.sqlState, error.message);
+}
+
+/** Runs a query as if `subject` were in the schema. */
+function firstRow(sql: string, subject: Table, session: SessionContext): Promise<Row | undefined> {
+  const table = (database: string, name: string) =>
+    nameKey(database, name) === nameKey(subject.database, subject.name) ? subject : session.schema.table(database, name);
+  const context = { ...session, schema: { ...session.schema, table } };
+  const { plan } = prepareQuery(parseSqlQuery(sql), context);
+  return transact(context.engine.storage, async (transaction) => {
+    transaction.startStatement({ signal: context.signal });
+    for await (const [row] of readRows(plan, [], { ...context, transaction })) if (row !== undefined) return row;
+    return undefined;
+  });
 }

@@ -5,7 +5,7 @@ import type { Bell } from "../../catalog/bell.ts";
 import { tableOf } from "../../catalog/build-schema.ts";
 import { type Catalog, catalogTopic } from "../../catalog/catalog.ts";
 import { type CatalogChange, type CatalogState, type Entry, type Stored, tableEntry } from "../../catalog/entry.ts";
-import { type Lease, liveLeases } from "../../catalog/leases.ts";
+import { evictExpired, type Lease } from "../../catalog/leases.ts";
 import type { Table } from "../../catalog/table.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { engineErrors } from "../../engine/errors.ts";
@@ -114,7 +114,7 @@ export class JobRun {
       case "copy":
         return copyRows(this.#table(step.tableId), tableOf(step.target), context(), batches);
       case "validate":
-        return validate(step, catalog.state, context());
+        return validate(step, context());
     }
   }
 
@@ -130,7 +130,8 @@ export class JobRun {
     await engine.cluster.notify(catalogTopic);
     for (;;) {
       const { rings } = reports;
-      const blockers = blockersOf(this.#job, await liveLeases(engine));
+      const leases = await evictExpired(engine, (lease) => blockersOf(this.#job, [lease]).length > 0);
+      const blockers = blockersOf(this.#job, leases);
       if (blockers.length === 0) return;
       const transaction = blockers.find(({ isTransaction }) => isTransaction);
       if (transaction !== undefined && this.#job.phase === "prepare" && world.clock.monotonicMs() > giveUpAtMs)

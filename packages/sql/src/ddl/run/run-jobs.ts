@@ -1,6 +1,6 @@
 /** Runs the jobs that this server owns, and takes over those whose owner's lease has ended. */
 import { causeText, TaskGroup, unlessAborted } from "@skein/base";
-import { liveLeases } from "../../catalog/leases.ts";
+import { evictExpired } from "../../catalog/leases.ts";
 import { jobIn, jobsIn } from "../job.ts";
 import { JobRun, type JobTools } from "./job-run.ts";
 
@@ -55,7 +55,8 @@ async function adopt({ world, engine, catalog }: JobTools): Promise<void> {
   const { lease } = catalog;
   const foreign = jobsIn(catalog.state).filter(({ owner }) => owner !== lease.id);
   if (foreign.length === 0 || !lease.isValid) return;
-  const alive = new Set((await liveLeases(engine)).map(({ id }) => id));
+  const leases = await evictExpired(engine, ({ id }) => foreign.some(({ owner }) => owner === id));
+  const alive = new Set(leases.map(({ id }) => id));
   for (const job of foreign.filter(({ owner }) => !alive.has(owner))) {
     const adopted = { ...job, owner: lease.id };
     await catalog.change((state) => (jobIn(state, job.id)?.version === job.version ? { put: [adopted], remove: [] } : undefined));
