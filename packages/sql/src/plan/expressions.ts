@@ -12,7 +12,10 @@ export const sqlTrue = constant(1, booleanType);
 export const sqlFalse = constant(0, booleanType);
 export const integer = (value: number): Expression => constant(value, bigintType);
 export const not = (condition: Expression): Expression => call("not", [condition]);
-export const isNotNull = (value: Expression): Expression => not(call("isnull", [value]));
+export const isNull = (value: Expression): Expression => call("isnull", [value]);
+export const isNotNull = (value: Expression): Expression => not(isNull(value));
+export const isNotTrue = (condition: Expression): Expression => not(call("istrue", [condition]));
+export const isNotFalse = (condition: Expression): Expression => not(call("isfalse", [condition]));
 export const allOf = (conditions: readonly Expression[]): Expression =>
   conditions.length > 1 ? call("and", conditions) : (conditions[0] ?? sqlTrue);
 export const anyOf = (conditions: readonly Expression[]): Expression =>

@@ -153,6 +153,12 @@ export function nodesOf<Tree extends Parent<Tree>>(root: Tree): Tree[] {
   return nodes;
 }
 
+export function heightOf(root: Logical): number {
+  let height = 0;
+  for (let level = [root]; level.length > 0; level = level.flatMap(childrenOf)) height++;
+  return height;
+}
+
 export const columnsUsedBy = (root: Logical): ColumnId[] => [...columnsIn(nodesOf(root).flatMap(ownExpressions))];
 
 /** Running it again gives the same rows and changes nothing. */

@@ -174,6 +174,8 @@ export interface LockNode<Input> {
   readonly input: Input;
   readonly targets: readonly { readonly table: Table; readonly handle: ColumnExpression }[];
   readonly wait: Ast.Locking["wait"];
+  /** A subquery may have read the same rows, so the statement cannot simply continue with newer versions of them. */
+  readonly mustBeUnchanged?: boolean;
 }
 
 /**

@@ -93,3 +93,9 @@ export interface HashJoinNode extends Node.JoinOf<Plan> {
   /** An index join: the right side is read for each batch of left rows. `unique` keeps the order of the left rows. */
   readonly lookup: "unique" | "many" | undefined;
 }
+
+export const isRecordGet = (plan: Plan): plan is ScanNode =>
+  plan.kind === "scan" && plan.isPoint && plan.key === plan.source.table.primaryKey;
+
+export const hasOneKey = ({ searches }: ScanNode): boolean =>
+  searches.length === 1 && searches.every(({ equalities }) => equalities.every(({ values }) => values.length === 1));

@@ -8,7 +8,7 @@ import { bindScalar } from "./bind/scalar.ts";
 import type { BindOptions } from "./bind-expression.ts";
 import { nodesOf, oneRow } from "./logical.ts";
 import { optimizeBranch } from "./optimize/optimize.ts";
-import type { Plan, QueryPlan } from "./plan.ts";
+import { hasOneKey, isRecordGet, type Plan, type QueryPlan } from "./plan.ts";
 
 export interface PreparedQuery {
   readonly plan: QueryPlan;
@@ -54,6 +54,5 @@ export function prepareRelation(relation: Relation, { planning, statement }: Env
 
 function isSingleRead(plan: Plan): boolean {
   if (plan.kind === "compute" || plan.kind === "limit") return isSingleRead(plan.input);
-  if (plan.kind !== "scan" || !plan.isPoint || plan.source.readsLatest || plan.key !== plan.source.table.primaryKey) return false;
-  return plan.searches.length === 1 && plan.searches.every(({ equalities }) => equalities.every(({ values }) => values.length === 1));
+  return isRecordGet(plan) && hasOneKey(plan) && !plan.source.readsLatest;
 }

@@ -1,5 +1,5 @@
 /** The reading half of UPDATE and DELETE. */
-import { type ColumnExpression, column, type Expression } from "@skein/expression";
+import { type ColumnExpression, column, type Expression, notSupported } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { Table } from "../catalog/table.ts";
 import type { PlanningContext } from "../context/context.ts";
@@ -8,10 +8,10 @@ import { withCommonTables } from "./bind/common-tables.ts";
 import { bindFrom } from "./bind/from.ts";
 import { startBinding } from "./bind/query.ts";
 import { bindAll } from "./bind/scalar.ts";
-import { locked } from "./bind/select.ts";
+import { type Field, findField } from "./bind/scope.ts";
 import { bindOrder } from "./bind/select-list.ts";
 import type { BindOptions } from "./bind-expression.ts";
-import { columnsIn, substitute } from "./expressions.ts";
+import { type ColumnId, columnsIn, substitute } from "./expressions.ts";
 import { columnsUsedBy, limited, sorted } from "./logical.ts";
 import { expressionsOf } from "./nodes.ts";
 import type { QueryPlan } from "./plan.ts";
@@ -19,6 +19,8 @@ import { prepareRelation } from "./prepare-query.ts";
 
 export interface TargetRequest extends Ast.RowSelection, BindOptions {
   readonly values: readonly Ast.Expression[];
+  /** Of an UPDATE; they contain `values`. */
+  readonly assignments?: readonly Ast.Assignment[];
 }
 
 export interface TargetRows {
@@ -39,8 +41,6 @@ export interface TargetTable {
   readonly handleColumn: number;
 }
 
-const forUpdate: Ast.Locking = { mode: "update", wait: "wait", tables: [] };
-
 export function planTargetRows(request: TargetRequest, planning: PlanningContext): TargetRows {
   const block = new Block(withCommonTables(request.with, startBinding(planning, true)));
   const source = bindFrom(request.from, block, { defersPrivileges: true });
@@ -48,6 +48,7 @@ export function planTargetRows(request: TargetRequest, planning: PlanningContext
   const order = bindOrder(request.orderBy, [], block.site(source.fields, "order clause"));
   const chosen = limited(sorted(block.steps.provide(matching, expressionsOf(order)), order), block.limit(request.limit));
   const bound = bindAll(request.values, { ...block.site(source.fields, "field list"), resolve: request.resolve });
+  if (request.from.kind === "table") refuseOutdatedReads(request, bound, source.fields, block);
 
   const row: ColumnExpression[] = [];
   const tables = source.tables.map(({ alias, table, columns, handle }) => {
@@ -56,12 +57,32 @@ export function planTargetRows(request: TargetRequest, planning: PlanningContext
   });
   const values = bound.map((value) => substitute(value, (node) => (node.kind === "column" ? placeIn(row, node) : undefined)));
   const fields = row.map((expression) => ({ name: "", expression }));
-  const relation = block.finish(locked(chosen, source.tables, forUpdate), fields);
+  const relation = block.finish(
+    { kind: "lock", input: chosen, targets: source.tables, wait: "wait", mustBeUnchanged: !block.steps.isEmpty },
+    fields,
+  );
 
   const read = columnsIn(bound, new Set(columnsUsedBy(relation.node)));
   for (const { table, columns } of source.tables)
     if (columns.some(({ index }) => read.has(index))) planning.access.require("SELECT", table.database, table.name);
   return { plan: prepareRelation(relation, block.environment).plan, tables, values };
+}
+
+/** An assignment must see the ones before it, but subqueries run before all of them. */
+function refuseOutdatedReads(
+  { assignments = [], values }: TargetRequest,
+  bound: readonly Expression[],
+  fields: readonly Field[],
+  block: Block,
+): void {
+  const assigned = new Set<ColumnId>();
+  for (const { column: target, value } of assignments) {
+    const expression = bound[values.indexOf(value)];
+    if (expression !== undefined && block.steps.readAny(expression, assigned))
+      throw notSupported("a subquery in SET that uses a column which the statement has already assigned; use two statements");
+    const field = findField(fields, target, "field list");
+    if (field !== undefined) columnsIn([field.expression], assigned);
+  }
 }
 
 /** Appends the column if the row lacks it. */

@@ -1,13 +1,17 @@
 import { bigintType, type Expression, isVolatile } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
+import { planErrors } from "../errors.ts";
 import { type ColumnId, columnsIn, not, termsOf } from "../expressions.ts";
-import { filtered, type Logical, outputsOf } from "../logical.ts";
+import { filtered, heightOf, type Logical, outputsOf } from "../logical.ts";
 import type { Computed, EffectNode, RowLimit } from "../nodes.ts";
 import type { Environment, Relation } from "./environment.ts";
 import { bindScalar, type Host, type Site, type Subquery, single } from "./scalar.ts";
 import { type Field, scopeOf } from "./scope.ts";
 import { Steps } from "./steps.ts";
 import { asSemiJoin, bindSubquery, type Parent, subqueryValues } from "./subquery.ts";
+
+/** Planning and running recurse through the plan. */
+const planHeightMax = 500;
 
 /** One SELECT, UPDATE or DELETE while it is bound. */
 export class Block implements Host, Parent {
@@ -54,7 +58,7 @@ export class Block implements Host, Parent {
   where(input: Logical, ast: Ast.Expression | undefined, site: Site): Logical {
     let node = input;
     const conditions: Expression[] = [];
-    for (const term of ast === undefined ? [] : conjunctsOf(ast)) {
+    for (const term of conjunctsOf(ast)) {
       const isNegated = term.kind === "operation" && term.operator === "not";
       const test = isNegated ? term.args[0] : term;
       if (test?.kind !== "exists" && test?.kind !== "quantified") {
@@ -90,6 +94,7 @@ export class Block implements Host, Parent {
       rows,
       selected.map((field) => field.expression),
     );
+    if (heightOf(input) > planHeightMax) throw planErrors.tooComplex(`its plan is more than ${planHeightMax} steps deep`);
     const available = new Set(outputsOf(input));
     const values: Computed[] = [];
     const fields = selected.map(({ name, origin, expression }) => {
@@ -102,5 +107,7 @@ export class Block implements Host, Parent {
   }
 }
 
-const conjunctsOf = (ast: Ast.Expression): Ast.Expression[] =>
-  ast.kind === "operation" && ast.operator === "and" ? ast.args.flatMap(conjunctsOf) : [ast];
+export function conjunctsOf(ast: Ast.Expression | undefined): Ast.Expression[] {
+  if (ast === undefined) return [];
+  return ast.kind === "operation" && ast.operator === "and" ? ast.args.flatMap(conjunctsOf) : [ast];
+}

@@ -29,7 +29,7 @@ export interface Environment {
 }
 
 /** Views and common tables multiply when they are expanded, so a short statement can reach these. */
-const queryCountMax = 20_000;
+const queryCountMax = 12_000;
 const columnCountMax = 500_000;
 
 export class StatementState {

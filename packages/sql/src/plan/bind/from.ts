@@ -4,7 +4,7 @@ import { sameName } from "../../catalog/table.ts";
 import { planErrors } from "../errors.ts";
 import { termsOf } from "../expressions.ts";
 import { type Logical, oneRow, outputsOf } from "../logical.ts";
-import type { Block } from "./block.ts";
+import { type Block, conjunctsOf } from "./block.ts";
 import { bindScalar } from "./scalar.ts";
 import { type Field, findField } from "./scope.ts";
 import { bindNamedTable, renamed, type Source, type SourceOptions, sourceOf } from "./table.ts";
@@ -39,8 +39,11 @@ function bindReference(ast: Ast.TableReference, block: Block, options: SourceOpt
   switch (ast.kind) {
     case "table":
       return bindNamedTable(ast, environment, options);
-    case "derived":
-      return sourceOf(renamed(environment.bindQuery(ast.query, environment), ast.columns, ast.alias), ast.alias);
+    case "derived": {
+      // Whoever locks a view cannot know that its rows come from a derived table.
+      const locking = ast.query.locking ?? (environment.views.length > 0 ? options.locking : undefined);
+      return sourceOf(renamed(environment.bindQuery({ ...ast.query, locking }, environment), ast.columns, ast.alias), ast.alias);
+    }
     case "join":
       return bindJoin(ast, block, options);
   }
@@ -52,9 +55,7 @@ function bindJoin(ast: Ast.Join, block: Block, options: SourceOptions): Source {
   const [kept, other] = ast.type === "right" ? [right, left] : [left, right];
   const sharedNames = ast.natural ? commonNames(kept.fields, other.fields) : ast.using;
   const { fields, conditions } =
-    sharedNames === undefined
-      ? bindOn(ast.on, [...left.fields, ...right.fields], block)
-      : bindUsing(sharedNames, kept.fields, other.fields);
+    sharedNames === undefined ? bindOn(ast, [...left.fields, ...right.fields], block) : bindUsing(sharedNames, kept.fields, other.fields);
   const tables = [...left.tables, ...right.tables];
   if (ast.type !== "inner") return { node: outerJoin(kept.node, other.node, conditions, block), fields, tables };
   const isStraight = ast.straight ?? options.isStraight ?? false;
@@ -73,8 +74,10 @@ interface JoinCondition {
   readonly conditions: readonly Expression[];
 }
 
-function bindOn(on: Ast.Expression | undefined, fields: readonly Field[], block: Block): JoinCondition {
-  return { fields, conditions: on === undefined ? [] : termsOf(bindScalar(on, block.site(fields, "on clause")), "and") };
+function bindOn({ on, type }: Ast.Join, fields: readonly Field[], block: Block): JoinCondition {
+  // A guard could tie a subquery to both sides of an outer join.
+  const site = { ...block.site(fields, "on clause"), isEager: type !== "inner" };
+  return { fields, conditions: conjunctsOf(on).flatMap((term) => termsOf(bindScalar(term, site), "and")) };
 }
 
 function commonNames(left: readonly Field[], right: readonly Field[]): string[] {

@@ -1,7 +1,7 @@
-import { aggregate, bigintType, type ColumnExpression, call, column, type Expression, notSupported } from "@skein/expression";
+import { aggregate, bigintType, type ColumnExpression, call, cast, column, type Expression, notSupported } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { planErrors } from "../errors.ts";
-import { areSame, type ColumnId, columnsIn, integer, isSame } from "../expressions.ts";
+import { areSame, type ColumnId, columnsIn, integer, isSame, sqlNull } from "../expressions.ts";
 import { type Logical, ownExpressions } from "../logical.ts";
 import { type AggregateCall, ascending, type Computed, idsOf, type OrderKey, plainCall } from "../nodes.ts";
 import type { Block } from "./block.ts";
@@ -12,7 +12,7 @@ import { positionIn } from "./select-list.ts";
 
 interface GroupKey {
   /** Absent for a column that `*` selected. */
-  readonly syntax: { readonly kind: string; readonly text: string } | undefined;
+  readonly syntax: { readonly ast: Ast.Expression; readonly text: string } | undefined;
   readonly input: Expression;
   readonly output: ColumnExpression;
   readonly computed: Computed;
@@ -41,11 +41,15 @@ export class Groups {
     return this.#keys.length > 0 || this.#calls.length > 0;
   }
 
+  get isOneGroup(): boolean {
+    return this.#keys.length === 0 && this.#calls.length > 0;
+  }
+
   addKey(input: Expression, ast: Ast.Expression | undefined): void {
-    const expression = this.#level === undefined ? input : call("case", [call(">", [this.#level, integer(this.#keys.length)]), input]);
+    const expression = this.#level === undefined ? input : nullIf(this.#isRolledUp(this.#keys.length), input);
     const keepsId = expression.kind === "column" && this.#fields.some((field) => isSame(expression, field.expression));
     const output = keepsId ? expression : this.#block.environment.statement.newColumn(expression.type);
-    const syntax = ast === undefined || ast.kind === "column" ? undefined : { kind: ast.kind, text: this.#canonical(ast) };
+    const syntax = ast === undefined || ast.kind === "column" ? undefined : { ast, text: this.#canonical(ast) };
     this.#keys.push({ syntax, input, output, computed: { id: output.index, expression } });
   }
 
@@ -55,7 +59,8 @@ export class Groups {
 
   /** The key that is written like this expression. */
   keyLike(ast: Ast.Expression): Expression | undefined {
-    if (ast.kind === "literal" || !this.#keys.some((key) => key.syntax?.kind === ast.kind)) return undefined;
+    if (ast.kind === "literal") return this.#keys.find((key) => key.syntax?.ast === ast)?.output;
+    if (!this.#keys.some((key) => key.syntax?.ast.kind === ast.kind)) return undefined;
     const text = this.#canonical(ast);
     return this.#keys.find((key) => key.syntax?.text === text)?.output;
   }
@@ -69,11 +74,12 @@ export class Groups {
     return input;
   }
 
-  anyValue(ast: Ast.Expression, site: Site): Expression {
+  /** Exempts the columns that `bind` uses from ONLY_FULL_GROUP_BY. */
+  withAnyValues<Result>(bind: () => Result): Result {
     this.#anyValueDepth++;
-    const value = bindScalar(ast, site);
+    const result = bind();
     this.#anyValueDepth--;
-    return value;
+    return result;
   }
 
   /** `site` sees the rows before grouping. */
@@ -146,6 +152,9 @@ export class Groups {
     });
   }
 }
+
+/** CASE alone would turn an ENUM into text, which sorts differently. */
+const nullIf = (condition: Expression, value: Expression): Expression => cast(call("case", [condition, sqlNull, value]), value.type);
 
 /** Carries a column through an aggregate under the same id. */
 export const anyValueOf = (input: ColumnExpression): AggregateCall => plainCall(input.index, aggregate("any_value", [input]));

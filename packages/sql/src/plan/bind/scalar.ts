@@ -14,7 +14,7 @@ import type { Ast } from "@skein/mysql";
 import type { PlanningContext } from "../../context/context.ts";
 import { bindLiteral } from "../bind-literal.ts";
 import { planErrors } from "../errors.ts";
-import { anyOf, not } from "../expressions.ts";
+import { anyOf, isNotFalse, isNotTrue, isNull } from "../expressions.ts";
 import type { EffectNode } from "../nodes.ts";
 import { compareRows } from "./compare-rows.ts";
 import { isLockFunction, lockArguments } from "./lock-functions.ts";
@@ -24,13 +24,17 @@ import { referenceText, type Scope } from "./scope.ts";
 export interface Site {
   readonly planning: PlanningContext;
   readonly scope: Scope;
+  /** Subqueries in the select list also see the aliases before them. */
+  readonly subqueryScope?: Scope;
   readonly clause: string;
   /** Asked first about every node. */
   readonly resolve?: ((ast: Ast.Expression, site: Site) => Expression | undefined) | undefined;
   /** Absent outside queries. */
   readonly host?: Host;
-  /** Inside CASE or IF: the conditions under which the expression is evaluated at all. */
+  /** Inside CASE, OR and the like: the conditions under which the expression is evaluated at all. */
   readonly guards?: (() => Expression[]) | undefined;
+  /** Subqueries ignore `guards`. */
+  readonly isEager?: boolean;
 }
 
 export type Subquery = Extract<Ast.Expression, { query: Ast.Query }>;
@@ -92,6 +96,7 @@ export const bindAll = (asts: readonly Ast.Expression[], site: Site): Expression
 
 /** An operand of a comparison, which may have several values. */
 export function bindRow(ast: Ast.Expression, site: Site): readonly Expression[] {
+  if (ast.kind === "row" && ast.items.some(({ kind }) => kind === "row")) throw notSupported("a row inside a row");
   if (ast.kind === "row") return bindAll(ast.items, site);
   if (ast.kind !== "subquery") return [bindScalar(ast, site)];
   const resolved = site.resolve?.(ast, site);
@@ -131,6 +136,8 @@ function bindColumn(ast: Ast.ColumnReference, site: Site): Expression {
 }
 
 function bindOperation({ operator, args }: Ast.Operation, site: Site): Expression {
+  if (operator === "or") return call(operator, bindWhile(isNotTrue, args, site));
+  if (operator === "and") return call(operator, bindWhile(isNotFalse, args, site));
   if (operator !== "in" && !isComparison(operator))
     return call(operator === "negate" ? "neg" : operator.toLowerCase(), bindAll(args, site));
   const rows = args.map((arg) => bindRow(arg, site));
@@ -155,7 +162,7 @@ function bindCall(ast: Ast.Call, site: Site): Expression {
     const [when, result, otherwise] = args as [Ast.Expression, Ast.Expression, Ast.Expression];
     return call(name, bindBranches({ kind: "case", operand: undefined, branches: [{ when, result }], otherwise }, site));
   }
-  return call(name, name === "coalesce" || name === "ifnull" ? bindFallbacks(args, site) : bindAll(args, site));
+  return call(name, name === "coalesce" || name === "ifnull" ? bindWhile(isNull, args, site) : bindAll(args, site));
 }
 
 const bindCase = (ast: Ast.Case, site: Site): Expression => call("case", bindBranches(ast, site));
@@ -166,10 +173,11 @@ const guarded = (site: Site, guards: () => Expression[]): Site => ({
   guards: () => [...(site.guards?.() ?? []), ...guards().filter((guard) => !isVolatile(guard))],
 });
 
-function bindFallbacks(args: readonly Ast.Expression[], site: Site): Expression[] {
+/** Each operand is needed only if all before it pass the test. */
+function bindWhile(test: (value: Expression) => Expression, args: readonly Ast.Expression[], site: Site): Expression[] {
   const values: Expression[] = [];
-  const afterNulls = guarded(site, () => values.map((value) => call("isnull", [value])));
-  for (const arg of args) values.push(bindScalar(arg, afterNulls));
+  const undecided = guarded(site, () => values.map(test));
+  for (const arg of args) values.push(bindScalar(arg, undecided));
   return values;
 }
 
@@ -177,7 +185,7 @@ function bindFallbacks(args: readonly Ast.Expression[], site: Site): Expression[
 function bindBranches(ast: Ast.Case, site: Site): Expression[] {
   const operand = ast.operand && reusable(bindScalar(ast.operand, site), ast.branches.length, site);
   const earlier: Expression[] = [];
-  const unmatched = guarded(site, () => earlier.map((condition) => not(call("istrue", [condition]))));
+  const unmatched = guarded(site, () => earlier.map(isNotTrue));
   const args: Expression[] = [];
   for (const { when, result } of ast.branches) {
     const value = bindScalar(when, unmatched);

@@ -10,8 +10,8 @@ import { Block } from "./block.ts";
 import type { Environment, Relation } from "./environment.ts";
 import { bindFrom } from "./from.ts";
 import { anyValueOf, Groups } from "./groups.ts";
-import { bindAll, bindScalar, type Site } from "./scalar.ts";
-import { type Field, findField, matchesQualifier, type Scope } from "./scope.ts";
+import { bindAll, bindScalar, type Site, single } from "./scalar.ts";
+import { emptyScope, type Field, findField, matchesQualifier, type Scope } from "./scope.ts";
 import { bindOrder, expandItems, type Item, positionIn } from "./select-list.ts";
 import { isLocked } from "./table.ts";
 import { Windows } from "./windows.ts";
@@ -44,7 +44,7 @@ export function bindSelect(ast: Ast.Select, { orderBy, limit, locking }: Tail, e
   return block.finish(after("limit", limited(inOrder, block.limit(limit))), result.selected);
 }
 
-export function locked(input: Logical, tables: readonly TableNode[], locking: Ast.Locking | undefined): Logical {
+function locked(input: Logical, tables: readonly TableNode[], locking: Ast.Locking | undefined): Logical {
   const targets = tables.filter((table) => isLocked(table.alias, locking));
   return locking === undefined || targets.length === 0 ? input : { kind: "lock", input, targets, wait: locking.wait };
 }
@@ -65,7 +65,8 @@ class Clauses {
     this.groups = new Groups(block, fields, ast.rollup);
     this.windows = new Windows(block, ast.windows);
     for (const key of ast.groupBy) this.#bindGroupKey(key);
-    const site = this.#withWindows(this.#afterGrouping("field list", () => undefined));
+    const subqueryScope = this.#afterGrouping("field list", this.#aliasAsFallback).scope;
+    const site = { ...this.#withWindows(this.#afterGrouping("field list", emptyScope)), subqueryScope };
     for (const { name, field, ast: value } of this.#items) {
       const expression = field === undefined ? block.evaluateOnce(bindScalar(value, site)) : this.groups.column(field.expression);
       this.selected.push({ name, expression, origin: ast.rollup ? undefined : field?.origin });
@@ -82,18 +83,22 @@ class Clauses {
     });
     const condition = bindScalar(ast, site);
     const results = new Set(this.windows.results);
-    if (this.#block.steps.dependsOn(condition, results))
+    if (usesAny(condition, results) || this.#block.steps.readAny(condition, results))
       throw planErrors.misplacedWindow(this.selected.find((field) => usesAny(field.expression, results))?.name ?? "");
     return [condition];
   }
 
   bindOrder(items: readonly Ast.OrderItem[]): OrderKey[] {
     if (items.length === 0) return this.groups.defaultOrder();
-    const site = this.#afterGrouping("order clause", (reference, clause) =>
-      this.#candidates(reference).length === 1 ? undefined : findField(this.selected, reference, clause)?.expression,
-    );
-    return bindOrder(items, this.selected, this.#withWindows(site));
+    const site = this.#withWindows(this.#afterGrouping("order clause", this.#aliasAsFallback));
+    if (!this.groups.isOneGroup) return bindOrder(items, this.selected, site);
+    // Programs count rows by replacing the select list of an ordered query. One row needs no order, but the names are still checked.
+    this.groups.withAnyValues(() => bindOrder(items, this.selected, site));
+    return [];
   }
+
+  readonly #aliasAsFallback: Scope = (reference, clause) =>
+    this.#candidates(reference).length === 1 ? undefined : findField(this.selected, reference, clause)?.expression;
 
   #bindGroupKey(ast: Ast.Expression): void {
     const clause = "group statement";
@@ -140,14 +145,14 @@ class Clauses {
     const resolve = (ast: Ast.Expression, site: Site) => {
       if (ast.kind !== "call" || ast.over !== undefined) return groups.keyLike(ast);
       if (ast.name === "grouping") return groups.rolledUpBits(bindAll(ast.args, site));
-      if (ast.name === "any_value") return ast.args.length === 1 ? groups.anyValue(ast.args[0] as Ast.Expression, site) : undefined;
+      if (ast.name === "any_value") return groups.withAnyValues(() => single(bindAll(ast.args, site)));
       return isAggregateName(ast.name) ? groups.aggregate(ast, ungrouped) : groups.keyLike(ast);
     };
     return { ...ungrouped, scope: (reference, usedIn) => preferred(reference, usedIn) ?? ofSource(reference, usedIn), resolve };
   }
 
   #withWindows(plain: Site): Site {
-    const inWindow = this.#afterGrouping("window", () => undefined);
+    const inWindow = this.#afterGrouping("window", emptyScope);
     const resolve = (ast: Ast.Expression, site: Site) =>
       ast.kind === "call" && ast.over !== undefined ? this.windows.bind(ast, ast.over, inWindow) : plain.resolve?.(ast, site);
     return { ...plain, resolve };

@@ -1,5 +1,5 @@
 /** UNION, INTERSECT and EXCEPT, built from concatenation and grouping. */
-import { aggregate, bigintType, booleanType, call, cast, commonType, type Expression, type SqlType } from "@skein/expression";
+import { aggregate, bigintType, booleanType, call, cast, coercibility, commonType, type Expression, type SqlType } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { planErrors } from "../errors.ts";
 import { allOf, not, sqlNull, sqlTrue } from "../expressions.ts";
@@ -67,7 +67,14 @@ function concatenate(
   }));
   const branches = parts.map((part) => ({
     input: part.node,
-    values: valuesOf(part).map((value, at) => cast(value, types[at] as SqlType)),
+    values: valuesOf(part).map((value, at) => converted(value, types[at] as SqlType)),
   }));
   return { node: { kind: "union", columns: fields.map((field) => field.expression.index), branches }, fields };
+}
+
+/** A column that only gets longer stays a plain column, so that a condition on the union can use its index. */
+function converted(value: Expression, type: SqlType): Expression {
+  const meaning = (of: SqlType) =>
+    [of.name, of.scale, of.unsigned, of.zerofill, of.origin, of.collation, of.coercibility ?? coercibility.column].join();
+  return meaning(value.type) === meaning(type) ? value : cast(value, type);
 }

@@ -19,6 +19,10 @@ export class Steps {
   readonly #first: { subquery: Logical; columns: readonly ColumnExpression[] }[] = [];
   #count = 0;
 
+  get isEmpty(): boolean {
+    return this.#count === 0;
+  }
+
   add(step: Step): void {
     this.count();
     this.#waiting.add(step);
@@ -42,9 +46,10 @@ export class Steps {
     return taken;
   }
 
-  /** Directly, or through a waiting step. */
-  dependsOn(expression: Expression, columns: ReadonlySet<ColumnId>): boolean {
-    return [...this.#neededBy([expression])].some((id) => columns.has(id));
+  /** Whether the waiting steps that an expression depends on use one of these columns. */
+  readAny(expression: Expression, columns: ReadonlySet<ColumnId>): boolean {
+    const needed = this.#neededBy([expression]);
+    return [...this.#waiting].some((step) => givesAny(step, needed) && [...step.needs].some((id) => columns.has(id)));
   }
 
   /** Makes the columns of `expressions` available on top of `input`. */

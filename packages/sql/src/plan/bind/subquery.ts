@@ -17,7 +17,9 @@ import {
   type ColumnId,
   columnsIn,
   integer,
+  isNotFalse,
   isNotNull,
+  isNull,
   not,
   split,
   sqlNull,
@@ -49,6 +51,8 @@ export interface BoundSubquery {
   /** The columns of the parent that it uses. */
   readonly outer: ReadonlySet<ColumnId>;
   readonly guards: readonly Expression[];
+  /** It must not run, and perhaps fail, unless a row needs its value. */
+  readonly isLazy: boolean;
 }
 
 const opposites = { "=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<" } as const;
@@ -56,11 +60,14 @@ const opposites = { "=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=":
 export function bindSubquery(ast: Subquery, site: Site, { environment, firstId }: Parent): BoundSubquery {
   const operand = ast.kind === "quantified" ? bindRow(ast.operand, site).map((value) => reusable(value, 2, site)) : [];
   const ownFirstId = environment.statement.nextId;
-  const relation = environment.bindQuery(ast.query, { ...environment, outer: site.scope });
+  const relation = environment.bindQuery(ast.query, { ...environment, outer: site.subqueryScope ?? site.scope });
   const values = valuesOf(relation);
   if (ast.kind === "quantified" && operand.length !== values.length) throw planErrors.operandWidth(operand.length);
   const outer = new Set(columnsUsedBy(relation.node).filter((id) => id >= firstId && id < ownFirstId));
-  return { ast, node: relation.node, values, operand, outer, guards: site.guards?.() ?? [] };
+  const guards = site.isEager ? [] : (site.guards?.() ?? []);
+  const mayHaveManyRows = ast.kind === "subquery" && !(relation.node.kind === "aggregate" && relation.node.keys.length === 0);
+  const isLazy = mayHaveManyRows && (guards.length > 0 || site.clause === "field list");
+  return { ast, node: relation.node, values, operand, outer, guards, isLazy };
 }
 
 export function subqueryValues(subquery: BoundSubquery, parent: Parent): readonly Expression[] {
@@ -86,7 +93,7 @@ export function asSemiJoin(subquery: BoundSubquery, isNegated: boolean): Omit<Jo
   if (columnsUsedBy(right).some((id) => outer.has(id))) return undefined;
   if (isIn) {
     const equal = compareRows("=", operand, values);
-    conditions.push(...(isNegated ? [not(call("isfalse", [equal]))] : termsOf(equal, "and")));
+    conditions.push(...(isNegated ? [isNotFalse(equal)] : termsOf(equal, "and")));
   }
   return { kind: "join", type: isNegated ? "anti" : "semi", right, conditions };
 }
@@ -101,9 +108,9 @@ function withoutCorrelation(node: Logical, outer: ReadonlySet<ColumnId>, removed
   return filtered(withoutCorrelation(node.input, outer, removed), own);
 }
 
-function evaluate({ node, values, outer, guards }: BoundSubquery, { steps }: Parent): readonly ColumnExpression[] {
+function evaluate({ node, values, outer, guards, isLazy }: BoundSubquery, { steps }: Parent): readonly ColumnExpression[] {
   const apply = { kind: "apply", subquery: node, columns: values, outer: [...outer], guards, isPure: isPure(node) } as const;
-  if (outer.size === 0 && guards.length === 0 && apply.isPure) steps.runFirst(node, values);
+  if (outer.size === 0 && !isLazy && apply.isPure) steps.runFirst(node, values);
   else steps.add({ gives: values, needs: columnsIn(guards, new Set(outer)), attach: (input) => ({ ...apply, input }) });
   return values;
 }
@@ -144,7 +151,7 @@ function summarize(
   parent: Parent,
   tests: (least: Expression, greatest: Expression) => Expression[],
 ): Expression {
-  const aggregates = [aggregate("min", [value]), aggregate("max", [value]), aggregate("max", [call("isnull", [value])])];
+  const aggregates = [aggregate("min", [value]), aggregate("max", [value]), aggregate("max", [isNull(value)])];
   const values = aggregates.map(({ type }) => parent.environment.statement.newColumn(type));
   const calls = aggregates.map((each, at) => plainCall((values[at] as ColumnExpression).index, each));
   const node: Logical = { kind: "aggregate", input: subquery.node, keys: [], calls };

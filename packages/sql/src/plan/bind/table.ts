@@ -49,6 +49,8 @@ export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { 
   if (virtual !== undefined) return withoutKeys(bindVirtual(virtual, name, environment), database);
   if (found === undefined) throw contextErrors.noSuchTable(database, name);
   const ownLocking = isLocked(alias, locking) ? { ...locking, tables: [] } : undefined;
+  if (ownLocking?.mode === "update" && !planning.access.has("DELETE", database, name) && !planning.access.has("LOCK TABLES", database))
+    planning.access.require("UPDATE", database, name);
   if (found.kind === "view") return withoutKeys(bindView(found, environment, ownLocking), database);
   return bindTable(found, alias, ast.indexHints, { ...environment, readsLatest: environment.readsLatest || ownLocking !== undefined });
 }

@@ -1,26 +1,33 @@
 import { type Expression, isVolatile } from "@skein/expression";
 import { integer, isNotNull, split, usesAny } from "../expressions.ts";
-import { type Logical, outputsOf, ownExpressions } from "../logical.ts";
-import type { AggregateNode, Grouping } from "../nodes.ts";
+import { indexesOf, type Logical, outputsOf, ownExpressions } from "../logical.ts";
+import type { AggregateNode, Branch } from "../nodes.ts";
+import type { Plan } from "../plan.ts";
 import { assumed, columnsOnly, type Demand, demandOf, type Optimize, type Planned, withConditions } from "./demand.ts";
+import { tableUnder } from "./join-step.ts";
 
 export function planAggregate(node: AggregateNode<Logical>, demand: Demand, optimize: Optimize): Planned {
   const [below, above] = split(demand.conditions, (condition) => selectsWholeGroups(condition, node));
   const { columns } = columnsOnly(demand);
   const grouping = { keys: node.keys, calls: node.calls.filter(({ id }) => columns.has(id)) };
-  const expressions = ownExpressions({ ...node, ...grouping });
-  const input = optimize(node.input, { ...demandOf(expressions), conditions: below, ...firstRowOnly(grouping) });
-  const { plan } = input;
-  const mergesStates = !expressions.some(isVolatile) && grouping.calls.every((call) => !call.distinct && call.order.length === 0);
-  const startsInScan =
-    mergesStates && expressions.length + grouping.calls.length > 0 && plan.kind === "scan" && !plan.isPoint && !plan.limit;
-  const planned: Planned = {
-    plan: { kind: "aggregate", ...grouping, input: startsInScan ? { ...plan, grouping } : plan },
-    rows: node.keys.length === 0 ? 1 : input.rows / assumed.rowsPerValue,
-    cost: input.cost + input.rows,
-    isOrdered: demand.order.length === 0 || node.keys.length === 0,
+  const planned = planExtremes({ ...node, ...grouping }, optimize) ?? planGroups({ ...node, ...grouping }, below, optimize);
+  return withConditions({ ...planned, isOrdered: demand.order.length === 0 || node.keys.length === 0 }, above);
+}
+
+function planGroups(node: AggregateNode<Logical>, conditions: readonly Expression[], optimize: Optimize): Planned {
+  const { keys, calls } = node;
+  const expressions = ownExpressions(node);
+  const { plan, rows, cost } = optimize(node.input, { ...demandOf(expressions), conditions });
+  const mergesStates = !expressions.some(isVolatile) && calls.every((call) => !call.distinct && call.order.length === 0);
+  // DISTINCT over a short range would mostly compare every row twice.
+  const savesRows = calls.length > 0 || (keys.length > 0 && cost >= assumed.tableRows * assumed.boundShare);
+  const startsInScan = mergesStates && savesRows && plan.kind === "scan" && !plan.isPoint;
+  return {
+    plan: { ...node, input: startsInScan ? { ...plan, grouping: { keys, calls } } : plan },
+    rows: keys.length === 0 ? 1 : Math.max(1, rows / assumed.rowsPerValue),
+    cost: cost + rows,
+    isOrdered: false,
   };
-  return withConditions(planned, above);
 }
 
 /** Values that group together can still differ ('a' and 'A'), so most functions of a string key could split a group. */
@@ -36,14 +43,25 @@ function selectsWholeGroups(condition: Expression, node: AggregateNode<Logical>)
   return node.keys.length > 0 && !usesAny(condition, unsafe);
 }
 
-/** A lone MIN or MAX needs only the first value of an index. ENUM is an exception: it sorts by number, but these compare its names. */
-function firstRowOnly({ keys, calls }: Grouping): Partial<Demand> {
-  const aggregate = keys.length === 0 && calls.length === 1 ? calls[0]?.aggregate : undefined;
-  const expression = aggregate?.name === "min" || aggregate?.name === "max" ? aggregate.args[0] : undefined;
-  if (expression?.kind !== "column" || expression.type.kind === "members") return {};
+/** MIN and MAX need only the rows at the ends of an index. ENUM is an exception: it sorts by number, but these compare its names. */
+function planExtremes(node: AggregateNode<Logical>, optimize: Optimize): Planned | undefined {
+  if (node.keys.length > 0 || node.calls.length === 0 || tableUnder(node.input) === undefined) return undefined;
+  const limit = { count: integer(1) };
+  const values = ownExpressions(node).filter((value) => value.kind === "column");
+  const branches: Branch<Plan>[] = [];
+  for (const { name, args } of node.calls.map((call) => call.aggregate)) {
+    const [expression] = args;
+    if ((name !== "min" && name !== "max") || expression?.kind !== "column" || expression.type.kind === "members") return undefined;
+    const order = [{ expression, descending: name === "max" }];
+    const end = optimize(node.input, { ...demandOf(values), conditions: [isNotNull(expression)], order, limit });
+    if (!end.isOrdered) return undefined;
+    branches.push({ input: { kind: "limit", input: end.plan, limit }, values });
+  }
+  const only = branches.length === 1 ? branches[0]?.input : undefined;
   return {
-    conditions: [isNotNull(expression)],
-    order: [{ expression, descending: aggregate?.name === "max" }],
-    limit: { count: integer(1) },
+    plan: { ...node, input: only ?? { kind: "union", columns: indexesOf(values), branches } },
+    rows: 1,
+    cost: branches.length,
+    isOrdered: true,
   };
 }

@@ -67,6 +67,9 @@ function keyOf(condition: Expression, left: Side, right: Side): JoinKey | undefi
     ([a, b]) => !usesAny(a, right.outputs) && usesAny(b, right.outputs) && !usesAny(b, left.outputs),
   );
   if (sides === undefined || isVolatile(condition)) return undefined;
-  const type = comparisonType(sides[0].type, sides[1].type);
-  return { left: cast(sides[0], type), right: cast(sides[1], type) };
+  const [a, b] = sides;
+  const isAlike = a.type.kind === b.type.kind && a.type.scale === b.type.scale && a.type.collation === b.type.collation;
+  if (isAlike && a.type.kind !== "members") return { left: a, right: b };
+  const type = comparisonType(a.type, b.type);
+  return { left: cast(a, type), right: cast(b, type) };
 }

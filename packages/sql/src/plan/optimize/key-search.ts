@@ -18,6 +18,7 @@ export interface Restrictions {
   readonly all: readonly Restriction[];
   /** For each OR, the restrictions of each of its operands. */
   readonly choices: readonly (readonly (readonly Restriction[])[])[];
+  readonly budget: number;
 }
 
 export interface KeyUse {
@@ -30,8 +31,8 @@ export interface KeyUse {
 
 const mirrored = { "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;
 const isInequality = (name: string): name is keyof typeof mirrored => Object.hasOwn(mirrored, name);
-/** IN lists on several parts multiply. Beyond this many combinations, later parts are only filtered. */
-const combinationsMax = 10_000;
+/** Lists and alternatives multiply. Beyond these numbers of keys, conditions are only filtered. A lookup repeats them for each row. */
+const combinationsMax = { scan: 10_000, lookup: 64 };
 const choicesMax = 16;
 
 export const wholeKey: KeyUse = { searches: [{ equalities: [], bounds: [] }], rows: assumed.tableRows, isPoint: false, settled: [] };
@@ -39,22 +40,23 @@ export const wholeKey: KeyUse = { searches: [{ equalities: [], bounds: [] }], ro
 export const valuesOfSearch = ({ equalities, bounds }: KeySearch): Expression[] =>
   equalities.flatMap(({ values }) => values).concat(bounds.map(({ value }) => value));
 
-export function findRestrictions(conditions: readonly Expression[], own: ReadonlySet<ColumnId>): Restrictions {
-  const ofAll = (terms: readonly Expression[]) => terms.flatMap((term) => restrictionsOf(term, own));
-  const alternatives = conditions.map((condition) => termsOf(condition, "or")).filter((terms) => terms.length > 1);
-  return {
-    all: ofAll(conditions),
-    choices: alternatives.slice(0, choicesMax).map((terms) => terms.map((term) => ofAll(termsOf(term, "and")))),
-  };
+export function findRestrictions(conditions: readonly Expression[], own: ReadonlySet<ColumnId>, use: "scan" | "lookup"): Restrictions {
+  const budget = combinationsMax[use];
+  const isAffordable = (list: readonly Expression[] = []) => use === "scan" || list.length <= budget;
+  const ofAll = (terms: readonly Expression[]) =>
+    terms.flatMap((term) => restrictionsOf(term, own)).filter(({ equality }) => isAffordable(equality?.values));
+  const alternatives = conditions.map((condition) => termsOf(condition, "or")).filter((terms) => terms.length > 1 && isAffordable(terms));
+  const choices = alternatives.slice(0, choicesMax).map((terms) => terms.map((term) => ofAll(termsOf(term, "and"))));
+  return { all: ofAll(conditions), choices, budget };
 }
 
-export function useKey(source: TableNode, key: Index, { all, choices }: Restrictions): KeyUse {
-  let best = searchKey(source, key, all);
+export function useKey(source: TableNode, key: Index, { all, choices, budget }: Restrictions): KeyUse {
+  let best = searchKey(source, key, all, budget);
   if (best.isPoint) return best;
   const repeatedCount = all.reduce((count, { equality }) => count + (equality?.values.length ?? 1), 0);
   for (const choice of choices) {
-    const shared = repeatedCount * choice.length > combinationsMax * 10 ? [] : all;
-    const uses = choice.map((restrictions) => searchKey(source, key, [...shared, ...restrictions]));
+    const shared = repeatedCount * choice.length > budget * 10 ? [] : all;
+    const uses = choice.map((restrictions) => searchKey(source, key, [...shared, ...restrictions], budget / choice.length));
     if (uses.includes(wholeKey)) continue;
     const rows = belowFullScan(uses.reduce((sum, use) => sum + use.rows, 0));
     if (rows < best.rows)
@@ -66,7 +68,7 @@ export function useKey(source: TableNode, key: Index, { all, choices }: Restrict
 /** However long a list is, the table may be much longer. */
 const belowFullScan = (rows: number): number => Math.min(rows, assumed.tableRows / (assumed.fetchCost + 2));
 
-function searchKey(source: TableNode, key: Index, restrictions: readonly Restriction[]): KeyUse {
+function searchKey(source: TableNode, key: Index, restrictions: readonly Restriction[], budget: number): KeyUse {
   const on = (part: IndexPart) => restrictions.filter(({ column }) => column === source.columns[part.column.offset]?.index);
   const equalities: Equality[] = [];
   const settled: Expression[] = [];
@@ -75,7 +77,7 @@ function searchKey(source: TableNode, key: Index, restrictions: readonly Restric
     const [shortest] = on(part).sort((a, b) => listLength(a) - listLength(b));
     if (shortest?.equality === undefined) break;
     const { values } = shortest.equality;
-    if (combinations > 1 && values.length > 1 && combinations * values.length > combinationsMax) break;
+    if (combinations > 1 && values.length > 1 && combinations * values.length > budget) break;
     combinations *= values.length;
     equalities.push(shortest.equality);
     if (part.prefixLength === undefined && values.every(({ type }) => type.kind === part.column.type.kind))

@@ -4,7 +4,7 @@ import { type ColumnId, split, substitute, usesAny } from "../expressions.ts";
 import { indexesOf, type Logical, ownExpressions } from "../logical.ts";
 import type * as Node from "../nodes.ts";
 import { expressionsOf, idsOf } from "../nodes.ts";
-import type { Plan } from "../plan.ts";
+import { hasOneKey, isRecordGet, type Plan } from "../plan.ts";
 import { planAggregate } from "./aggregates.ts";
 import { alsoNeeding, assumed, columnsOnly, type Demand, demandOf, type Planned, withConditions } from "./demand.ts";
 import { planJoin } from "./joins.ts";
@@ -136,7 +136,12 @@ function planLock(node: Node.LockNode<Logical>, demand: Demand): Planned {
   const { wait } = node;
   const limit = wait === "skipLocked" ? undefined : demand.limit;
   const planned = optimize(node.input, { ...alsoNeeding(demand, ownExpressions(node)), limit, stopsEarly: demand.limit !== undefined });
-  const { plan } = planned;
-  const isDirect = wait !== "skipLocked" && plan.kind === "scan" && plan.isPoint && plan.key === plan.source.table.primaryKey;
-  return { ...planned, plan: isDirect ? { ...plan, lock: wait } : { ...node, input: plan } };
+  const direct = wait === "skipLocked" || node.mustBeUnchanged ? undefined : lockingGet(planned.plan, wait);
+  return { ...planned, plan: direct ?? { ...node, input: planned.plan } };
+}
+
+/** Records that are named by their primary key are locked and read in one round trip, and never cause a retry. */
+function lockingGet(plan: Plan, lock: "wait" | "nowait"): Plan | undefined {
+  if (plan.kind === "limit" && isRecordGet(plan.input) && hasOneKey(plan.input)) return { ...plan, input: { ...plan.input, lock } };
+  return isRecordGet(plan) ? { ...plan, lock } : undefined;
 }

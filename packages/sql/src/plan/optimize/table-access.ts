@@ -1,7 +1,7 @@
 /** Chooses how to read one table. */
-import type { ColumnExpression } from "@skein/expression";
+import type { ColumnExpression, Expression } from "@skein/expression";
 import type { Index, IndexPart } from "../../catalog/table.ts";
-import { type ColumnId, columnsIn, split, usesAny } from "../expressions.ts";
+import { areSame, type ColumnId, columnsIn, isNotTrue, split, termsOf, usesAny } from "../expressions.ts";
 import { filtered, indexesOf, outputsOf, type TableNode } from "../logical.ts";
 import type { OrderKey } from "../nodes.ts";
 import type { Plan, ScanNode } from "../plan.ts";
@@ -11,9 +11,39 @@ import { findRestrictions, type KeyUse, useKey, valuesOfSearch, wholeKey } from 
 /** The work of an ordered scan that stops at a limit: less than any range that must be sorted, more than an equality. */
 const limitedRows = 300;
 const sortCost = 0.5;
+const unitedKeysMax = 8;
 
 export function planTable(source: TableNode, demand: Demand): Planned {
-  const restrictions = findRestrictions([...demand.conditions, ...(demand.lookup?.conditions ?? [])], new Set(outputsOf(source)));
+  const best = withBestKey(source, demand);
+  if (best.cost < assumed.tableRows || demand.lookup !== undefined) return best;
+  const choice = demand.conditions.map((each) => termsOf(each, "or")).find(({ length }) => length > 1 && length <= unitedKeysMax);
+  const united = choice && withKeyForEach(choice, source, demand);
+  return united !== undefined && united.cost < assumed.tableRows ? united : best;
+}
+
+/** Reads `a = 1 OR b = 2` through two keys. Each part leaves out the rows of the parts before it. */
+function withKeyForEach(alternatives: readonly Expression[], source: TableNode, demand: Demand): Planned {
+  const others = demand.conditions.filter((condition) => !areSame(termsOf(condition, "or"), alternatives));
+  const parts = alternatives.map((alternative, at) => {
+    const notEarlier = alternatives.slice(0, at).map(isNotTrue);
+    return withBestKey(source, {
+      columns: demand.columns,
+      order: [],
+      conditions: [...others, ...termsOf(alternative, "and"), ...notEarlier],
+    });
+  });
+  const values = columnsAmong(source, demand.columns);
+  return {
+    plan: { kind: "union", columns: indexesOf(values), branches: parts.map(({ plan }) => ({ input: plan, values })) },
+    rows: parts.reduce((sum, part) => sum + part.rows, 0),
+    cost: parts.reduce((sum, part) => sum + part.cost, 0),
+    isOrdered: demand.order.length === 0,
+  };
+}
+
+function withBestKey(source: TableNode, demand: Demand): Planned {
+  const conditions = [...demand.conditions, ...(demand.lookup?.conditions ?? [])];
+  const restrictions = findRestrictions(conditions, new Set(outputsOf(source)), demand.lookup ? "lookup" : "scan");
   const candidates = source.keys.map((key) => planKey(source, key, useKey(source, key, restrictions), demand));
   if (!source.isKeyForced) candidates.unshift(planKey(source, source.table.primaryKey, wholeKey, demand));
   return candidates.reduce((best, candidate) => (candidate.score < best.score ? candidate : best));
