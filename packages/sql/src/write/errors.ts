@@ -18,6 +18,7 @@ export const writeErrors = {
     "01000",
     (row: number) => `Row ${row} was truncated; it has more fields than there are input columns`,
   ),
+  nullField: defineSqlError(1263, "22004", (column: string, row: number) => `NULL supplied to NOT NULL column '${column}' at row ${row}`),
   notUpdatable: defineSqlError(1288, "HY000", (table: string) => `The target table '${table}' is not updatable`),
   aliasCount: defineSqlError(1353, "HY000", () => "The row alias must have as many column names as there are inserted columns"),
   noDefault: defineSqlError(1364, "HY000", (column: string) => `Field '${column}' doesn't have a default value`),

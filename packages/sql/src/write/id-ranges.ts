@@ -41,8 +41,8 @@ export async function nextAutoIncrement(table: Table, cluster: Cluster): Promise
 }
 
 export class IdRange {
-  readonly #cluster: Cluster;
-  readonly #clock: Clock;
+  readonly #cluster: Pick<Cluster, "allocateIds">;
+  readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #counter: string;
   #next = 1n;
   #end = 1n;
@@ -50,7 +50,7 @@ export class IdRange {
   #trustedUntilMs = 0;
   #reserving: Promise<void> | undefined;
 
-  constructor(cluster: Cluster, clock: Clock, counter: string) {
+  constructor(cluster: Pick<Cluster, "allocateIds">, clock: Pick<Clock, "monotonicMs">, counter: string) {
     this.#cluster = cluster;
     this.#clock = clock;
     this.#counter = counter;
@@ -75,7 +75,8 @@ export class IdRange {
   async skipPast(id: bigint): Promise<void> {
     if (id < this.#next) return;
     this.#usedCount += 1;
-    while (id >= this.#end) await this.#reserve(this.#spareCount(), id);
+    // The counter must move even if it is already past the id: that makes another server give up a range that holds it.
+    while (id >= this.#end) await this.#reserve(1 + this.#spareCount(), id - 1n);
     if (id >= this.#next) this.#next = id + 1n;
   }
 
@@ -99,7 +100,7 @@ export class IdRange {
   async #request(count: number, above: bigint): Promise<void> {
     const first = await this.#cluster.allocateIds(this.#counter, count, above);
     // The range expired before it was used up, so it was too large.
-    if (count === 0 && above === 0n && first !== this.#end) this.#usedCount = Math.min(this.#usedCount, spareCountMax / spareShare) / 2;
+    if (count === 0 && first !== this.#end) this.#usedCount = Math.min(this.#usedCount, spareCountMax / spareShare) / 2;
     this.#next = this.firstUnused(first);
     this.#end = first + BigInt(count);
     this.#trustedUntilMs = this.#clock.monotonicMs() + trustMs;

@@ -11,7 +11,6 @@ import {
   type Row,
   type SqlType,
   stringType,
-  zeroValue,
 } from "@skein/expression";
 import type { Ast, ByteString } from "@skein/mysql";
 import type { Column } from "../catalog/table.ts";
@@ -22,7 +21,7 @@ import { Inserter } from "./inserter.ts";
 import { columnOf, isDefault, refuseGenerated, refuseRepeats, visibleColumns, writableTable } from "./resolve-names.ts";
 import { type ColumnValue, columnValue, type DraftRow, initialExpression, rulesOf } from "./table-rules.ts";
 import { type Resolver, startRun, ValueBinder } from "./value-binder.ts";
-import type { PreparedWrite, WriteRun } from "./write-run.ts";
+import { emptyValue, type PreparedWrite, type WriteRun } from "./write-run.ts";
 
 /** Rows are written when this much of the file has arrived. */
 const batchBytes = 256 * 1024;
@@ -115,10 +114,13 @@ function columnReader(column: Column, encoding: Encoding): FieldReader {
   const isRaw = encoding.charset === "binary" || type.collation === "binary";
   const { charset, name: collation } = collationNamed(isRaw ? type.collation : encoding.type.collation);
   const assign = assigner(stringType(fieldLengthMax, collation), type, name);
-  const missing = column.nullable || column.autoIncrement ? null : zeroValue(type);
+  const acceptsNull = column.nullable || column.autoIncrement;
+  const substitute = acceptsNull && (column.defaultSql ?? "NULL") === "NULL" ? null : emptyValue(type);
   return (field, draft, { evaluation, rowNumber }) => {
-    if (field === undefined) complain(evaluation, writeErrors.tooFewFields(rowNumber));
-    draft[offset] = field === undefined ? missing : assign(field && fromCharset(field, charset), evaluation, rowNumber);
+    if (field === undefined || (field === null && !acceptsNull)) {
+      complain(evaluation, field === null ? writeErrors.nullField(name, rowNumber) : writeErrors.tooFewFields(rowNumber));
+      draft[offset] = substitute;
+    } else draft[offset] = assign(field && fromCharset(field, charset), evaluation, rowNumber);
   };
 }
 

@@ -1,4 +1,4 @@
-import { complain, type EvalContext, type Integer, type SqlError, type Value, zeroValue } from "@skein/expression";
+import { complain, type EvalContext, type Integer, type SqlError, type SqlType, type Value, zeroValue } from "@skein/expression";
 import type { Column } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
 import type { OkResult } from "../context/result.ts";
@@ -18,6 +18,9 @@ export interface WriteMode {
   /** An INSERT of one row refuses NULL in a NOT NULL column even outside strict mode. */
   readonly isSingleRow?: boolean;
 }
+
+/** What replaces a NULL that cannot be stored. */
+export const emptyValue = (type: SqlType): Value => (type.kind === "members" ? "" : zeroValue(type));
 
 /** One run of a statement that writes. It decides which problems are errors and which are warnings. */
 export class WriteRun {
@@ -55,7 +58,7 @@ export class WriteRun {
   rejectNull({ name, type }: Column): Value {
     if (this.#refusesNull) throw writeErrors.nullValue(name);
     this.evaluation.warn(writeErrors.nullValue(name));
-    return type.kind === "members" ? "" : zeroValue(type);
+    return emptyValue(type);
   }
 
   /** Warns once for each column. */

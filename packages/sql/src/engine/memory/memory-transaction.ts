@@ -73,8 +73,8 @@ export class MemoryTransaction implements Transaction {
   }
 
   async lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]> {
-    if (this.#isOptimistic) for (const key of keys) this.#lockedAtCommit.add(key);
-    else await this.#acquire(keys, options);
+    if (!this.#isOptimistic) await this.#acquire(keys, options);
+    for (const key of keys) this.#lockedAtCommit.add(key);
     const commitNumber = this.#isOptimistic ? this.#start() : Infinity;
     const view = { commitNumber: () => commitNumber, savepoint: this.savepoint(), hidesOldEntries: false };
     return keys.map((key) => this.#read(key, view));
