@@ -25,6 +25,7 @@ import { emptyValue, type PreparedWrite, type WriteRun } from "./write-run.ts";
 
 /** Rows are written when this much of the file has arrived. */
 const batchBytes = 256 * 1024;
+const byteOrderMark = "\xef\xbb\xbf";
 const fieldLengthMax = 2 ** 24;
 
 /** Stores one field in the draft. Undefined: the line ended before it. */
@@ -41,7 +42,9 @@ export function prepareLoadData(ast: Ast.LoadData, planning: PlanningContext): P
   checkFormat(ast.format);
   const rules = rulesOf(table, planning);
   const binder = new ValueBinder(table, planning);
-  const fill = bindLine(ast, binder);
+  const collation = collationOfCharset(ast.charset ?? planning.schema.database(planning.database ?? table.database)?.charset ?? "utf8mb4");
+  const encoding = { charset: collation.charset, type: stringType(fieldLengthMax, collation.name) };
+  const fill = bindLine(ast, encoding, binder);
   const { subqueries } = binder;
   return {
     plan: undefined,
@@ -49,7 +52,7 @@ export function prepareLoadData(ast: Ast.LoadData, planning: PlanningContext): P
       // As in MySQL, LOCAL implies IGNORE unless REPLACE is given.
       const run = await startRun(subqueries, { ignore: !replaces }, context);
       const inserter = new Inserter(rules, replaces ? "replace" : "reject", run);
-      for await (const lines of readLines(ast, context.client.readFile(ast.file))) {
+      for await (const lines of readLines(ast, encoding, context.client.readFile(ast.file))) {
         for (const fields of lines) inserter.add((draft) => fill(fields, draft, run));
         await inserter.flush();
         await run.pause();
@@ -68,21 +71,29 @@ function checkFormat({ fieldsTerminatedBy, linesTerminatedBy, enclosedBy, escape
   }
 }
 
-async function* readLines({ format, ignoreLines }: Ast.LoadData, file: AsyncIterable<Uint8Array>): AsyncGenerator<Fields[]> {
+async function* readLines(
+  { format, ignoreLines }: Ast.LoadData,
+  { charset }: Encoding,
+  file: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Fields[]> {
   const splitter = new FileSplitter(format, ignoreLines);
   let text = "";
+  // Spreadsheets start their files with a byte order mark, which would spoil the first field.
+  let mayHaveMark = charset.startsWith("utf8");
   for await (const chunk of file) {
     text += Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString("latin1");
+    if (mayHaveMark && text.length >= byteOrderMark.length) {
+      if (text.startsWith(byteOrderMark)) text = text.slice(byteOrderMark.length);
+      mayHaveMark = false;
+    }
     for (; text.length >= batchBytes; text = text.slice(batchBytes)) yield splitter.push(text.slice(0, batchBytes));
   }
   yield [...splitter.push(text), ...splitter.finish()];
 }
 
 /** The fields that go to variables are kept in the draft, after the table's columns. */
-function bindLine(ast: Ast.LoadData, binder: ValueBinder): (fields: Fields, draft: DraftRow, run: WriteRun) => void {
-  const { table, planning } = binder;
-  const collation = collationOfCharset(ast.charset ?? planning.schema.database(planning.database ?? table.database)?.charset ?? "utf8mb4");
-  const encoding = { charset: collation.charset, type: stringType(fieldLengthMax, collation.name) };
+function bindLine(ast: Ast.LoadData, encoding: Encoding, binder: ValueBinder): (fields: Fields, draft: DraftRow, run: WriteRun) => void {
+  const { table } = binder;
   const targets = ast.fields?.map((field) => (field.kind === "column" ? columnOf(field, table) : field.name)) ?? visibleColumns(table);
   const columns = targets.filter((target) => typeof target !== "string");
   const variables = targets.filter((target) => typeof target === "string");

@@ -72,6 +72,7 @@ const settable = {
 };
 
 const forCompatibility = {
+  completion_type: choice(["NO_CHAIN"], ["CHAIN", "RELEASE"]),
   default_storage_engine: choice(["InnoDB"]),
   default_week_format: fixed(integer(0, 0, 7)),
   div_precision_increment: fixed(integer(4, 0, 30)),
