@@ -1,7 +1,7 @@
 /** `./skein demo`: a migration under load, with a worker killed on the way, and a comparison of every row at the end. */
 import { join } from "node:path";
 import { TaskGroup, type World } from "@skein/base";
-import { type DatabaseServer, makePrivateFolder, openSql, sql, startMariadb, whyNotDatabase } from "@skein/servers";
+import { type DatabaseServer, makePrivateFolder, openSql, type SqlEndpoint, sql, whyNotDatabase } from "@skein/servers";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { compareSchemas, type TableComparison } from "../compare/compare.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
@@ -10,6 +10,7 @@ import { type ClusterProcess, type DmCluster, type SubTaskAnswer, startCluster }
 import { type DemoTable, demoSchemas, demoTables } from "./core/dataset.ts";
 import { type DemoView, grouped, percent } from "./core/view.ts";
 import { createScreen, type Screen } from "./screen.ts";
+import { type DemoTarget, startDemoMariadb, type TargetKind, targetKinds } from "./targets.ts";
 import { heartbeatTable, runWriter, type WriterCounts } from "./writer.ts";
 
 const mariadbMissing =
@@ -30,18 +31,21 @@ export const demoCommand: Command = {
   name: "demo",
   parse(context) {
     const { values, positionals } = parseFlags(context.args, {
+      target: { type: "string", default: "mariadb" },
       rows: { type: "string" },
       seconds: { type: "string" },
       keep: { type: "boolean", default: false },
     });
     if (positionals.length > 0) throw new UsageError(`unknown option: ${positionals[0]}`);
-    const rows = numberFlag("rows", values.rows, { byDefault: 1_000_000, min: 1_000, max: 1_000_000_000 });
+    const kind = targetKinds.get(values.target.toLowerCase());
+    if (kind === undefined) throw new UsageError(`--target must be ${[...targetKinds.keys()].join(" or ")}, not ${values.target}`);
+    const rows = numberFlag("rows", values.rows, { byDefault: kind.defaultRows, min: 1_000, max: 1_000_000_000 });
     const seconds = numberFlag("seconds", values.seconds, { byDefault: 10, min: 0, max: 86_400 });
     return async () => {
       if ((await whyNotDatabase(context.world, "mariadb")) !== null) throw new Error(mariadbMissing);
       const folder = await makePrivateFolder(context.world, "demo");
       try {
-        return await runDemo(context, { rows, seconds, keep: values.keep, folder });
+        return await runDemo(context, { kind, rows, seconds, keep: values.keep, folder });
       } finally {
         await context.world.disk.remove(folder, { recursive: true });
       }
@@ -50,24 +54,24 @@ export const demoCommand: Command = {
 };
 
 interface DemoOptions {
+  readonly kind: TargetKind;
   readonly rows: number;
   readonly seconds: number;
   readonly keep: boolean;
   readonly folder: string;
 }
 
-async function runDemo(context: CommandContext, { rows, seconds, keep, folder }: DemoOptions): Promise<number> {
+async function runDemo(context: CommandContext, { kind, rows, seconds, keep, folder }: DemoOptions): Promise<number> {
   const { world, io, signal } = context;
   const screen = createScreen(io);
   const startedMs = world.clock.monotonicMs();
   const since = (fromMs: number) => (world.clock.monotonicMs() - fromMs) / 1000;
 
-  screen.say("starting a MariaDB source and a MariaDB target");
-  const options = { settings: { "innodb-buffer-pool-size": "512M", "innodb-log-file-size": "256M" }, signal };
-  await using source = await startMariadb(world, { ...options, dataFolder: join(folder, "source") });
-  await using target = await startMariadb(world, { ...options, dataFolder: join(folder, "target") });
+  screen.say(`starting a MariaDB source and ${kind.description}`);
+  await using source = await startDemoMariadb(world, join(folder, "source"), signal);
+  await using target = await kind.start(world, join(folder, "target"), signal);
 
-  const tables = demoTables(rows);
+  const tables = demoTables(rows, kind.hasGeometry);
   screen.say(`generating ${grouped(rows)} rows in ${tables.length} tables of ${demoSchemas.length} schemas on the source`);
   const generateMs = world.clock.monotonicMs();
   await generate(source, tables, signal);
@@ -85,7 +89,9 @@ async function runDemo(context: CommandContext, { rows, seconds, keep, folder }:
     const working = group.signal;
     const stopWriting = new AbortController();
     const progress = new Progress(world, target, tables);
-    const writer = startWriter(context, group, source, tables, stopWriting.signal, (counts) => progress.wrote(counts));
+    const writer = startWriter(context, group, source, tables, kind.transactionsPerSecond, stopWriting.signal, (counts) =>
+      progress.wrote(counts),
+    );
     screen.say(`the application is now writing; starting task "${task}" (task-mode: all)`);
     const copyMs = world.clock.monotonicMs();
     await cluster.dmctl(["start-task", join(folder, "task.yaml")], working);
@@ -182,8 +188,8 @@ function onAbort(signal: AbortSignal, run: () => void): Disposable {
 }
 
 /** The two files that a user writes for a migration. */
-async function writeConfigs(world: World, folder: string, source: DatabaseServer, target: DatabaseServer): Promise<void> {
-  const endpoint = ({ host, port, user, password }: DatabaseServer) =>
+async function writeConfigs(world: World, folder: string, source: DatabaseServer, target: DemoTarget): Promise<void> {
+  const endpoint = ({ host, port, user, password }: SqlEndpoint) =>
     `{host: "${host}", port: ${port}, user: "${user}", password: "${password}"}`;
   await world.disk.writeFileAtomic(join(folder, "source.yaml"), `source-id: "${sourceId}"\nfrom: ${endpoint(source)}\n`);
   await world.disk.writeFileAtomic(
@@ -217,6 +223,7 @@ function startWriter(
   group: TaskGroup,
   source: DatabaseServer,
   tables: readonly DemoTable[],
+  transactionsPerSecond: number,
   stop: AbortSignal,
   onCommit: (counts: WriterCounts) => void,
 ): Promise<WriterCounts> {
@@ -230,7 +237,7 @@ function startWriter(
         customers: rowsOf("customer"),
         orders: rowsOf("ord"),
         products: rowsOf("product"),
-        transactionsPerSecond: 250,
+        transactionsPerSecond,
         stop: AbortSignal.any([stop, signal]),
       };
       done.resolve(await runWriter(world, source, options, onCommit));
@@ -242,10 +249,10 @@ function startWriter(
   return done.promise;
 }
 
-/** What can be measured from outside: rows in the target by its own statistics, and the lag by the heartbeat. */
+/** What can be measured from outside: rows in the target, and the lag by the heartbeat. */
 class Progress {
   readonly #world: World;
-  readonly #target: DatabaseServer;
+  readonly #target: DemoTarget;
   readonly #tables: readonly DemoTable[];
   readonly #startedMs: number;
   #written: WriterCounts = { transactions: 0, heartbeat: 0 };
@@ -255,7 +262,7 @@ class Progress {
   #hasEnded = false;
   readonly #lagsMs: number[] = [];
 
-  constructor(world: World, target: DatabaseServer, tables: readonly DemoTable[]) {
+  constructor(world: World, target: DemoTarget, tables: readonly DemoTable[]) {
     this.#world = world;
     this.#target = target;
     this.#tables = tables;
@@ -288,12 +295,7 @@ class Progress {
   }
 
   async measure(): Promise<Omit<DemoView, "phase" | "worker" | "elapsedSeconds">> {
-    const schemas = demoSchemas.map((name) => `'${name}'`).join(", ");
-    const counted = await sql(
-      this.#target,
-      `SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) n, TABLE_ROWS r FROM information_schema.TABLES WHERE TABLE_SCHEMA IN (${schemas})`,
-    );
-    const rowsOf = new Map(counted.map((row) => [row["n"], Number(row["r"])]));
+    const rowsOf = await this.#target.rowCounts();
     const [beat] = await sql(this.#target, "SELECT beat, at_ms FROM shop.heartbeat WHERE id = 1").catch(() => []); // not there yet
     const nowMs = this.#world.clock.monotonicMs();
     const tables = this.#tables.map(({ schema, name, rows }) => ({
@@ -472,9 +474,9 @@ function showVerdict(screen: Screen, results: readonly TableComparison[], figure
   );
 }
 
-function showCommands(screen: Screen, cluster: DmCluster, source: DatabaseServer, target: DatabaseServer): void {
+function showCommands(screen: Screen, cluster: DmCluster, source: DatabaseServer, target: DemoTarget): void {
   const dmctl = `${asTyped("dmctl")} --master-addr ${cluster.master.address}`;
-  const client = ({ port, user, password }: DatabaseServer) => `mariadb -h 127.0.0.1 -P ${port} -u ${user} -p${password}`;
+  const client = ({ port, user, password }: SqlEndpoint) => `mariadb -h 127.0.0.1 -P ${port} -u ${user} -p${password}`;
   screen.say(
     [
       "everything is left running; from another terminal, in this folder:",

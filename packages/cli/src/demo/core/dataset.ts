@@ -26,7 +26,8 @@ const first = ["Ana", "Björn", "Chloé", "Dmitri", "Élodie", "Fatima", "Gül",
 const last = ["Silva", "Nowak", "Müller", "O\\'Neill", "García", "Ødegaard", "Tanaka", "Ünal"];
 const words = ["quiet", "river", "amber", "north", "copper", "willow", "signal", "harbour", "lantern", "meadow"];
 
-export function demoTables(totalRows: number): DemoTable[] {
+/** Without geometry types, points are stored as their bytes. */
+export function demoTables(totalRows: number, hasGeometry = true): DemoTable[] {
   const share = (part: number) => Math.max(10, Math.round(totalRows * part));
   const customers = share(0.12);
   const products = share(0.03);
@@ -88,7 +89,7 @@ export function demoTables(totalRows: number): DemoTable[] {
       rows: share(0.08),
       create: `CREATE TABLE crm.contact (
         id CHAR(36) CHARACTER SET ascii NOT NULL PRIMARY KEY, customer_id BIGINT UNSIGNED NOT NULL, kind ENUM('call','mail','visit') NOT NULL,
-        at DATETIME(3) NOT NULL, duration TIME(1) NULL, place POINT NULL, body MEDIUMTEXT NULL, attachment BLOB NULL, KEY customer (customer_id, at))`,
+        at DATETIME(3) NOT NULL, duration TIME(1) NULL, place ${hasGeometry ? "POINT" : "VARBINARY(25)"} NULL, body MEDIUMTEXT NULL, attachment BLOB NULL, KEY customer (customer_id, at))`,
       insert: (
         from,
         to,
