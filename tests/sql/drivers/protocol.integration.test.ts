@@ -45,6 +45,20 @@ test("every type survives the text and the binary protocol, in both directions",
   expect((await client.execute("SELECT * FROM t"))[0]).toEqual([...rows, ...rows]);
 });
 
+test("columns are described as drivers expect", async () => {
+  const client = await (await serve()).connect();
+  await client.query("CREATE TABLE t (id INT UNSIGNED AUTO_INCREMENT PRIMARY KEY, flag BOOLEAN, d DECIMAL(5,2), s VARCHAR(9))");
+  const [, columns] = await client.query("SELECT a.*, b.id AS other FROM t a LEFT JOIN t b ON FALSE");
+  const [notNull, unsignedKey] = [1, 2 | 32 | 512];
+  expect(columns.map(({ name, orgName, table, columnLength, flags }) => [name, orgName, table, columnLength, flags])).toEqual([
+    ["id", "id", "a", 10, unsignedKey | notNull],
+    ["flag", "flag", "a", 1, 0],
+    ["d", "d", "a", 7, 0],
+    ["s", "s", "a", 36, 0],
+    ["other", "id", "b", 10, unsignedKey],
+  ]);
+});
+
 test("a latin1 client's text is converted, and its binary strings are not", async () => {
   const { root, connect } = await serve();
   const client = await connect({ charset: "latin1" });

@@ -35,6 +35,8 @@ export interface ColumnOrigin {
   readonly isNotNull: boolean;
   readonly isPrimaryKey: boolean;
   readonly isAutoIncrement: boolean;
+  /** Drivers take TINYINT(1) for a boolean. */
+  readonly declaredLength: number | undefined;
 }
 
 export const ok: OkResult = { kind: "ok", affectedRows: 0 };

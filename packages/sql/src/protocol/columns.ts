@@ -76,7 +76,7 @@ export function columnPacket(column: ResultColumn, resultsCharset: string): Byte
     ...names.map((name) => packedString(toCharset(encodeUtf8(name ?? ""), resultsCharset))),
     "\x0c",
     u16(collation.id),
-    u32(Math.min(widthOf(type) * collation.bytesMax, 2 ** 32 - 1)),
+    u32(Math.min(widthOf(column) * collation.bytesMax, 2 ** 32 - 1)),
     u8(fieldTypeOf(type)),
     u16(flagsOf(column)),
     u8(type.scale),
@@ -84,12 +84,11 @@ export function columnPacket(column: ResultColumn, resultsCharset: string): Byte
   ].join("");
 }
 
-function widthOf(type: SqlType): number {
+function widthOf({ type, origin }: ResultColumn): number {
   const sign = type.unsigned ? 0 : 1;
   if (type.kind === "decimal") return type.length + sign + (type.scale > 0 ? 1 : 0);
-  // Drivers take a width of 1 for a boolean.
-  if (type.kind !== "integer" || type.length === 1 || type.name === "bit" || type.name === "year") return type.length;
-  return type.zerofill ?? type.length + sign;
+  if (type.kind !== "integer" || type.origin === "boolean" || type.name === "bit" || type.name === "year") return type.length;
+  return origin?.declaredLength ?? type.zerofill ?? type.length + sign;
 }
 
 function flagsOf({ type, origin }: ResultColumn): number {

@@ -50,7 +50,7 @@ export class Connection {
 
   /** Closing it now would interrupt nothing. */
   get isIdle(): boolean {
-    return !this.#isAnswering && this.#session?.isInTransaction !== true;
+    return !this.#isAnswering && this.#socket.writableLength === 0 && this.#session?.isInTransaction !== true;
   }
 
   close(): void {

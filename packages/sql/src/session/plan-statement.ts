@@ -1,4 +1,4 @@
-import { notSupported, typeKey } from "@skein/expression";
+import { notSupported, type SqlType, typeKey } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { recordTables } from "../catalog/schema.ts";
 import type { PlanningContext } from "../context/context.ts";
@@ -23,12 +23,11 @@ const plansPerStatementMax = 8;
 
 /** A cached plan if one fits. The request must hold a `PlannedStatement`. */
 export function planOf(state: SessionState, { statement }: Request, context: PlanningContext): Plan {
-  const { schema, access, database } = context;
+  const { schema, access, database, parameterTypes } = context;
   const { settingsKey } = state.variables;
-  const typesKey = context.parameterTypes.map(typeKey).join();
   const cached = statement.plans.find(
     (plan) =>
-      plan.typesKey === typesKey &&
+      areAlike(plan.parameterTypes, parameterTypes) &&
       plan.access === access &&
       plan.database === database &&
       plan.settingsKey === settingsKey &&
@@ -41,9 +40,13 @@ export function planOf(state: SessionState, { statement }: Request, context: Pla
   state.service.statistics.planCacheMisses++;
   state.service.statements.dropPlansBefore(schema.version);
   const { isShareable, ...planned } = planAfresh(state, statement.parsed.statement as PlannedStatement, context);
-  const plan = { ...planned, schema, access, database, settingsKey, typesKey };
+  const plan = { ...planned, schema, access, database, settingsKey, parameterTypes };
   if (isShareable) statement.plans = [plan, ...statement.plans.filter((other) => other.schema === schema)].slice(0, plansPerStatementMax);
   return plan;
+}
+
+function areAlike(planned: readonly SqlType[], given: readonly SqlType[]): boolean {
+  return given.every((type, at) => type === planned[at] || typeKey(type) === typeKey(planned[at] as SqlType));
 }
 
 /** Notes the tables that the plan uses, and whether it refers to this session. */

@@ -1,4 +1,4 @@
-import type { ConstantExpression, Row } from "@skein/expression";
+import type { ConstantExpression, Row, SqlType } from "@skein/expression";
 import type { Ast, ByteString } from "@skein/mysql";
 import type { Schema } from "../catalog/schema.ts";
 import type { Table } from "../catalog/table.ts";
@@ -41,7 +41,7 @@ export interface Plan extends Runnable {
   readonly access: Access;
   readonly database: string | null;
   readonly settingsKey: string;
-  readonly typesKey: string;
+  readonly parameterTypes: readonly SqlType[];
 }
 
 export interface RowSink {

@@ -57,8 +57,10 @@ public class Client {
     statement.setQueryTimeout(1);
     try {
       statement.execute("SELECT SLEEP(600)");
-    } catch (SQLTimeoutException expected) {
-      check("timeout", connection.isValid(60), true);
+    } catch (SQLException error) {
+      // For a statement prepared on the server, the driver passes on the server's error.
+      boolean wasCancelled = error instanceof SQLTimeoutException || error.getErrorCode() == 1317;
+      check("timeout", wasCancelled && connection.isValid(60), true);
     }
   }
 

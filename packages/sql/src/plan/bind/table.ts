@@ -123,6 +123,7 @@ function originOf(table: Table, column: Column, tableAlias: string): ColumnOrigi
     isNotNull: !column.nullable,
     isPrimaryKey: table.primaryKey?.parts.some((part) => part.column.id === column.id) ?? false,
     isAutoIncrement: column.autoIncrement === true,
+    declaredLength: table.definition.columns[column.offset]?.type.length,
   };
 }
 
