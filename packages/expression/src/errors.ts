@@ -57,6 +57,7 @@ export const valueErrors = {
   binaryJson: define(3144, "22032", () => "Cannot create a JSON value from a string with CHARACTER SET 'binary'"),
   notJson: define(3146, "22032", () => "Invalid data type for a JSON document; a JSON string or JSON type is required"),
   jsonWildcard: define(3149, "42000", () => "This JSON path may not contain *, ** or an array range"),
+  jsonTooLarge: define(3150, "22032", (count: number) => `The JSON document has more than ${count} values`),
   jsonRootPath: define(3153, "42000", () => "The path expression '$' is not allowed in this context"),
   jsonOneOrAll: define(3154, "42000", () => "The second argument must be 'one' or 'all'"),
   jsonTooDeep: define(3157, "22032", (depth: number) => `The JSON document exceeds the maximum depth of ${depth}`),

@@ -34,8 +34,8 @@ export {
   isAggregateName,
 } from "./functions/aggregates.ts";
 export { call, canPushDown, isDeterministic, isVolatile } from "./functions/call.ts";
-export { cast, collate, explicitCast } from "./functions/casts.ts";
-export { compile, compilePredicate, withFullPrecision } from "./functions/compile.ts";
+export { cast, collate, explicitCast, withFullPrecision } from "./functions/casts.ts";
+export { compile, compilePredicate } from "./functions/compile.ts";
 export {
   type CallExpression,
   type ColumnExpression,

@@ -1,14 +1,23 @@
 /** Text is always held in UTF-8. A charset limits which characters it may contain and decides what its bytes are. */
 import { type ByteString, decodeText } from "@skein/mysql";
 import { decodeUtf8, encodeUtf8, isAscii } from "../values/value.ts";
-import { codePointTable } from "./code-point-table.ts";
+import { type CodePointTable, codePointTable } from "./code-point-table.ts";
 import * as measured from "./measured-tables.ts";
 
 export const latin1Bytes = codePointTable(measured.latin1Bytes);
 const cases = { upper: codePointTable(measured.upperCase), lower: codePointTable(measured.lowerCase) };
 
-function mapCharacters(text: ByteString, table: (codePoint: number) => readonly number[]): string {
-  return decodeUtf8(text).replace(/./gsu, (character) => String.fromCodePoint(...table(character.codePointAt(0) as number)));
+const chunkLength = 4096;
+
+/** Works in chunks, because a string for each character of a long text would exhaust the memory. */
+function mapCharacters(text: ByteString, table: CodePointTable): string {
+  let mapped = "";
+  const chunk: number[] = [];
+  for (const character of decodeUtf8(text)) {
+    chunk.push(table(character.codePointAt(0) as number)[0] as number);
+    if (chunk.length === chunkLength) mapped += String.fromCodePoint(...chunk.splice(0));
+  }
+  return mapped + String.fromCodePoint(...chunk);
 }
 
 /** The bytes of a text in a charset. Characters that the charset lacks become `?`. */

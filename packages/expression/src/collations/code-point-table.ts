@@ -46,5 +46,5 @@ function lookUp(runs: readonly Run[], codePoint: number): readonly number[] {
     else high = middle;
   }
   const { start, first, isRising } = runs[low] as Run;
-  return isRising ? first.with(-1, (first.at(-1) as number) + codePoint - start) : first;
+  return isRising ? [...first.slice(0, -1), (first.at(-1) as number) + codePoint - start] : first;
 }

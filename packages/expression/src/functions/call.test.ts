@@ -88,6 +88,7 @@ test.each([
   ["a huge pattern replacement", callOf("regexp_replace", long, "a", long), "NULL, warning 1301"],
   ["a huge exponent", callOf("div", "1e999999999", 1), "error 1690"],
   ["deep JSON", callOf("json_depth", "[".repeat(100_000)), "error 3157"],
+  ["wide JSON", callOf("json_depth", `[${"1,".repeat(1_000_000)}1]`), "error 3150"],
   ["many wildcards", callOf("like", long, `${"%a".repeat(1000)}%b`), "0"],
   ["a quadratic LIKE", callOf("like", long, `%a${"_".repeat(50_000)}b%`), "error 3699"],
   ["nested repetition", callOf("regexp", long.slice(0, 5000), "^(a+)+[^a]"), "0"],

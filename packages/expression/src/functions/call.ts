@@ -1,5 +1,6 @@
 import { valueErrors } from "../errors.ts";
 import { arithmeticFunctions } from "./arithmetic.ts";
+import { withFullPrecision } from "./casts.ts";
 import { comparisonFunctions } from "./comparison.ts";
 import { dateArithmeticFunctions } from "./date-arithmetic.ts";
 import { datePatternFunctions } from "./date-patterns.ts";
@@ -81,7 +82,10 @@ export function call(writtenName: string, args: readonly Expression[]): Expressi
   const name = synonyms.get(lowerName) ?? lowerName;
   const { arity, type } = functionNamed(name);
   if (args.length < arity[0] || args.length > arity[1]) throw valueErrors.argumentCount(writtenName);
-  return { kind: "call", name, args, type: typeof type === "function" ? type(args, name) : type };
+  const resultType = typeof type === "function" ? type(args, name) : type;
+  // Widened here, not in compile, so that index lookups and joins compare the same digits as a filter.
+  const isComparison = resultType.origin === "boolean" && Object.hasOwn(comparisonFunctions, name);
+  return { kind: "call", name, args: isComparison ? args.map(withFullPrecision) : args, type: resultType };
 }
 
 export function functionNamed(name: string): SqlFunction {

@@ -12,7 +12,19 @@ import { clamp, rangeOf } from "../values/exact.ts";
 import { printedLength } from "../values/format.ts";
 import { writeJson } from "../values/json.ts";
 import { toHex } from "../values/number-text.ts";
-import { coercibility, hasDate, isNumeric, isString, isTemporal, longTextLength, type SqlType, stringType } from "../values/sql-type.ts";
+import {
+  coercibility,
+  decimalDigitsMax,
+  decimalScaleMax,
+  decimalType,
+  hasDate,
+  isNumeric,
+  isString,
+  isTemporal,
+  longTextLength,
+  type SqlType,
+  stringType,
+} from "../values/sql-type.ts";
 import type { Integer } from "../values/value.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { asDocument } from "./json-readers.ts";
@@ -35,6 +47,16 @@ export function explicitCast(expression: Expression, target: ColumnType, connect
   const length = target.length ?? Math.min(printedLength(expression.type) * bytesMax, longTextLength);
   const type = { ...stringType(length, declared.collation), length };
   return { kind: "call", name: target.length === undefined ? "cast" : "resize", args: [expression], type };
+}
+
+/** Exposes the hidden digits of quotients, for comparing and storing them: `1 / 3` shows as 0.3333 but is 0.333333333. */
+export function withFullPrecision(expression: Expression): Expression {
+  if (expression.type.scale === decimalScaleMax || !hasQuotient(expression)) return expression;
+  return { kind: "call", name: "unrounded", args: [expression], type: decimalType(decimalDigitsMax, decimalScaleMax) };
+}
+
+function hasQuotient(node: Expression): boolean {
+  return node.kind === "call" && node.type.kind === "decimal" && (node.name === "/" || node.args.some(hasQuotient));
 }
 
 export function collate(expression: Expression, collationName: string): Expression {

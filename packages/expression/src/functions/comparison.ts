@@ -1,13 +1,24 @@
 import { typeKey } from "../values/column-type.ts";
 import { commonType, comparedStringType, comparisonType } from "../values/common-type.ts";
+import { conversion } from "../values/convert.ts";
 import { operandConversion } from "../values/key-bound.ts";
 import { comparator, isNativelyOrdered, presentComparator, sortKey } from "../values/order.ts";
-import { bigintType, booleanType, datetimeType, doubleType, hasDate, isNumeric, isString, type SqlType } from "../values/sql-type.ts";
-import type { Value } from "../values/value.ts";
+import { bigintType, booleanType, doubleType, hasDate, isExact, isNumeric, isString, type SqlType } from "../values/sql-type.ts";
+import type { PresentValue, Value } from "../values/value.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { allOf, anyOf } from "./logic.ts";
-import { asDouble, converted, mapped } from "./readers.ts";
-import { argument, type FunctionTable, type Operand, oncePerContext, type SqlFunction, typeAt, typesOf } from "./sql-function.ts";
+import { asDouble, converted, mapped, unrounded } from "./readers.ts";
+import {
+  argument,
+  type FunctionTable,
+  type Operand,
+  oncePerContext,
+  type SqlFunction,
+  specialized,
+  typeAt,
+  typesOf,
+  variadic,
+} from "./sql-function.ts";
 
 const comparedAs = (operand: Operand, type: SqlType): Evaluator => mapped(operand, operandConversion(operand.type, type));
 
@@ -83,27 +94,47 @@ function isInSet(subject: Operand, items: readonly Operand[]): Evaluator {
 }
 
 function extreme(direction: 1 | -1): SqlFunction {
+  return specialized(
+    [2, Infinity],
+    (args, name) => commonType(typesOf(args), name),
+    (types, type) => {
+      // Strings that meet dates are compared as dates.
+      const ranked = isString(type) && types.some(hasDate) ? commonType(types.filter(hasDate)) : type;
+      const compare = presentComparator(ranked);
+      const toResult = conversion(ranked, type);
+      const pick = (best: PresentValue, value: PresentValue) => (compare(value, best) * direction > 0 ? value : best);
+      return variadic(
+        2,
+        (operand) => comparedAs(operand, ranked),
+        type,
+        (values, context) => toResult(values.reduce(pick), context),
+      );
+    },
+  );
+}
+
+/** For functions that return one of their arguments: the hidden digits of quotients take part, and stay in the result. */
+function keepingDigits(inner: SqlFunction): SqlFunction {
   return {
-    arity: [2, Infinity],
-    type: (args, name) => commonType(typesOf(args), name),
+    ...inner,
     compile(args, type) {
-      const ranking = isString(type) && typesOf(args).some(hasDate) ? datetimeType(6) : type;
-      const compare = comparator(ranking);
-      const inputs = args.map((arg) => converted(arg, type));
-      const rankOf = operandConversion(type, ranking);
-      return (row, context) => {
-        let best: { value: Value; rank: Value } | undefined;
-        for (const read of inputs) {
-          const value = read(row, context);
-          if (value === null) return null;
-          const rank = rankOf(value, context);
-          if (best === undefined || compare(rank, best.rank) * direction > 0) best = { value, rank };
-        }
-        return best?.value ?? null;
-      };
+      const precise = args.map(unrounded);
+      const wide = type.kind === "decimal" ? commonType(typesOf(precise).filter(isExact)) : type;
+      if (wide.scale === type.scale) return inner.compile(isNumeric(type) ? precise : args, type);
+      return { type: wide, evaluate: inner.compile(precise, wide) as Evaluator };
     },
   };
 }
+
+const nullIf: SqlFunction = {
+  arity: [2, 2],
+  type: (args, name) => commonType([typeAt(args, 0)], name),
+  compile: sharingFirst((subject, others, type) => {
+    const isEqual = equals(subject, argument(others, 0));
+    const result = converted(subject, type);
+    return (row, context) => (isEqual(row, context) === 1 ? null : result(row, context));
+  }),
+};
 
 function findField(subject: Operand, items: readonly Operand[]): Evaluator {
   const types = typesOf([subject, ...items]).filter(({ kind }) => kind !== "null");
@@ -137,21 +168,14 @@ export const comparisonFunctions: FunctionTable = {
     ),
   },
   in: { arity: [2, Infinity], type: predicateType, compile: sharingFirst(isInList) },
-  nullif: {
-    arity: [2, 2],
-    type: (args, name) => commonType([typeAt(args, 0)], name),
-    compile: sharingFirst((subject, others) => {
-      const isEqual = equals(subject, argument(others, 0));
-      return (row, context) => (isEqual(row, context) === 1 ? null : subject.evaluate(row, context));
-    }),
-  },
+  nullif: keepingDigits(nullIf),
   strcmp: {
     arity: [2, 2],
     type: bigintType,
     compile: (args) => compareOperands(argument(args, 0), argument(args, 1), [-1, 0, 1], comparedStringType(typesOf(args), "strcmp")),
   },
-  greatest: extreme(1),
-  least: extreme(-1),
+  greatest: keepingDigits(extreme(1)),
+  least: keepingDigits(extreme(-1)),
   field: { arity: [2, Infinity], type: bigintType, compile: sharingFirst(findField) },
   interval: {
     arity: [2, Infinity],

@@ -14,13 +14,6 @@ export function compilePredicate(expression: Expression): Evaluator<boolean> {
   return (row, context) => isTrue(truth(row, context));
 }
 
-/** Exposes the hidden digits of quotients, for storing in a numeric column: `1 / 3` shows as 0.3333 but is 0.333333333. */
-export function withFullPrecision(expression: Expression): Expression {
-  if (expression.kind !== "call" || expression.type.kind !== "decimal") return expression;
-  const type = compileOperand(expression).unrounded?.type;
-  return type === undefined ? expression : { kind: "call", name: "unrounded", args: [expression], type };
-}
-
 export function compileOperand(expression: Expression): Operand {
   const { type } = expression;
   switch (expression.kind) {

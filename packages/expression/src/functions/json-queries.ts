@@ -30,9 +30,7 @@ function contains(target: Json | undefined, wanted: Json): boolean {
   if (!Array.isArray(target)) return jsonKey(target) === jsonKey(wanted);
   const keys = new Set(target.map(jsonKey));
   const containers = target.filter(isContainer);
-  return asArray(wanted).every(
-    (item) => keys.has(jsonKey(item)) || containers.some((each) => typeName(each) === typeName(item) && contains(each, item)),
-  );
+  return asArray(wanted).every((item) => keys.has(jsonKey(item)) || containers.some((each) => contains(each, item)));
 }
 
 function overlaps(a: Json, b: Json): boolean {
@@ -116,7 +114,7 @@ export const jsonQueryFunctions: FunctionTable = {
   }),
   json_overlaps: scalar([asDocument, asDocument], booleanType, ([a, b]) => Number(overlaps(a.root, b.root))),
   json_search: search,
-  member_of: scalar([(operand: Operand) => converted<ByteString>(operand, jsonType), asDocument], booleanType, ([item, { root }]) =>
+  json_memberof: scalar([(operand: Operand) => converted<ByteString>(operand, jsonType), asDocument], booleanType, ([item, { root }]) =>
     Number(overlaps([readJson(item)], root)),
   ),
 };

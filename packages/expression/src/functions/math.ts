@@ -95,7 +95,7 @@ export const mathFunctions: FunctionTable = {
   floor: rounding("floor", [1, 1]),
   ceil: rounding("ceiling", [1, 1]),
   sign: scalar([asDouble], bigintType, ([value]) => Math.sign(value) + 0),
-  pi: scalar([], doubleType, () => Math.PI),
+  pi: scalar([], { ...doubleType, length: 8, scale: 6 }, () => Math.PI),
   pow: scalar([asDouble, asDouble], doubleType, ([base, exponent]) => finite(base ** exponent, "pow")),
   atan: scalar([asDouble, optional(asDouble)], doubleType, ([y, x = 1]) => Math.atan2(y, x)),
   cot: ofDouble("cot", (angle) => 1 / Math.tan(angle)),

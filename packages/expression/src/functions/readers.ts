@@ -1,7 +1,7 @@
 /** The forms in which functions take their arguments. */
 import type { ByteString } from "@skein/mysql";
 import { valueErrors } from "../errors.ts";
-import { isAllowedDate, isCompleteDate, type Moment } from "../values/calendar.ts";
+import { isCompleteDate, isZeroDate, type Moment } from "../values/calendar.ts";
 import { numericType } from "../values/common-type.ts";
 import { type Conversion, conversion, momentParser, reporting, toNumber, unchanged } from "../values/convert.ts";
 import { complain } from "../values/eval-context.ts";
@@ -35,7 +35,7 @@ export const asBytes = (operand: Operand) => converted<ByteString>(operand, stri
 export const asResultText = (operand: Operand, resultType: SqlType) => converted<ByteString>(operand, resultType);
 
 /** Any number but zero is true. */
-export const asTruth = (operand: Operand) => converted<Integer>(operand, numericType(operand.type));
+export const asTruth = (operand: Operand) => converted<Integer>(unrounded(operand), numericType(unrounded(operand).type));
 
 /** A position or a count, for which the last digits of a huge value do not matter. */
 export function asCount(operand: Operand): Evaluator<number | null> {
@@ -65,7 +65,9 @@ function momentReader(operand: Operand, needsCompleteDate: boolean): Evaluator<M
   return mapped(operand, (value, context) => {
     const moment = parse(value, context)?.moment;
     if (moment === undefined) return null;
-    const isUsable = needsCompleteDate ? isCompleteDate(moment) : hasDate(type) || isNumeric(type) || isAllowedDate(moment, context);
+    const isUsable = needsCompleteDate
+      ? isCompleteDate(moment)
+      : hasDate(type) || isNumeric(type) || !(context.noZeroDate && isZeroDate(moment));
     return isUsable ? moment : complain(context, valueErrors.incorrectTemporal("datetime", presentFormatter(type)(value, context)));
   });
 }

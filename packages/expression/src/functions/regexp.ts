@@ -15,6 +15,7 @@ import { type FunctionTable, optional, type SqlFunction, scalar, specialized, ty
 import { lengthOf } from "./strings.ts";
 
 const patternLengthMax = 16_384;
+const replacedPiecesMax = 1_000_000;
 const flagOfLetter: Readonly<Record<string, number>> = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, n: RE2JS.DOTALL, u: 0, c: 0 };
 
 function compilePattern(pattern: string, letters: string): RE2JS {
@@ -76,14 +77,18 @@ function replaceMatches(text: string, matcher: Matcher, replacement: string, rep
   const tokens = replacement.split(/(\\.|\$\d)/s);
   let result = "";
   let copied = 0;
+  let pieces = 0;
   do {
+    pieces += tokens.length;
+    if (pieces > replacedPiecesMax) throw valueErrors.matchTooCostly();
     result += text.slice(copied, matcher.start());
     copied = matcher.end();
     for (const token of tokens) {
       result += expand(token, matcher);
       if (!fitsResult(result.length, context)) return null;
     }
-  } while (replacesAll && matcher.find());
+    if (!replacesAll) break;
+  } while (matcher.find());
   return result + text.slice(copied);
 }
 

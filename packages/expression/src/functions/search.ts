@@ -117,11 +117,10 @@ function matchesSegments(text: string, segments: readonly Segment[]): boolean {
   let at = first.length;
   let steps = 0;
   for (const segment of segments.slice(1, -1)) {
-    const [anchor] = segment.pieces;
-    for (; anchor !== undefined; at++) {
-      at = text.indexOf(anchor.text, at + anchor.offset) - anchor.offset;
+    while (!matchesAt(text, segment, at)) {
+      const anchor = argument(segment.pieces, 0);
+      at = text.indexOf(anchor.text, at + anchor.offset + 1) - anchor.offset;
       if (at < 0) return false;
-      if (matchesAt(text, segment, at)) break;
       steps += segment.length;
       if (steps > matchStepsMax) throw valueErrors.matchTooCostly();
     }

@@ -1,5 +1,5 @@
 import type { ByteString } from "@skein/mysql";
-import { changeCase, countCharacters } from "../collations/charset.ts";
+import { changeCase, countCharacters, skipCharacters } from "../collations/charset.ts";
 import { characterPrefix } from "../values/assign.ts";
 import { mergedStringType } from "../values/common-type.ts";
 import type { EvalContext } from "../values/eval-context.ts";
@@ -67,7 +67,14 @@ function substringIndex(text: ByteString, delimiter: ByteString, count: number):
   return count > 0 ? text.slice(0, at) : text.slice(at + width);
 }
 
-const reverseBytes = (bytes: ByteString): ByteString => Buffer.from(bytes, "latin1").reverse().toString("latin1");
+function reverse(text: ByteString, type: SqlType): ByteString {
+  const reversed = Buffer.allocUnsafe(text.length);
+  for (let at = 0; at < text.length; ) {
+    const end = isBinary(type) ? at + 1 : skipCharacters(text, at, 1);
+    for (let target = text.length - end; at < end; at++) reversed[target++] = text.charCodeAt(at);
+  }
+  return reversed.toString("latin1");
+}
 
 /** A function of one leading argument and a list of strings that may be NULL. */
 function overList<First>(
@@ -146,7 +153,8 @@ export const stringFunctions: FunctionTable = {
     [asResultText, asCount, asCount, asResultText],
     likeFirst((_length, args) => totalLength(args)),
     ([text, position, count, inserted], context, type) => {
-      if (position < 1 || position > lengthOf(text, type)) return text;
+      // MySQL checks the position against the length in bytes first, so multi-byte text can be appended to.
+      if (position < 1 || position > Math.min(text.length, lengthOf(text, type) + 1)) return text;
       return joined([take(text, position - 1, type), inserted, count < 0 ? "" : drop(text, position - 1 + count, type)], "", context);
     },
   ),
@@ -170,9 +178,7 @@ export const stringFunctions: FunctionTable = {
     (args) => generatedText(literalCount(args[0]) ?? longTextLength),
     ([count], context) => repeat(" ", count, context),
   ),
-  reverse: scalar([asResultText], likeFirst(), ([text], _context, type) =>
-    reverseBytes(isBinary(type) ? text : text.replace(/[\xc0-\xff][\x80-\xbf]+/g, reverseBytes)),
-  ),
+  reverse: scalar([asResultText], likeFirst(), ([text], _context, type) => reverse(text, type)),
   quote: {
     arity: [1, 1],
     type: likeFirst((length) => 2 * length + 4),
@@ -182,7 +188,7 @@ export const stringFunctions: FunctionTable = {
         const text = input(row, context);
         return text === null
           ? "NULL"
-          : limited(`'${escapes.reduce((escaped, [from, to]) => escaped.replaceAll(from, to), text)}'`, context);
+          : limited(`'${escapes.reduce((escaped, [from, to]) => escaped.split(from).join(to), text)}'`, context);
       };
     },
   },

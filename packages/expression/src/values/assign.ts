@@ -28,7 +28,18 @@ import { presentFormatter } from "./format.ts";
 import { parseJson, writeJson } from "./json.ts";
 import { membersOf } from "./members.ts";
 import { integerOfBytes, numberPrefix, parseExact, roundHalfEven, toHex } from "./number-text.ts";
-import { bigintType, doubleType, floatingScale, hasDate, isExact, isNumeric, isString, isTemporal, type SqlType } from "./sql-type.ts";
+import {
+  bigintType,
+  doubleType,
+  floatingScale,
+  hasDate,
+  isExact,
+  isNumeric,
+  isString,
+  isTemporal,
+  type SqlType,
+  unsignedType,
+} from "./sql-type.ts";
 import { type Integer, isAscii, type PresentValue, type Value } from "./value.ts";
 
 type Assign<Result = PresentValue> = (value: PresentValue, context: EvalContext, row: number) => Result;
@@ -109,12 +120,14 @@ function assignDouble(from: SqlType, to: SqlType, column: string): Assign {
 }
 
 function assignBits(from: SqlType, to: SqlType, column: string): Assign {
-  const read = isNumeric(from) ? toNumber(from, bigintType) : presentFormatter(from);
+  const readOther = isNumeric(from) ? toNumber(from, bigintType) : presentFormatter(from);
+  const read = from.kind === "decimal" ? assignExact(from, unsignedType, column) : readOther;
   const { max } = rangeOf(to);
   return (value, context, row) => {
-    const given = read(value, context);
+    const given = read(value, context, row);
     const bits = typeof given === "string" ? integerOfBytes(given) : wrapTo64Bits(given, true);
-    const exceeds64Bits = typeof given === "string" ? given.slice(0, -8).replaceAll("\0", "") !== "" : given >= 2 ** 64;
+    const exceeds64Bits =
+      typeof given === "string" ? given.slice(0, -8).replaceAll("\0", "") !== "" : given >= 2 ** 64 || given < -(2 ** 63);
     if (bits <= max && !exceeds64Bits) return bits;
     complain(context, valueErrors.tooLong(column, row));
     return max;
@@ -145,6 +158,7 @@ function assignDate(from: SqlType, to: SqlType, column: string): Assign {
   const keepInstant = from.kind === "timestamp" && to.kind === "timestamp" ? conversion(from, to) : null;
   const store = (moment: Moment, value: PresentValue, context: EvalContext) => {
     const rounded = roundMoment(moment, to.scale);
+    if (rounded === null && context.strict) throw valueErrors.dateOverflow();
     if (rounded === null || !isAllowedDate(moment, context)) return null;
     const stored = keepInstant === null ? dateValue(rounded, to, context.timeZone) : (keepInstant(value, context) as string);
     if (to.kind !== "timestamp" || stored === null || stored === zero) return stored;
@@ -165,7 +179,7 @@ function assignTime(from: SqlType, to: SqlType, column: string): Assign {
   const format = presentFormatter(from);
   return (value, context, row) => {
     const parsed = parse(value, context);
-    if (parsed === null || parsed.isTruncated)
+    if (parsed === null ? value !== "" : parsed.isTruncated)
       complain(context, valueErrors.incorrectTemporalFor("time", format(value, context), column, row));
     return clampTime(roundMicros(parsed?.micros ?? 0, to.scale));
   };

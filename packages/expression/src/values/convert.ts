@@ -3,7 +3,7 @@ import type { ByteString } from "@skein/mysql";
 import { fromCharset, toCharset } from "../collations/charset.ts";
 import { charsetOf } from "../collations/collation.ts";
 import { valueErrors } from "../errors.ts";
-import { addMicros, clampTime, formatMoment, type Moment, momentOf, roundMicros, roundMoment } from "./calendar.ts";
+import { addMicros, clampTime, formatMoment, type Moment, momentOf, roundMicros, roundMoment, zeroMoment } from "./calendar.ts";
 import { complain, type EvalContext } from "./eval-context.ts";
 import { exactToDouble, formatExact, integerOfDouble, rescale } from "./exact.ts";
 import { presentFormatter } from "./format.ts";
@@ -154,10 +154,7 @@ function toDate(from: SqlType, to: SqlType): Conversion {
   }
   if (from.kind === to.kind) return (value) => dateValue(momentOf(value as string), to, "UTC");
   const parse = reporting(momentParser(from), from, "datetime");
-  return (value, context) => {
-    const parsed = parse(value, context);
-    return parsed && dateValue(parsed.moment, to, context.timeZone);
-  };
+  return (value, context) => dateValue(parse(value, context)?.moment ?? zeroMoment, to, context.timeZone);
 }
 
 function toTime(from: SqlType, to: SqlType): Conversion {

@@ -22,6 +22,8 @@ export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject;
 export type JsonObject = Map<string, Json>;
 
 export const jsonDepthMax = 100;
+/** A parsed value takes far more memory than its text. */
+const jsonValuesMax = 1_000_000;
 
 export function jsonDouble(value: number): JsonNumber {
   const text = formatDouble(value);
@@ -35,7 +37,6 @@ export const readJson = (value: ByteString): Json => parse(decodeUtf8(value), (t
 export function parseJson(bytes: ByteString): Json | SyntaxError {
   const text = decodeUtf8(bytes);
   if (encodeUtf8(text) !== bytes) return new SyntaxError("it is not valid UTF-8");
-  checkDepth(text);
   try {
     return parse(text, normalNumber);
   } catch (error) {
@@ -45,7 +46,12 @@ export function parseJson(bytes: ByteString): Json | SyntaxError {
 }
 
 /** The value of the JSON type for a document; with `indent`, the form of JSON_PRETTY. */
-export const writeJson = (json: Json, indent = ""): ByteString => encodeUtf8(print(json, 1, indent));
+export function writeJson(json: Json, indent = ""): ByteString {
+  const text = print(json, 1, indent);
+  // Whatever is stored must be readable again.
+  if (text.length > jsonValuesMax) checkSize(text);
+  return encodeUtf8(text);
+}
 
 /** MySQL lists shorter keys first. */
 export function sortedEntries(object: JsonObject): [string, Json][] {
@@ -57,6 +63,7 @@ export function unquoteJson(value: ByteString): ByteString {
 }
 
 function parse(text: string, readNumber: (source: string) => JsonNumber): Json {
+  checkSize(text);
   return JSON.parse(text, (key, value: unknown, context?: { source?: string }) => {
     if (!key.isWellFormed() || (typeof value === "string" && !value.isWellFormed()))
       throw new SyntaxError("a surrogate pair is incomplete");
@@ -75,8 +82,9 @@ function normalNumber(source: string): JsonNumber {
 }
 
 /** Runs before parsing, which would otherwise exhaust the stack or the memory. */
-function checkDepth(text: string): void {
+function checkSize(text: string): void {
   let depth = 0;
+  let count = 0;
   let isInString = false;
   for (let at = 0; at < text.length; at++) {
     const character = text[at];
@@ -84,7 +92,10 @@ function checkDepth(text: string): void {
     else if (character === '"') isInString = !isInString;
     else if (isInString) continue;
     else if (character === "]" || character === "}") depth--;
-    else if ((character === "[" || character === "{") && ++depth > jsonDepthMax) throw valueErrors.jsonTooDeep(jsonDepthMax);
+    else if (character === "," || character === "[" || character === "{") {
+      if (character !== "," && ++depth > jsonDepthMax) throw valueErrors.jsonTooDeep(jsonDepthMax);
+      if (++count > jsonValuesMax) throw valueErrors.jsonTooLarge(jsonValuesMax);
+    }
   }
 }
 
