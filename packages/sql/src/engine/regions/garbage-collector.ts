@@ -6,7 +6,7 @@ import { TaskGroup, type World } from "@skein/base";
 import { type KeySpace, prefixRange } from "@skein/expression";
 import type { KvClient } from "@skein/kvclient";
 import type { Cluster } from "../cluster.ts";
-import type { Storage } from "../storage.ts";
+import type { Storage, Transaction } from "../storage.ts";
 import { transact } from "../transact.ts";
 import { enginePrefix, scanRangeOf } from "./bytes.ts";
 import { repeat } from "./repeat.ts";
@@ -17,7 +17,7 @@ interface Parts {
   readonly client: KvClient;
   readonly storage: Storage;
   readonly cluster: Cluster;
-  readonly open: ReadonlySet<bigint>;
+  readonly open: ReadonlyMap<Transaction, bigint>;
   readonly lifeMs: number;
   readonly intervalMs: number;
 }
@@ -69,7 +69,8 @@ export class GarbageCollector implements AsyncDisposable {
     // PD ignores a report below its lowest one, and transactions older than that are beyond help.
     const { safePoint: lowest } = await client.pd.updateServiceGcSafePoint(this.#serviceId, reportTtlSeconds, 0n);
     let oldest = timestampAt(nowMs - lifeMs);
-    for (const startTs of open) if (startTs <= oldest && startTs > lowest && timeOf(startTs) > nowMs - holdMsMax) oldest = startTs - 1n;
+    for (const startTs of open.values())
+      if (startTs <= oldest && startTs > lowest && timeOf(startTs) > nowMs - holdMsMax) oldest = startTs - 1n;
     await client.pd.updateServiceGcSafePoint(this.#serviceId, reportTtlSeconds, oldest > lowest ? oldest : lowest);
   }
 

@@ -4,7 +4,7 @@ import { type KeySpace, recordSpaceOfKey, tablePrefixOfKey } from "@skein/expres
 import { createKvClient, kvErrors } from "@skein/kvclient";
 import { openMetastore } from "@skein/metastore";
 import type { Engine } from "../engine.ts";
-import type { Storage } from "../storage.ts";
+import type { Storage, Transaction } from "../storage.ts";
 import { bytesOf } from "./bytes.ts";
 import { throwAsSqlError } from "./client-errors.ts";
 import { GarbageCollector, scheduleRemoval } from "./garbage-collector.ts";
@@ -32,7 +32,7 @@ export async function openRegionEngine(world: World, options: RegionEngineOption
   const client = stack.use(createKvClient(world, connection));
   const metastore = stack.use(await openMetastore(world, { kind: "etcd", ...connection }));
   const { pd } = client;
-  const open = new Set<bigint>();
+  const open = new Map<Transaction, bigint>();
   const storage = regionStorage({ world, client, open, bytesMax: transactionBytesMax });
   const cluster = stack.use(new PdCluster({ world, pd, metastore, storage }, await pd.allocId().catch(throwAsSqlError)));
   const collector = stack.use(new GarbageCollector({ world, client, storage, cluster, open, lifeMs: gcLifeMs, intervalMs: gcIntervalMs }));

@@ -23,8 +23,8 @@ export interface TransactionTools {
   readonly world: World;
   readonly client: KvClient;
   readonly bytesMax: number;
-  /** The start timestamps of this server's open transactions, which garbage collection must not pass. */
-  readonly open: Set<bigint>;
+  /** The oldest timestamp of each of this server's open transactions, which garbage collection must not pass. */
+  readonly open: Map<Transaction, bigint>;
 }
 
 /** Reads the newest committed version. */
@@ -61,7 +61,10 @@ export class RegionTransaction implements Transaction {
     this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
     this.#mayReadNewest = options.isSingleRead ?? false;
     this.#writes = new WriteBuffer(tools.bytesMax);
-    if (options.asOf !== undefined) this.#snapshotTs = Promise.resolve(options.asOf);
+    if (options.asOf !== undefined) {
+      this.#snapshotTs = Promise.resolve(options.asOf);
+      tools.open.set(this, options.asOf);
+    }
   }
 
   async takeSnapshot(): Promise<void> {
@@ -170,9 +173,8 @@ export class RegionTransaction implements Transaction {
     const coordinator = this.#coordinator;
     const mustRelease = !this.#isOver;
     this.#isOver = true;
-    if (coordinator === undefined) return;
-    this.#tools.open.delete(coordinator.startTs);
-    if (!mustRelease) return;
+    this.#tools.open.delete(this);
+    if (coordinator === undefined || !mustRelease) return;
     await coordinator.release().catch((error: unknown) => this.#tools.world.log.warn("cannot release locks; they will expire", { error }));
   }
 
@@ -204,7 +206,7 @@ export class RegionTransaction implements Transaction {
     });
     if (this.#coordinator === undefined && !this.#isOver) {
       this.#coordinator = client.coordinate(timestamp, { isPessimistic: !this.#isOptimistic });
-      open.add(timestamp);
+      if (!open.has(this)) open.set(this, timestamp);
     }
     this.#coordinator?.observe(timestamp);
     return timestamp;
