@@ -2,6 +2,7 @@ import { keyText } from "@skein/base";
 import { Simulation } from "@skein/sim";
 import { encodeKey } from "@skein/store/wire";
 import { expect, test } from "vitest";
+import { kvErrors } from "../errors.ts";
 import { createSimulatedCluster } from "../testing/simulated-cluster.ts";
 
 test("a one-phase commit stays atomic when its region splits twice", async () => {
@@ -24,4 +25,52 @@ test("a one-phase commit stays atomic when its region splits twice", async () =>
     return (await snapshot.batchGet(keys)).map(({ value }) => keyText(value));
   };
   expect(await simulation.complete(writeAndRead())).toEqual(["a", "z"]);
+});
+
+const manyKeys = Array.from({ length: 1100 }, (_, id) => Buffer.from(`key ${1000 + id}`));
+
+test("a reader does not roll back a large commit whose primary was slow to be written", async () => {
+  const simulation = new Simulation({ seed: 1 });
+  const { clock } = simulation.world("network");
+  const delaysMs = [25_000];
+  using cluster = createSimulatedCluster(simulation, { pause: () => clock.sleep(delaysMs.shift() ?? 100) });
+  const write = async () => {
+    const transaction = await cluster.client().begin();
+    for (const key of manyKeys) transaction.put(key, key);
+    return transaction.commit();
+  };
+  const read = async () => {
+    await clock.sleep(22_000);
+    return (await cluster.client().snapshot()).get(manyKeys.at(-1) as Buffer);
+  };
+  expect(await simulation.complete(Promise.all([write(), read()]))).toEqual([expect.any(BigInt), null]);
+});
+
+test("a two-phase commit that loses its store while prewriting has certainly failed", async () => {
+  const simulation = new Simulation({ seed: 1 });
+  using cluster = createSimulatedCluster(simulation, { breaks: () => true });
+  const write = async () => {
+    const transaction = await cluster.client().begin();
+    for (const key of manyKeys) transaction.put(key, key);
+    return transaction.commit().catch((error: unknown) => error);
+  };
+  expect(await simulation.complete(write())).toMatchObject({ code: kvErrors.timedOut.code });
+});
+
+test("the lifetime of locks counts from the first lock, and heartbeats keep others out meanwhile", async () => {
+  const simulation = new Simulation({ seed: 1 });
+  const { clock } = simulation.world("client");
+  using cluster = createSimulatedCluster(simulation);
+  const key = Buffer.from("a");
+  const write = async () => {
+    const holder = await cluster.client().begin({ isPessimistic: true, lifeMsMax: 100_000 });
+    await clock.sleep(200_000);
+    await holder.lock([key]);
+    await clock.sleep(90_000);
+    const rival = await cluster.client().begin({ isPessimistic: true });
+    await expect(rival.lock([key], { waitMs: 0 })).rejects.toMatchObject({ code: kvErrors.lockWaitTimedOut.code });
+    holder.put(key, key);
+    return holder.commit();
+  };
+  expect(await simulation.complete(write())).toEqual(expect.any(BigInt));
 });

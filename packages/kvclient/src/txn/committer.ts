@@ -14,7 +14,7 @@ import type { kvrpcpb } from "@skein/store/wire";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
-import { batchedKeys, batchesOf, sendByRegion } from "../regions/by-region.ts";
+import { batchedKeys, batchesOf, batchKeysMax, type RegionWork, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
@@ -33,7 +33,8 @@ export interface CommitPlan {
   /** By key. */
   readonly mutations: readonly Mutation[];
   readonly primary: Uint8Array;
-  readonly lockTtlMs: number;
+  /** Counts from `startTs`, so it grows while a long commit runs. */
+  readonly lockTtlMs: () => number;
 }
 
 export interface CommitOptions {
@@ -62,6 +63,7 @@ export interface CommitTools {
   readonly background: (work: Promise<void>) => void;
 }
 
+const largeValueBytes = 1024 * 1024;
 const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
 /** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
@@ -84,6 +86,8 @@ export class Committer {
   private readonly patience: Patience;
   /** Whether a prewrite may have arrived without an answer. */
   private isUnknown = false;
+  /** Whether the prewrites alone may commit the transaction. */
+  private commitsByPrewrite = false;
   /** The errors with which stores definitively rejected the transaction; one attempt may get several. */
   private readonly verdicts = new Set<unknown>();
 
@@ -105,13 +109,12 @@ export class Committer {
       state = await this.prewriteAll();
     } catch (error) {
       if (kvErrors.resultUndetermined.is(error)) throw error;
-      const mayBeCommitted =
-        this.isUnknown && (this.options.asyncCommit !== false || this.options.onePhase !== false) && !this.verdicts.has(error);
+      const mayBeCommitted = this.isUnknown && this.commitsByPrewrite && !this.verdicts.has(error);
       if (mayBeCommitted) throw kvErrors.resultUndetermined([plan.startTs], error);
       tools.background(this.rollback());
       throw error;
     }
-    if (this.keys().length === 0) return null;
+    if (plan.mutations.every(({ op }) => op === "CheckNotExists")) return null;
     if (state.onePhaseTs > 0n) return state.onePhaseTs;
     if (state.isAsync) {
       tools.background(this.commitKeys(this.keys(), state.minCommitTs));
@@ -139,13 +142,13 @@ export class Committer {
 
   private async prewriteAll(): Promise<Prewritten> {
     const { plan, tools, patience } = this;
-    const groups = await tools.requests.regions.group(plan.mutations, ({ key }) => key, patience);
     const keyBytes = plan.mutations.reduce((sum, { key }) => sum + key.length, 0);
-    const tryOnePhase = this.options.onePhase !== false && groups.size === 1 && batchesOf(plan.mutations, sizeOf).length === 1;
+    const tryOnePhase = this.options.onePhase !== false && (await this.fitsOneRequest());
     // Readers treat an async commit as committed once all its locks exist. A check leaves no lock, yet may have failed.
     const hasChecks = plan.mutations.some(({ op }) => op === "CheckNotExists");
     const tryAsync =
       this.options.asyncCommit !== false && !hasChecks && plan.mutations.length <= asyncKeysMax && keyBytes <= asyncKeyBytesMax;
+    this.commitsByPrewrite = tryAsync || tryOnePhase;
     let minCommitTs = (plan.forUpdateTs > plan.startTs ? plan.forUpdateTs : plan.startTs) + 1n;
     // Anything committed before this commit began, on any store, must have an earlier timestamp.
     if (tryAsync || tryOnePhase) minCommitTs = (await patience.race(tools.pd.tso())) + 1n;
@@ -154,23 +157,40 @@ export class Committer {
     const common: Input<kvrpcpb.PrewriteRequest> = {
       primary_lock: plan.primary,
       start_version: plan.startTs,
-      lock_ttl: plan.lockTtlMs,
       for_update_ts: plan.forUpdateTs,
       min_commit_ts: minCommitTs,
       max_commit_ts: tryAsync || tryOnePhase ? maxCommitTs : 0n,
       use_async_commit: tryAsync,
       try_one_pc: tryOnePhase,
     };
-    await sendByRegion(tools.requests.regions, plan.mutations, patience, {
+    const work: RegionWork<Mutation> = {
       keyOf: ({ key }) => key,
       sizeOf,
+      // Many large values at once would all time out on a slow link, and be sent again.
+      ...(plan.mutations.some(({ value }) => value.length > largeValueBytes) ? { concurrencyMax: 2 } : {}),
       send: async (region, batch) => {
         // After a split, the last batch to be retried is alone in its round, but is only a part of the transaction.
         const isWhole = batch.length === plan.mutations.length;
         return (await this.prewrite(region, batch, { ...common, try_one_pc: tryOnePhase && isWhole }, state)) ? [] : batch;
       },
-    });
+    };
+    for (const stage of this.stages()) await sendByRegion(tools.requests.regions, stage, patience, work);
     return state;
+  }
+
+  private async fitsOneRequest(): Promise<boolean> {
+    const { mutations } = this.plan;
+    if (mutations.length > batchKeysMax || batchesOf(mutations, sizeOf).length > 1) return false;
+    return (await this.tools.requests.regions.group(mutations, ({ key }) => key, this.patience)).size === 1;
+  }
+
+  /** A large transaction writes its primary first: until that exists, readers cannot pass its locks and no heartbeat keeps them alive. */
+  private stages(): (readonly Mutation[])[] {
+    const { mutations, primary } = this.plan;
+    if (mutations.length <= batchKeysMax) return [mutations];
+    const at = mutations.findIndex(({ key }) => compareBytes(key, primary) === 0);
+    // The second stage repeats the primary, which renews its lifetime if the first was slow.
+    return [mutations.slice(at, at + 1), mutations];
   }
 
   /** The latest timestamp that a store may choose. Throws if even the earliest one misses the deadline. */
@@ -189,14 +209,15 @@ export class Committer {
     state: Prewritten,
   ): Promise<boolean> {
     const { plan, tools, patience } = this;
-    const hasPrimary = batch.some(({ key }) => compareBytes(key, plan.primary) === 0);
+    const listsSecondaries = common.use_async_commit === true && batch.some(({ key }) => compareBytes(key, plan.primary) === 0);
     const context: { is_retry_request?: boolean } = {};
     const request = {
       ...common,
       mutations: batch.map(({ op, key, value }) => ({ op, key, value })),
       pessimistic_actions: plan.forUpdateTs === 0n ? [] : batch.map((mutation) => pessimisticAction(mutation, this.options)),
+      lock_ttl: plan.lockTtlMs(),
       txn_size: batch.length,
-      secondaries: common.use_async_commit === true && hasPrimary ? this.keys().filter((key) => compareBytes(key, plan.primary) !== 0) : [],
+      secondaries: listsSecondaries ? this.keys().filter((key) => compareBytes(key, plan.primary) !== 0) : [],
     };
     for (let blockedAtMs: number | undefined; ; ) {
       const answer = await tools.requests.command(region, "Prewrite", request, patience, {

@@ -50,6 +50,8 @@ export class Coordinator {
   private releasedTs = 0n;
   private primary: Uint8Array | null = null;
   private heartbeat: Timer | null = null;
+  /** The age at which the heartbeat began. */
+  private lockedAtMs: number | undefined;
   private lostBy: string | null = null;
   private isOver = false;
   /** Locks are taken one call after the other: those of the second must find the primary of the first. */
@@ -101,7 +103,7 @@ export class Coordinator {
         forUpdateTs: isPessimistic ? this.forUpdateTs : 0n,
         mutations,
         primary: this.primary,
-        lockTtlMs: this.ageMs() + (isLong ? longTtlMs : firstTtlMs),
+        lockTtlMs: () => this.ageMs() + (isLong ? longTtlMs : firstTtlMs),
       };
       return await new Committer(this.tools, plan, options).commit();
     } catch (error) {
@@ -124,7 +126,7 @@ export class Coordinator {
     if (this.lostBy !== null) throw kvErrors.transactionLost([this.startTs, this.lostBy]);
   }
 
-  private ageMs(): number {
+  ageMs(): number {
     return Math.round(this.tools.world.clock.monotonicMs() - this.startMs);
   }
 
@@ -247,8 +249,9 @@ export class Coordinator {
   }
 
   /** Sends heartbeats to the primary lock. */
-  private beat(): void {
-    this.heartbeat = this.tools.world.clock.timer(heartbeatMs, () => {
+  private beat(delayMs = heartbeatMs): void {
+    this.lockedAtMs ??= this.ageMs();
+    this.heartbeat = this.tools.world.clock.timer(delayMs, () => {
       this.tools.background(this.sendBeat());
     });
   }
@@ -258,7 +261,7 @@ export class Coordinator {
     if (primary === null || this.heartbeat === null) return;
     const ageMs = this.ageMs();
     const { lifeMsMax = longestLifeMs } = this.options;
-    if (ageMs >= lifeMsMax) {
+    if (ageMs - (this.lockedAtMs ?? 0) >= lifeMsMax) {
       if (this.locks.size > 0) this.lostBy = `it lived for longer than ${lifeMsMax} ms`;
       return;
     }
@@ -274,8 +277,9 @@ export class Coordinator {
         break;
       }
     } finally {
-      // Keep going after a lost heartbeat: there is time for another before the lock expires.
-      if (this.heartbeat !== null && this.lostBy === null && !this.tools.closing.aborted) this.beat();
+      // The lock's new lifetime counts from when this heartbeat was sent, however long it took.
+      const delayMs = Math.max(ageMs + heartbeatMs - this.ageMs(), 0);
+      if (this.heartbeat !== null && this.lostBy === null && !this.tools.closing.aborted) this.beat(delayMs);
     }
   }
 

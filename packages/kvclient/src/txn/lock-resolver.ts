@@ -10,7 +10,7 @@ import type { PdClient } from "@skein/placement/client";
 import type { kvrpcpb } from "@skein/store/wire";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
-import { type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
+import { batchedKeys, type RegionWork, sendByRegion } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 
 /** A transaction's status. `alive` holds the milliseconds until others may roll it back. */
@@ -30,8 +30,6 @@ const fatesMax = 4096;
 const physicalShift = 18n;
 /** A timestamp at which every lock has expired. */
 const endOfTime = 0xffff_ffff_ffff_ffffn;
-/** Beyond so many keys a whole region is resolved rather than the keys. */
-const smallTxnKeysMax = 16;
 
 export class LockResolver {
   private readonly world: World;
@@ -57,15 +55,7 @@ export class LockResolver {
   async resolve(locks: readonly kvrpcpb.LockInfo[], readTs: bigint, patience: Patience): Promise<ResolveResult> {
     const passable: bigint[] = [];
     let waitMs = 0;
-    const byTxn = new Map<string, kvrpcpb.LockInfo[]>();
-    for (const lock of locks) {
-      // Pessimistic locks need a different status check.
-      const name = `${lock.lock_type === "PessimisticLock"} ${nameOf(lock)}`;
-      const group = byTxn.get(name);
-      if (group === undefined) byTxn.set(name, [lock]);
-      else group.push(lock);
-    }
-    for (const group of byTxn.values()) {
+    for (const group of byTransaction(locks)) {
       const first = group[0] as kvrpcpb.LockInfo;
       const fate = await this.fateOf(first, readTs, patience);
       if (fate.kind !== "alive") await this.settle(group, fate, patience);
@@ -181,12 +171,10 @@ export class LockResolver {
     if (first === undefined) return;
     const pessimistic = locks.filter(({ lock_type }) => lock_type === "PessimisticLock");
     const others = locks.filter(({ lock_type }) => lock_type !== "PessimisticLock");
-    const isSmall = first.txn_size > 0 && first.txn_size <= smallTxnKeysMax && locks.length <= smallTxnKeysMax;
     const keys = new Map<string, Uint8Array>();
     for (const lock of others)
       for (const key of lock.use_async_commit ? [lock.primary_lock, ...lock.secondaries, lock.key] : [lock.key])
         keys.set(keyText(key), key);
-    const isAsync = others.some(({ use_async_commit }) => use_async_commit);
     await this.inRegions([...keys.values()], patience, async (region, group) => {
       const answer = await this.requests.command(
         region,
@@ -194,8 +182,8 @@ export class LockResolver {
         {
           start_version: first.lock_version,
           commit_version: fate.kind === "committed" ? fate.commitTs : 0n,
-          // For a large transaction, resolve the whole region: the next reader would hit its other locks.
-          ...(isSmall || isAsync ? { keys: group } : {}),
+          // Only the locks that were met: resolving a whole region of a bulk load would take longer than a read may wait.
+          keys: group,
         },
         patience,
       );
@@ -215,7 +203,7 @@ export class LockResolver {
   }
 
   private inRegions(keys: readonly Uint8Array[], patience: Patience, send: RegionWork<Uint8Array>["send"]): Promise<void> {
-    return sendByRegion(this.requests.regions, keys, patience, { ...wholeKeys, concurrencyMax: 8, send });
+    return sendByRegion(this.requests.regions, keys, patience, { ...batchedKeys, concurrencyMax: 8, send });
   }
 
   /** For garbage collection: settles all locks that are older than `safePoint`. Counts them. */
@@ -237,11 +225,9 @@ export class LockResolver {
       }
       if (answer.error !== null) throw kvErrors.refused(["a scan of locks", answer.error.abort || answer.error.retryable]);
       waiting = patience();
-      for (const lock of answer.locks) {
-        const fate = await this.fateBefore(lock, patience());
-        await this.settle([lock], fate, patience());
-        count++;
-      }
+      for (const group of byTransaction(answer.locks))
+        await this.settle(group, await this.fateBefore(group[0] as kvrpcpb.LockInfo, patience()), patience());
+      count += answer.locks.length;
       if (answer.locks.length >= scanMax) continue;
       if (region.endKey.length === 0) return count;
       from = region.endKey as Uint8Array<ArrayBuffer>;
@@ -271,6 +257,10 @@ export class LockResolver {
 }
 
 const nameOf = (lock: kvrpcpb.LockInfo) => `${lock.lock_version} ${keyText(lock.primary_lock)}`;
+
+/** Pessimistic locks are kept apart, because they need a different status check. */
+const byTransaction = (locks: readonly kvrpcpb.LockInfo[]) =>
+  Map.groupBy(locks, (lock) => `${lock.lock_type === "PessimisticLock"} ${nameOf(lock)}`).values();
 
 function physicalOf(timestamp: bigint): number {
   return Number(timestamp >> physicalShift);

@@ -209,7 +209,7 @@ export class RegionSnapshot implements Snapshot {
   private async pass(errors: readonly kvrpcpb.KeyError[], patience: Patience): Promise<void> {
     const locks: kvrpcpb.LockInfo[] = [];
     for (const error of errors) {
-      if (error.locked === null) throw kvErrors.refused(["a read", error.abort || error.retryable || "no reason given"]);
+      if (error.locked === null) throw refusalOf(error, this.timestamp);
       locks.push(error.locked);
     }
     const { waitMs, passable } = await this.resolver.resolve(locks, this.timestamp, patience);
@@ -221,6 +221,13 @@ export class RegionSnapshot implements Snapshot {
 
 const nonEmpty = (range: ScanRange): ScanRange | null =>
   range.end.length === 0 || compareBytes(range.start, range.end) < 0 ? range : null;
+
+/** The protocol reports collected versions only in its text. */
+function refusalOf({ abort, retryable }: kvrpcpb.KeyError, timestamp: bigint): Error {
+  const safePoint = /GC safe point is (\d+)/.exec(abort)?.[1];
+  if (safePoint !== undefined) return kvErrors.tooOld([timestamp, BigInt(safePoint)]);
+  return kvErrors.refused(["a read", abort || retryable || "no reason given"]);
+}
 
 /** The protocol has no code for an answer that exceeds the store's limit. Other aborts recur when less is asked for. */
 const mayBeTooLarge = (error: kvrpcpb.KeyError | null): boolean => error !== null && error.abort !== "";

@@ -23,6 +23,11 @@ export const engineErrors = {
     "08007",
     () => "A store stopped answering during COMMIT, so the outcome is unknown. Check whether the changes are there before you retry",
   ),
+  snapshotTooOld: defineSqlError(
+    9006,
+    "HY000",
+    () => "The transaction's snapshot is too old: its versions may have been garbage collected. Start a new transaction",
+  ),
   transactionTooLarge: defineSqlError(
     8004,
     "HY000",

@@ -9,6 +9,7 @@ export function throwAsSqlError(error: unknown): never {
   if (!isCodedError(error)) throw error;
   const isOne = (definition: { is(error: unknown): boolean }) => definition.is(error);
   if (isOne(kvErrors.writeConflict)) throw engineErrors.writeConflict(failedKeyOf(error));
+  if (isOne(kvErrors.tooOld)) throw engineErrors.snapshotTooOld();
   if (isOne(kvErrors.deadlock)) throw engineErrors.deadlock();
   if (isOne(kvErrors.lockWaitTimedOut)) throw engineErrors.lockWaitTimeout();
   if (isOne(kvErrors.commitTooLate)) throw engineErrors.deadlinePassed();

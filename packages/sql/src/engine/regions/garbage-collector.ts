@@ -28,7 +28,7 @@ const reportMsMax = 60_000;
 /** How long a server that died holds the safe point back. */
 const reportTtlSeconds = 600;
 /** A forgotten transaction must not keep old versions for ever. */
-const holdMsMax = 24 * 3_600_000;
+export const holdMsMax = 24 * 3_600_000;
 const withdrawMs = 500;
 
 export function scheduleRemoval(storage: Storage, spaces: readonly KeySpace[], droppedTs: bigint): Promise<void> {

@@ -16,6 +16,7 @@ import {
 } from "../storage.ts";
 import { bytesOf, textOrNull } from "./bytes.ts";
 import { throwAsSqlError } from "./client-errors.ts";
+import { holdMsMax } from "./garbage-collector.ts";
 import { RegionReader, type View } from "./region-reader.ts";
 import { firstWrite, type Write, WriteBuffer } from "./write-buffer.ts";
 
@@ -158,6 +159,8 @@ export class RegionTransaction implements Transaction {
       if (changes.length === 0) return;
       await this.finishStatement();
       const coordinator = await this.#start();
+      // Garbage collection may have removed the deletion that this commit would conflict with.
+      if (this.#isOptimistic && coordinator.ageMs() > holdMsMax) throw engineErrors.snapshotTooOld();
       const mutations = await this.#mutations(changes, coordinator);
       this.#isOver = true;
       const patienceMs = commitMs + mutations.length;
