@@ -69,20 +69,30 @@ function compileAggregation({ groupBy, aggregates }: ScanAggregation): Starter<O
   });
   return (context) => {
     const groups = new Map<ByteString, ReturnType<typeof newGroup>>();
+    const groupOf = (values: Value[]) => {
+      const key = keyParts.reduce((head, { keyOf }, at) => head + keyOf(values[at] as Value), "");
+      let group = groups.get(key);
+      if (group === undefined) {
+        group = newGroup(values);
+        groups.set(key, group);
+      }
+      return group;
+    };
+    // With one grouping expression, a value that has been seen before needs no sort key.
+    const groupsByValue = new Map<Value, ReturnType<typeof newGroup>>();
+    const groupOfValue = (value: Value) => {
+      let group = groupsByValue.get(value);
+      if (group === undefined) {
+        group = groupOf([value]);
+        groupsByValue.set(value, group);
+      }
+      return group;
+    };
+    const only = keyParts.length === 1 ? keyParts[0] : undefined;
     return {
       add: (row) => {
-        const values: Value[] = [];
-        let key = "";
-        for (const { evaluate, keyOf } of keyParts) {
-          const value = evaluate(row, context);
-          values.push(value);
-          key += keyOf(value);
-        }
-        let group = groups.get(key);
-        if (group === undefined) {
-          group = newGroup(values);
-          groups.set(key, group);
-        }
+        const group =
+          only === undefined ? groupOf(keyParts.map(({ evaluate }) => evaluate(row, context))) : groupOfValue(only.evaluate(row, context));
         for (const { accumulator, state } of group.totals) accumulator.add(state, row, context);
         return groups.size;
       },

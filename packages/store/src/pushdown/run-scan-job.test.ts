@@ -1,11 +1,16 @@
 import { keyText, seededRandom } from "@skein/base";
 import { decodeScanOutput, defaultEvalSettings, encodeRow, encodeScanTask } from "@skein/expression";
 import { expect, test } from "vitest";
+import { BufferedEngine } from "../engine/buffered/buffered-engine.ts";
+import { CachedEngine } from "../engine/cached/cached-engine.ts";
+import { spanOf } from "../engine/cached/page.ts";
+import { PageCache } from "../engine/cached/page-cache.ts";
 import type { Engine, KeyRange } from "../engine/engine.ts";
 import { createMemoryEngine } from "../engine/memory-engine.ts";
 import { encodeKey, versionKey } from "../txn/core/keys.ts";
 import { encodeLock, encodeWrite, rollbackRecord } from "../txn/core/records.ts";
 import { scan } from "../txn/scan.ts";
+import { cachedScans } from "./cached-scans.ts";
 import { runScanJob } from "./run-scan-job.ts";
 
 const keyOf = (id: number) => encodeKey(Buffer.from(`key ${String(id).padStart(4, "0")}`));
@@ -27,11 +32,13 @@ async function addVersion(engine: Engine, id: number, ts: bigint, kind: "put" | 
 }
 
 /** Runs jobs until the range ends or one is declined. */
-async function runJobs(engine: Engine, ts: bigint, reverse: boolean) {
+async function runJobs(engine: Engine, ts: bigint, reverse: boolean, cache = new PageCache(1e6), rowsMax = 7) {
   const values: string[] = [];
   for (let range: KeyRange = whole; ; ) {
-    const outcome = await runScanJob(engine, { task: taskOf(reverse, 7), range, read: readAt(ts) });
+    const cached = cache.within(spanOf(range), 20_000);
+    const outcome = await runScanJob(engine, { task: taskOf(reverse, rowsMax), range, cached, read: readAt(ts) });
     if ("declined" in outcome) return { values, ...outcome };
+    for (const page of outcome.loaded) cache.add(page, cache.generation);
     values.push(...(decodeScanOutput(outcome.output).flat() as string[]));
     if (outcome.done === null) return { values };
     range = reverse ? { ...range, end: outcome.done.start } : { ...range, start: outcome.done.end };
@@ -50,6 +57,35 @@ test.each([false, true])("jobs see what an ordinary scan sees, at every timestam
     const { values } = await runJobs(engine, ts, reverse);
     expect(values.map((value) => encodeRow([1], [value]))).toEqual((pairs as { value: Uint8Array }[]).map(({ value }) => keyText(value)));
   }
+});
+
+test("jobs combine cached pages with the gaps between them", async () => {
+  const cache = new PageCache(1e6);
+  const engine = new CachedEngine(createMemoryEngine(), cache);
+  const expected: string[] = [];
+  const write = async (id: number, ts: bigint) => {
+    await addVersion(engine, id, ts, "put");
+    expected[id] = `${id}@${ts}`;
+  };
+  for (let id = 0; id < 600; id++) for (const ts of [2n, 4n, 6n]) await write(id, ts);
+  for (const id of [0, 85, 300, 599, 600]) {
+    await write(id, 8n);
+    expect(await runJobs(engine, 9n, false, cache, Infinity)).toEqual({ values: expected });
+  }
+});
+
+test("a job is repeated if a commit changes one of its pages before it starts", async () => {
+  const cache = new PageCache(1e6);
+  const engine = new CachedEngine(createMemoryEngine(), cache);
+  await addVersion(engine, 1, 5n, "put");
+  await runJobs(engine, 9n, false, cache);
+  const run = cachedScans(
+    (job) => addVersion(engine, 1, 7n, "put").then(() => runScanJob(engine, job)),
+    cache,
+    await BufferedEngine.open(engine),
+  );
+  const outcome = await run({ task: taskOf(false, 7), range: whole, read: readAt(9n) });
+  expect("output" in outcome && decodeScanOutput(outcome.output)).toEqual([["1@7"]]);
 });
 
 test("a job stops before a lock that may commit before its timestamp", async () => {
@@ -75,6 +111,8 @@ test("a job stops before a lock that may commit before its timestamp", async () 
   expect(await runJobs(engine, 9n, false)).toEqual({ values: ["1@5", "2@5", "3@5"] });
   expect(await runJobs(engine, 11n, false)).toEqual({ values: ["1@5"], declined: "the next key is locked" });
   expect(await runJobs(engine, 11n, true)).toEqual({ values: ["3@5"], declined: "the next key is locked" });
+  const run = cachedScans((job) => runScanJob(engine, job), new PageCache(0), await BufferedEngine.open(engine));
+  expect(await run({ task: taskOf(false, 7), range: whole, read: readAt(11n) })).toMatchObject({ done: { end: keyOf(2) } });
 });
 
 test.each(["", "null", '{"version":2}', '{"version":1,"program":7}'])("the task %j is declined", async (text) => {

@@ -1,13 +1,15 @@
 /** Runs a scan program over the versions that are visible at a timestamp. The work per row is synchronous and copies as little as it can. */
-import { causeText, copyBytes, keyText } from "@skein/base";
+import { causeText, compareBytes, copyBytes, keyText } from "@skein/base";
 import { decodeScanTask, encodeScanOutput, handleColumnId, type RunningScan, type ScanTask, startScan } from "@skein/expression";
-import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
+import { type PackedPairs, pairAt, pairCount } from "../engine/cached/page.ts";
+import type { EngineReader, KeyRange } from "../engine/engine.ts";
 import { isFenced } from "../txn/core/key-state.ts";
 import { decodeKey, encodeKey, keyOfVersion, versionKey } from "../txn/core/keys.ts";
 import { lockForReader } from "../txn/core/read.ts";
 import { decodeLock, decodeWrite } from "../txn/core/records.ts";
 import { valueOf } from "../txn/reader.ts";
 import type { ScanJob, ScanOutcome } from "./scan-job.ts";
+import { VersionBlocks } from "./version-blocks.ts";
 
 /** A job ends after so much input or output, so that jobs take turns and the client can cancel. */
 const readBytesMax = 16 * 1024 * 1024;
@@ -21,19 +23,32 @@ const shortValueTag = "v".charCodeAt(0);
 export async function runScanJob(reader: EngineReader, job: ScanJob): Promise<ScanOutcome> {
   try {
     const task = decodeScanTask(job.task);
-    const unlocked = await rangeBeforeLock(reader, job, task.reverse);
+    const share = task.reverse ? null : rangeOfPages(job);
+    const part = (await rangeBeforeLock(reader, { ...job, range: share ?? job.range }, task.reverse)) ?? share;
+    const range = part ?? job.range;
+    const blocks = new VersionBlocks(reader, job.cached?.pages ?? []);
     const walk = new VersionWalk(reader, task, job.read.ts);
-    const done = (await walk.run(unlocked ?? job.range)) ?? unlocked;
+    const unread = await walk.run(task.reverse ? blocks.backward(range) : blocks.forward(range));
+    const done = unread === null ? part : rangeBefore(range, unread, task.reverse);
     if (done !== null && walk.readBytes === 0) return { declined: "the next key is locked" };
     const output = encodeScanOutput(walk.scan.finish());
-    return output.length > outputBytesMax ? { declined: "the output is too large" } : { output, done };
+    return output.length > outputBytesMax ? { declined: "the output is too large" } : { output, done, loaded: blocks.loaded };
   } catch (error) {
     return { declined: `the scan task failed: ${causeText(error)}` };
   }
 }
 
+/** If the cache has more pages than the job was given, the job ends with them, and the next one gets the rest. */
+function rangeOfPages({ range, cached }: ScanJob): KeyRange | null {
+  const page = cached?.hasMore === true ? cached.pages.findLast((each) => pairCount(each) > 0) : undefined;
+  if (page === undefined) return null;
+  const key = keyOfVersion(pairAt(page, pairCount(page) - 1).key);
+  return compareBytes(key, range.start) > 0 ? rangeBefore(range, key, false) : null;
+}
+
 /** Null if no lock is in the way. */
-async function rangeBeforeLock(reader: EngineReader, { range, read }: ScanJob, reverse: boolean): Promise<KeyRange | null> {
+async function rangeBeforeLock(reader: EngineReader, { range, read, isUnlocked }: ScanJob, reverse: boolean): Promise<KeyRange | null> {
+  if (isUnlocked === true) return null;
   for await (const block of reader.scan("lock", range, { reverse })) {
     const blocking = block.find(({ key, value }) => lockForReader(decodeLock(value), decodeKey(key) ?? key, read) !== "passes");
     if (blocking !== undefined) return rangeBefore(range, blocking.key, reverse);
@@ -58,8 +73,10 @@ class VersionWalk {
   readonly #needsKeys: boolean;
   #keptBytes = 0;
   #rowCount = 0;
-  /** A version of the current key. */
-  #key: Uint8Array = new Uint8Array(0);
+  /** Where the current key's first version is. */
+  #keyBlock = new Uint8Array(0);
+  #keyStart = 0;
+  #keyLength = -1;
   /** The current key's visible value so far: null if it is deleted, undefined if none was found. */
   #value: string | null | undefined;
 
@@ -77,35 +94,54 @@ class VersionWalk {
     });
   }
 
-  /** Returns the part that was read if a limit ended the walk, otherwise null. */
-  async run(range: KeyRange): Promise<KeyRange | null> {
-    const { reverse } = this.#task;
-    for await (const block of this.#reader.scan("write", range, { reverse })) {
-      const unread = block.find((version) => !this.#visit(version));
-      if (unread !== undefined) return rangeBefore(range, keyOfVersion(unread.key), reverse);
+  /** Returns the first unread key if a limit ended the walk, otherwise null. */
+  async run(blocks: AsyncIterable<PackedPairs>): Promise<Uint8Array | null> {
+    for await (const block of blocks) {
+      const unread = this.#visit(block);
+      if (unread !== null) return unread;
     }
     this.#finishKey();
     return null;
   }
 
-  /** A key's versions come newest first, or oldest first in reverse. False: stop before this key. */
-  #visit(version: Pair): boolean {
-    if (!isSameKey(version.key, this.#key)) {
-      this.#finishKey();
-      if (this.#rowCount >= this.#task.rowsMax || this.readBytes >= readBytesMax || this.#keptBytes >= keptBytesMax) return false;
-      this.#key = version.key;
+  /** A key's versions come newest first, or oldest first in reverse. Values are slices of one string, which saves a native call each. */
+  #visit(block: PackedPairs): Uint8Array | null {
+    const { bytes, offsets } = block;
+    const text = keyText(bytes);
+    for (let index = 0; index < pairCount(block); index++) {
+      const keyAt = offsets[2 * index] as number;
+      const recordAt = offsets[2 * index + 1] as number;
+      const end = offsets[2 * index + 2] as number;
+      const keyLength = recordAt - timestampBytes - keyAt;
+      if (!this.#isCurrentKey(bytes, keyAt, keyLength)) {
+        this.#finishKey();
+        if (this.#isFull()) return bytes.subarray(keyAt, keyAt + keyLength);
+        this.#keyBlock = bytes;
+        this.#keyStart = keyAt;
+        this.#keyLength = keyLength;
+      }
+      this.readBytes += end - keyAt;
+      if ((this.#value !== undefined && !this.#task.reverse) || isNewer(bytes, keyAt + keyLength, this.#tsBytes)) continue;
+      const valueAt = plainValueStart(bytes, recordAt, end);
+      if (valueAt === null) this.#decode(block, index);
+      else this.#value = text.slice(valueAt, end);
     }
-    this.readBytes += version.key.length + version.value.length;
-    if ((this.#value === undefined || this.#task.reverse) && !isNewer(version.key, this.#tsBytes)) this.#read(version);
+    return null;
+  }
+
+  #isFull(): boolean {
+    return this.#rowCount >= this.#task.rowsMax || this.readBytes >= readBytesMax || this.#keptBytes >= keptBytesMax;
+  }
+
+  /** Compares from the end, where neighbouring keys differ. */
+  #isCurrentKey(bytes: Uint8Array, start: number, length: number): boolean {
+    if (length !== this.#keyLength) return false;
+    for (let at = length - 1; at >= 0; at--) if (bytes[start + at] !== this.#keyBlock[this.#keyStart + at]) return false;
     return true;
   }
 
-  #read({ key, value: record }: Pair): void {
-    const start = plainValueStart(record);
-    if (start !== null) {
-      this.#value = keyText(record, start);
-      return;
-    }
+  #decode(block: PackedPairs, index: number): void {
+    const { key, value: record } = pairAt(block, index);
     const write = decodeWrite(record);
     if (write.kind !== "put" && write.kind !== "delete") return;
     this.#value = write.kind === "delete" || isFenced(write, this.#ts) ? null : keyText(valueOf(this.#reader, keyOfVersion(key), write));
@@ -116,33 +152,30 @@ class VersionWalk {
     const value = this.#value;
     this.#value = undefined;
     if (typeof value !== "string") return;
-    const rowCount = this.scan.add(this.#needsKeys ? keyText(decodeKey(keyOfVersion(this.#key)) ?? this.#key) : "", value);
-    if (rowCount > this.#rowCount) this.#keptBytes += this.#key.length + value.length;
+    const rowCount = this.scan.add(this.#needsKeys ? this.#userKey() : "", value);
+    if (rowCount > this.#rowCount) this.#keptBytes += this.#keyLength + value.length;
     this.#rowCount = rowCount;
+  }
+
+  #userKey(): string {
+    const key = this.#keyBlock.subarray(this.#keyStart, this.#keyStart + this.#keyLength);
+    return keyText(decodeKey(key) ?? key);
   }
 }
 
-/** Compares from the end, where neighbouring keys differ. */
-function isSameKey(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = a.length - timestampBytes - 1; at >= 0; at--) if (a[at] !== b[at]) return false;
-  return true;
-}
-
-function isNewer(version: Uint8Array, tsBytes: Uint8Array): boolean {
-  const start = version.length - timestampBytes;
+function isNewer(bytes: Uint8Array, start: number, tsBytes: Uint8Array): boolean {
   for (let at = 0; at < timestampBytes; at++) {
-    const difference = (version[start + at] as number) - (tsBytes[at] as number);
+    const difference = (bytes[start + at] as number) - (tsBytes[at] as number);
     if (difference !== 0) return difference < 0;
   }
   return false;
 }
 
 /** Where the value begins in the usual write record: a put, its start timestamp, a short value and nothing else. Null for other records. */
-function plainValueStart(record: Uint8Array): number | null {
-  if (record[0] !== putKind) return null;
-  let tagAt = 2;
-  while ((record[tagAt - 1] ?? 0) >= 0x80) tagAt++;
+function plainValueStart(bytes: Uint8Array, recordAt: number, end: number): number | null {
+  if (bytes[recordAt] !== putKind) return null;
+  let tagAt = recordAt + 2;
+  while ((bytes[tagAt - 1] ?? 0) >= 0x80) tagAt++;
   const start = tagAt + 2;
-  return record[tagAt] === shortValueTag && record[tagAt + 1] === record.length - start ? start : null;
+  return bytes[tagAt] === shortValueTag && bytes[tagAt + 1] === end - start ? start : null;
 }

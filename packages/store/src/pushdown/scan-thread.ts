@@ -1,15 +1,12 @@
 /** Scan programs run in a worker thread that reads LevelDB itself, so that no query can hold up the loop that drives Raft. */
 import { Worker } from "node:worker_threads";
 import { TaskGroup, type World } from "@skein/base";
-import type { KeyRange } from "../engine/engine.ts";
 import type { FromThread, ScanJob, ScanOutcome, ToThread } from "./scan-job.ts";
 
 export interface ScanThreadOptions {
   /** A module that calls `serveScanJobs` when it is loaded in a worker thread. */
   readonly entry: URL;
   readonly engineFolder: string;
-  /** Moves the buffered writes of a range to LevelDB, where the thread can see them. */
-  readonly flush: (range: KeyRange) => Promise<void>;
 }
 
 const jobsMax = 16;
@@ -32,7 +29,6 @@ export class ScanThread implements AsyncDisposable {
   }
 
   readonly run = async (job: ScanJob): Promise<ScanOutcome> => {
-    await this.#options.flush(job.range);
     if (this.#isClosed || this.#jobs.size >= jobsMax) return { declined: "the scan thread is busy" };
     const id = ++this.#lastId;
     const { promise, resolve } = Promise.withResolvers<ScanOutcome>();

@@ -12,6 +12,8 @@ export async function serveScanJobs(): Promise<void> {
   for await (const [message] of on(parentPort, "message") as AsyncIterable<[ToThread]>) {
     if (message === "close") return;
     using snapshot = engine.snapshot();
-    parentPort.postMessage({ id: message.id, outcome: await runScanJob(snapshot, message.job) } satisfies FromThread);
+    const outcome = await runScanJob(snapshot, message.job);
+    const moved = "loaded" in outcome ? outcome.loaded.map(({ bytes }) => bytes.buffer) : [];
+    parentPort.postMessage({ id: message.id, outcome } satisfies FromThread, moved);
   }
 }

@@ -10,6 +10,8 @@
  */
 import { isCodedError, type World } from "@skein/base";
 import { BufferedEngine } from "../engine/buffered/buffered-engine.ts";
+import { CachedEngine } from "../engine/cached/cached-engine.ts";
+import { PageCache } from "../engine/cached/page-cache.ts";
 import { findDamage, isOfStoreItself, patchFiles } from "../engine/check-files.ts";
 import { openClassicEngine } from "../engine/classic-engine.ts";
 import type { KeySpan } from "../engine/core/level-files.ts";
@@ -26,6 +28,7 @@ const checkedBytes = 128 * 1024 * 1024;
 
 export interface DataDir extends AsyncDisposable {
   readonly engine: BufferedEngine;
+  readonly pages: PageCache;
   /** The folder of the engine's files. */
   readonly engineFolder: string;
   /** For `RaftStoreConfig.folder`. */
@@ -39,7 +42,13 @@ export interface DataDir extends AsyncDisposable {
 /** Rejects with `foreignDataDir`, `newerDataDir`, `ttlChanged`, `dataDirLocked`, `dataDamaged` or `badDataDir`. */
 export async function openDataDir(
   world: World,
-  options: { readonly path: string; readonly enableTtl: boolean; readonly cacheBytes: number; readonly repairDamage?: boolean },
+  options: {
+    readonly path: string;
+    readonly enableTtl: boolean;
+    readonly cacheBytes: number;
+    readonly pageCacheBytes?: number;
+    readonly repairDamage?: boolean;
+  },
 ): Promise<DataDir> {
   const { path, enableTtl } = options;
   const engineFolder = `${path}/db`;
@@ -61,9 +70,11 @@ export async function openDataDir(
   }).catch((error: unknown) => {
     throw isLocked(error) ? storeErrors.dataDirLocked([path]) : storeErrors.badDataDir([path, textOf(error)], error);
   });
-  const engine = await BufferedEngine.open(stored);
+  const pages = new PageCache(options.pageCacheBytes ?? 0);
+  const engine = await BufferedEngine.open(new CachedEngine(stored, pages));
   return {
     engine,
+    pages,
     engineFolder,
     raftFolder: `${path}/raft`,
     damaged,

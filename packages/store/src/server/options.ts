@@ -85,6 +85,7 @@ export const keys: Readonly<Record<string, Key>> = {
   "storage.scheduler-pending-write-threshold": idle(size(100 * mebibyte)),
   "storage.block-cache.capacity": orDefault(size(64 * mebibyte, mebibyte)),
   "storage.block-cache.shared": idle(bool(true)),
+  "storage.page-cache.capacity": size(192 * mebibyte, mebibyte),
   "pd.endpoints": { kind: "list", value: ["127.0.0.1:2379"] },
   "pd.retry-interval": duration("300ms", 1),
   "pd.retry-max-count": integer(-1, -1),

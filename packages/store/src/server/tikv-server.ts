@@ -11,6 +11,7 @@
 import { TaskGroup, type TlsFiles, type World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
 import { createServer } from "@skein/rpc";
+import { cachedScans } from "../pushdown/cached-scans.ts";
 import { ScanThread } from "../pushdown/scan-thread.ts";
 import { createPdLink } from "../raftstore/pd-link.ts";
 import { RaftStore } from "../raftstore/raft-store.ts";
@@ -69,6 +70,7 @@ export async function startTikvServer(
       path: config.dataDir,
       enableTtl: config.enableTtl,
       cacheBytes: config.integer("storage.block-cache.capacity"),
+      pageCacheBytes: config.integer("storage.page-cache.capacity"),
       repairDamage: config.flag("storage.repair-damaged-data"),
     }),
   );
@@ -135,9 +137,8 @@ export async function startTikvServer(
   });
   const raw = new RawKv({ kv, leads: transactions.leads, clock: world.clock, enableTtl: config.enableTtl });
   const { scanThreadEntry: entry } = options;
-  const scans =
-    entry &&
-    stack.use(new ScanThread(world, { entry, engineFolder: folder.engineFolder, flush: (range) => folder.engine.flushRange(range) }));
+  const scanThread = entry && stack.use(new ScanThread(world, { entry, engineFolder: folder.engineFolder }));
+  const runScan = scanThread && cachedScans(scanThread.run, folder.pages, folder.engine);
   const notServing = () => (phase === "serving" ? null : phase);
   const parts: StoreParts = { config, folder, pd, store, concurrency, detector, transactions, raw, notServing, end };
   const metrics = metricsOf(world, parts, options.facts, startTimeS);
@@ -158,7 +159,7 @@ export async function startTikvServer(
       kv,
       transactions,
       raw,
-      runScan: scans?.run,
+      runScan,
       log,
       clock: world.clock,
       storeId: () => store.storeId,

@@ -216,7 +216,8 @@ function readOf(
 async function versionAt(reader: EngineReader, userKey: Uint8Array, key: Uint8Array, options: ReadOptions): Promise<ReadResult> {
   const end = behind(key);
   let start = versionKey(key, newestTs(options));
-  let limit = firstLook;
+  // The newest record often only says that the key was locked.
+  let limit = 2;
   for (;;) {
     let count = 0;
     for await (const block of reader.scan("write", { start, end }, { limit }))
@@ -227,7 +228,7 @@ async function versionAt(reader: EngineReader, userKey: Uint8Array, key: Uint8Ar
         start = after(at);
       }
     if (count < limit) return nothingRead;
-    limit = 64;
+    limit = Math.min(limit * 4, 256);
   }
 }
 

@@ -107,8 +107,11 @@ class PairCursor {
   ready(): Pair | undefined {
     return this.#block[this.#at++];
   }
-  peek(): Pair | undefined {
-    return this.#block[this.#at];
+  peek(distance: number): Pair | undefined {
+    return this.#block[this.#at + distance];
+  }
+  skip(count: number): void {
+    this.#at += count;
   }
   async fetch(): Promise<boolean> {
     const next = await this.#blocks.next();
@@ -179,13 +182,20 @@ class WriteCursor {
     }
   }
 
-  /** The common case without waiting: the next key has one version, which is visible and already fetched. */
+  /** The common case without waiting: all versions of the next key are fetched, and one of them is visible. */
   nextIfReady(): HeldWrite | null {
     const pair = this.#ahead;
-    const following = this.#pairs.peek();
-    if (pair === null || following === undefined || isSameKey(pair.key, following.key)) return null;
-    const found = this.#change(pair);
-    if (found === null || found.commitTs > newestTs(this.#request)) return null;
+    if (pair === null) return null;
+    let found = this.#better(null, pair);
+    let count = 0;
+    for (; ; count++) {
+      const following = this.#pairs.peek(count);
+      if (following === undefined) return null;
+      if (!isSameKey(pair.key, following.key)) break;
+      found = this.#better(found, following);
+    }
+    if (found === null) return null;
+    this.#pairs.skip(count);
     this.#ahead = this.#pairs.ready() ?? null;
     return { key: keyOfVersion(pair.key), commitTs: found.commitTs, write: found.write };
   }
@@ -203,7 +213,6 @@ class WriteCursor {
   /** Walks over all versions of a key: newest first going forward, oldest first going backward. */
   async #visible(key: Uint8Array, first: Pair): Promise<Version | null> {
     const { reverse } = this.#request;
-    const ts = newestTs(this.#request);
     let found: Version | null = null;
     let count = 0;
     for (let pair: Pair | null = first; pair !== null; pair = await this.#pair()) {
@@ -211,7 +220,7 @@ class WriteCursor {
         this.#ahead = pair;
         break;
       }
-      if (timestampOf(pair.key) <= ts && (reverse || found === null)) found = this.#change(pair) ?? found;
+      found = this.#better(found, pair);
       if (++count >= versionsMax) {
         // Going backward the rest is newer, so the answer is found from the other end.
         if (reverse || found === null) found = await this.#newest(key);
@@ -220,6 +229,13 @@ class WriteCursor {
       }
     }
     return found;
+  }
+
+  /** The visible version of a key, after the walk has passed one more. */
+  #better(found: Version | null, pair: Pair): Version | null {
+    if (found !== null && !this.#request.reverse) return found;
+    const change = this.#change(pair);
+    return change !== null && change.commitTs <= newestTs(this.#request) ? change : found;
   }
 
   async #newest(key: Uint8Array): Promise<Version | null> {

@@ -24,6 +24,18 @@ test("a lock that came and went is never stored, and a key that changed twice is
   expect(written).toEqual([put("write", "a1"), put("local", "applied")]);
 });
 
+test("once the locks of a large transaction are gone, locks are kept in memory again", async () => {
+  const below = createMemoryEngine();
+  await using engine = await BufferedEngine.open(below, { layerBytes: 1e9, lockBytesMax: 1000 });
+  const keys = Array.from({ length: 1000 }, (_, id) => `row ${id}`);
+  const unlock = (key: string): EngineWrite => ({ kind: "delete", family: "lock", key: bytes(key) });
+  for (const writes of [keys.map((key) => put("lock", key)), keys.map(unlock)]) await engine.write(writes, { sync: true });
+  const written: EngineWrite[] = [];
+  vi.spyOn(below, "write").mockImplementation(async (writes) => void written.push(...writes));
+  await engine.write([put("lock", "a"), unlock("a")], { sync: true });
+  expect(written).toEqual([]);
+});
+
 test("after a failed flush nothing more is stored or acknowledged", async () => {
   const below = createMemoryEngine();
   vi.spyOn(below, "write").mockRejectedValueOnce(new Error("disk full"));

@@ -19,6 +19,7 @@ import {
 import { none } from "./change-log.ts";
 import { emptyLayer, type Layer, sizeOf } from "./layer.ts";
 import { LayeredSnapshot } from "./layered-snapshot.ts";
+import { LockSample } from "./lock-sample.ts";
 import { locksAfter, locksOutside, readLocks, Stored, type StoredLocks } from "./stored.ts";
 
 export interface BufferLimits {
@@ -29,7 +30,7 @@ export interface BufferLimits {
 }
 
 const defaultLimits: BufferLimits = { layerBytes: 16 * 1024 * 1024, lockBytesMax: 8 * 1024 * 1024 };
-/** After there were too many stored locks, they are counted again at every so many flushes. */
+/** After there were too many stored locks, they are counted again at least every so many flushes. */
 const recountFlushes = 16;
 
 export class BufferedEngine implements Engine {
@@ -39,6 +40,7 @@ export class BufferedEngine implements Engine {
   /** Newest first. Snapshots share the array, so it is replaced rather than changed. */
   #layers: readonly Layer[] = [this.#open];
   #stored: Stored;
+  #lockSample: LockSample | null = null;
   #flushCount = 0;
   /** Stays rejected after a failure: storing a later layer would leave a gap. */
   #queue: Promise<void> = Promise.resolve();
@@ -142,7 +144,9 @@ export class BufferedEngine implements Engine {
     const { lockBytesMax } = this.#limits;
     await this.#engine.write(this.#writesOf(layer));
     let locks = locksAfter(this.#stored.locks, layer.lock, lockBytesMax);
-    if (locks === null && ++this.#flushCount % recountFlushes === 0) locks = await readLocks(this.#engine, lockBytesMax);
+    this.#lockSample = locks === null ? (this.#lockSample ?? new LockSample(lockBytesMax)) : null;
+    if (this.#lockSample !== null && (this.#lockSample.update(layer.lock) || ++this.#flushCount % recountFlushes === 0))
+      locks = await readLocks(this.#engine, lockBytesMax);
     this.#layers = this.#layers.slice(0, -1);
     this.#publish(locks);
   }
