@@ -1,19 +1,20 @@
 /** Sysbench against a server. Its options go through a file that only its owner can read: arguments are visible to every user. */
 import { join } from "node:path";
 import type { BenchContext } from "@skein/cli";
-import type { DatabaseServer } from "@skein/servers";
+import type { SqlEndpoint } from "@skein/servers";
 
 export const sysbenchTables = 4;
 
 export interface SysbenchResult {
   /** 0 for `prepare`. */
   readonly transactionsPerSecond: number;
+  readonly transactions: number;
 }
 
 /** @param args the script and its command: `["oltp_write_only", "--threads=8", "run"]` */
 export async function sysbench(
   { world, folder, signal }: BenchContext,
-  server: DatabaseServer,
+  server: SqlEndpoint,
   schema: string,
   rowsPerTable: number,
   args: readonly string[],
@@ -33,5 +34,6 @@ export async function sysbench(
   await world.disk.writeFileAtomic(optionFile, `${options.join("\n")}\n`, { mode: 0o600 });
   const { code, stdout, stderr } = await world.processes.run("sysbench", [`--config-file=${optionFile}`, ...args], { signal });
   if (code !== 0) throw new Error(`sysbench ${args.join(" ")} exited with code ${code}: ${stdout.slice(-500)} ${stderr.slice(-500)}`);
-  return { transactionsPerSecond: Number(/transactions:\s+\d+\s+\(([\d.]+) per sec/.exec(stdout)?.[1] ?? 0) };
+  const [, transactions = 0, perSecond = 0] = /transactions:\s+(\d+)\s+\(([\d.]+) per sec/.exec(stdout) ?? [];
+  return { transactions: Number(transactions), transactionsPerSecond: Number(perSecond) };
 }
