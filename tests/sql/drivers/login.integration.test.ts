@@ -38,6 +38,7 @@ test("a refused login says why", async () => {
   await root.execute("SET GLOBAL max_connections = 1");
   await expect(connect({ ...ann, ...overTls })).rejects.toMatchObject({ errno: 1040 });
   const administrator = await connect(overTls);
+  expect(await administrator.rows("SHOW STATUS LIKE 'Ssl_version'")).toEqual([["Ssl_version", "TLSv1.3"]]);
   await administrator.query("SET GLOBAL require_secure_transport = ON");
   await expect(connect()).rejects.toMatchObject({ errno: 3159 });
 });
@@ -70,11 +71,13 @@ test("silent, idle and confused clients are disconnected", async () => {
   const { root, port, connect } = await serve(pem);
   const idle = await connect();
   await idle.query("SET wait_timeout = 1");
+  const forgetful = await connect({ multipleStatements: true });
+  await forgetful.query("SET tidb_idle_transaction_timeout = 1; BEGIN");
   await root.execute("SET GLOBAL connect_timeout = 1");
   const inputs = ["", "\0\0\0\x01", "GET / HTTP/1.1\r\n\r\n", `\x20\0\0\x01${"not TLS ".repeat(9)}`, "x".repeat(200_000)];
   const sendAndWait = (input: string) =>
     new Promise((resolve) => connectTcp(port, "127.0.0.1").on("error", resolve).on("close", resolve).resume().write(input));
-  await Promise.all([idle.closed, ...inputs.map(sendAndWait)]);
+  await Promise.all([idle.closed, forgetful.closed, ...inputs.map(sendAndWait)]);
   await root.execute("SET GLOBAL connect_timeout = 120");
   expect(await (await connect()).rows("SELECT 1")).toEqual([[1]]);
 });

@@ -68,6 +68,12 @@ test("a latin1 client's text is converted, and its binary strings are not", asyn
   expect(await client.rows("SELECT s FROM é")).toEqual([["é"]]);
 });
 
+test("SET NAMES applies to the rest of its script", async () => {
+  const client = await (await serve()).connect({ multipleStatements: true });
+  await client.query("SET NAMES latin1; SET @a = CHAR_LENGTH('Á'); SET NAMES utf8mb4; SET @b = 'Á😀', @c = HEX(_binary'é')");
+  expect(await client.rows("SELECT @a, @b, @c")).toEqual([[2, "Á😀", "C3A9"]]);
+});
+
 test("several statements run only if the client allows it, and stop at the first error", async () => {
   const { root, connect } = await serve();
   const [single, many] = [await connect(), await connect({ multipleStatements: true })];

@@ -33,7 +33,11 @@ export const accountErrors = {
     "42000",
     (privilege: string) => `Access denied; you need the ${privilege} privilege for this operation`,
   ),
-  exists: defineSqlError(1396, "HY000", (account: Ast.Account) => `Operation CREATE USER failed for ${nameOf(account)}: it already exists`),
+  exists: defineSqlError(
+    1396,
+    "HY000",
+    (operation: string, account: Ast.Account) => `Operation ${operation} failed for ${nameOf(account)}: it already exists`,
+  ),
   missing: defineSqlError(
     1396,
     "HY000",
@@ -43,6 +47,11 @@ export const accountErrors = {
   noDefiner: defineSqlError(1449, "HY000", (account: Ast.Account) => `The user specified as a definer (${nameOf(account)}) does not exist`),
   tooLong: defineSqlError(1470, "HY000", (what: string, lengthMax: number) => `A ${what} can have at most ${lengthMax} characters`),
   unknownPlugin: defineSqlError(1524, "HY000", (plugin: string) => `Plugin '${plugin}' is not loaded`),
+  badHost: defineSqlError(
+    1525,
+    "HY000",
+    (host: string) => `Incorrect host value: '${host}'; use an address, a network such as 192.0.2.0/24, or %`,
+  ),
   badHash: defineSqlError(1827, "HY000", () => "The password hash doesn't have the expected format; use IDENTIFIED BY"),
   locked: defineSqlError(3118, "HY000", (account: Ast.Account) => `Access denied for user ${nameOf(account)}. Account is locked.`),
   tlsRequired: defineSqlError(3159, "HY000", () => "This server or account accepts only connections that use TLS"),

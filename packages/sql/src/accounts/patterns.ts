@@ -41,3 +41,9 @@ const ipv4 = (text: string): number => text.split(".").reduce((sum, part) => sum
 
 /** Such an account could never log in. */
 export const isHostName = (host: string): boolean => host !== "localhost" && !host.includes(":") && /[a-z]/.test(host);
+
+export function isWellFormedHost(host: string): boolean {
+  if (host === "localhost") return true;
+  if (/[%_:]/.test(host)) return /^[\da-f.:%_]+$/.test(host);
+  return networkOf(host.includes("/") ? host : `${host}/32`) !== null && host.split(/[./]/).every((part) => Number(part) <= 255);
+}

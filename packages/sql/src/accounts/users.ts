@@ -1,11 +1,11 @@
-/** CREATE USER, ALTER USER and DROP USER, as changes to a copy of all accounts. */
+/** CREATE, ALTER, RENAME and DROP USER, as changes to a copy of all accounts. */
 import { notSupported } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { SessionContext } from "../context/context.ts";
 import { type Account, accountKey, newAccount, resolveAccount } from "./account.ts";
 import { accountErrors } from "./errors.ts";
 import { authPlugins, hashFormats, hashPassword } from "./passwords.ts";
-import { isHostName } from "./patterns.ts";
+import { isHostName, isWellFormedHost } from "./patterns.ts";
 
 type Statement<Kind> = Extract<Ast.AccountStatement, { kind: Kind }>;
 
@@ -25,8 +25,8 @@ export async function createUsers(
     checkName(name);
     const key = accountKey(name);
     if (!accounts.has(key)) accounts.set(key, await changed(newAccount(name), { plugin: defaultPlugin, ...spec }, statement, context));
-    else if (statement.ifNotExists) context.evaluation.warn(accountErrors.exists(name), "Note");
-    else throw accountErrors.exists(name);
+    else if (statement.ifNotExists) context.evaluation.warn(accountErrors.exists("CREATE USER", name), "Note");
+    else throw accountErrors.exists("CREATE USER", name);
   }
 }
 
@@ -47,6 +47,19 @@ export async function alterUsers(
   }
 }
 
+export function renameUsers(accounts: Map<string, Account>, { pairs }: Statement<"renameUser">, { access }: SessionContext): void {
+  access.require("CREATE USER");
+  for (const pair of pairs) {
+    const [from, to] = [resolveAccount(pair.from, access.account), resolveAccount(pair.to, access.account)];
+    checkName(to);
+    const account = accounts.get(accountKey(from));
+    if (account === undefined) throw accountErrors.missing("RENAME USER", from);
+    if (accounts.has(accountKey(to))) throw accountErrors.exists("RENAME USER", to);
+    accounts.delete(accountKey(from));
+    accounts.set(accountKey(to), { ...account, ...to });
+  }
+}
+
 export function dropUsers(accounts: Map<string, Account>, statement: Statement<"dropUser">, context: SessionContext): void {
   context.access.require("CREATE USER");
   for (const reference of statement.accounts) {
@@ -63,6 +76,7 @@ function checkName({ user, host }: Ast.Account): void {
   if (user.length > userLengthMax) throw accountErrors.tooLong("user name", userLengthMax);
   if (host.length > hostLengthMax) throw accountErrors.tooLong("host", hostLengthMax);
   if (isHostName(host)) throw notSupported(`host names in accounts; use an address or a network instead of '${host}'`);
+  if (!isWellFormedHost(host)) throw accountErrors.badHost(host);
 }
 
 async function changed(account: Account, spec: Ast.UserSpec, options: Ast.UserOptions, { world }: SessionContext): Promise<Account> {

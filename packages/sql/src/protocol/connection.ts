@@ -31,10 +31,12 @@ const goodbyeMs = 5000;
 export class Connection {
   readonly #options: ConnectionOptions;
   #socket: Duplex;
+  #secured: ReturnType<TlsUpgrade> | null = null;
   #stream: PacketStream | null = null;
   #session: Session | null = null;
   #loginDeadlineMs: number;
   #isAnswering = false;
+  #isDraining = false;
 
   constructor(socket: Duplex, options: ConnectionOptions) {
     this.#socket = socket;
@@ -48,9 +50,10 @@ export class Connection {
     return this.#options.service.world.clock.monotonicMs() > this.#loginDeadlineMs || this.#stream?.isOverdue === true;
   }
 
-  /** Closing it now would interrupt nothing. */
-  get isIdle(): boolean {
-    return !this.#isAnswering && this.#socket.writableLength === 0 && this.#session?.isInTransaction !== true;
+  /** Lets a running statement or an open transaction finish, but no new one start. Call it until the connection has closed. */
+  drain(): void {
+    this.#isDraining = true;
+    if (!this.#isAnswering && this.#socket.writableLength === 0 && this.#session?.isInTransaction !== true) this.close();
   }
 
   close(): void {
@@ -99,10 +102,10 @@ export class Connection {
       status: statusOf({ settings: new SessionVariables(globals).settings, isInTransaction: false }),
     });
     this.#socket.write(framePacket(Buffer.from(greeting, "latin1"), 0));
-    const isSecure = tls !== null && (await takeTlsRequest(this.#socket));
-    if (isSecure) this.#socket = tls(this.#socket);
+    if (tls !== null && (await takeTlsRequest(this.#socket))) this.#secured = tls(this.#socket);
+    this.#socket = this.#secured ?? this.#socket;
     this.#stream = new PacketStream(this.#socket, world.clock, globals.number("max_allowed_packet"));
-    return { stream: this.#stream, isSecure, nonce, timeoutMs: this.#loginMs };
+    return { stream: this.#stream, isSecure: this.#secured !== null, nonce, timeoutMs: this.#loginMs };
   }
 
   /** Resetting the connection or changing the user starts a new session. */
@@ -123,12 +126,12 @@ export class Connection {
   }
 
   /** Returns the command that ended the session. */
-  async #serveSession({ stream, isSecure }: Exchange, login: Login, capabilities: number) {
+  async #serveSession({ stream }: Exchange, login: Login, capabilities: number) {
     const { service, id, address, port } = this.#options;
     await using commands = new Commands(
       service,
       stream,
-      { id, address, port, isSecure, disconnect: () => this.close() },
+      { id, address, port, cipher: this.#secured?.getCipher() ?? null, disconnect: () => this.close() },
       login,
       capabilities,
     );
@@ -139,11 +142,12 @@ export class Connection {
       stream.flush();
       if (stream.isCongested) await stream.drain(session.variables.number("net_write_timeout") * 1000);
       this.#isAnswering = false;
-      const packet = await stream.read(session.variables.number("wait_timeout") * 1000);
+      const packet = await stream.read(session.idleMsMax);
       if (this.#socket.destroyed) throw protocolErrors.connectionLost();
       const code = packet[0];
       if (code === command.quit || code === command.changeUser || code === command.resetConnection)
         return { packet, database: session.database };
+      if (this.#isDraining && !session.isInTransaction) throw protocolErrors.shuttingDown();
       this.#isAnswering = true;
       await commands.answer(packet);
     }

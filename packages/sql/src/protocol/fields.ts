@@ -5,7 +5,7 @@ import type { ByteString } from "@skein/mysql";
 
 export const u8 = (value: number): ByteString => String.fromCharCode(value & 0xff);
 export const u16 = (value: number): ByteString => String.fromCharCode(value & 0xff, (value >> 8) & 0xff);
-export const u24 = (value: number): ByteString => String.fromCharCode(value & 0xff, (value >> 8) & 0xff, (value >> 16) & 0xff);
+const u24 = (value: number): ByteString => String.fromCharCode(value & 0xff, (value >> 8) & 0xff, (value >> 16) & 0xff);
 export const u32 = (value: number): ByteString =>
   String.fromCharCode(value & 0xff, (value >> 8) & 0xff, (value >> 16) & 0xff, value >>> 24);
 

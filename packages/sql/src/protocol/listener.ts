@@ -53,7 +53,7 @@ export async function listenForClients(service: SqlService, { host, port, tls }:
       isDraining = true;
       const deadlineMs = clock.monotonicMs() + graceMs;
       while (connections.size > 0 && clock.monotonicMs() < deadlineMs) {
-        for (const connection of connections.keys()) if (connection.isIdle) connection.close();
+        for (const connection of connections.keys()) connection.drain();
         await clock.sleep(drainCheckMs);
       }
     },

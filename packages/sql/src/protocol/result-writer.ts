@@ -3,10 +3,14 @@ import type { OkResult, ResultColumn } from "../context/result.ts";
 import type { Settings } from "../context/settings.ts";
 import type { RowSink } from "../session/request.ts";
 import type { Session } from "../session/session.ts";
+import { protocolErrors } from "./errors.ts";
 import { packedInteger } from "./fields.ts";
 import type { PacketStream } from "./packet-stream.ts";
 import { eofPacket, okPacket, serverStatus } from "./packets.ts";
 import { type RowFormat, resultEncoding } from "./rows.ts";
+
+/** A row is encoded in one piece. */
+const rowBytesMax = 256 * 1024 * 1024;
 
 /** Drivers read from these flags how to escape strings and whether to send COMMIT. */
 export function statusOf({ settings, isInTransaction }: { readonly settings: Settings; readonly isInTransaction: boolean }): number {
@@ -44,6 +48,7 @@ export class ResultWriter implements RowSink {
       writeColumns(stream, this.#session, columns);
     }
     for (const row of rows) {
+      if (stringBytesOf(row) > rowBytesMax) throw protocolErrors.rowTooLarge(rowBytesMax);
       stream.write(encode(row, settings));
       if (stream.isCongested) await stream.drain(variables.number("net_write_timeout") * 1000);
     }
@@ -54,4 +59,10 @@ export class ResultWriter implements RowSink {
     const { warningCount } = this.#session;
     this.#stream.write(this.#hasColumns ? eofPacket(status, warningCount) : okPacket(result, status, warningCount));
   }
+}
+
+function stringBytesOf(row: Row): number {
+  let bytes = 0;
+  for (const value of row) if (typeof value === "string") bytes += value.length;
+  return bytes;
 }

@@ -8,7 +8,8 @@ export interface Peer {
   readonly id: number;
   readonly address: string;
   readonly port: number;
-  readonly isSecure: boolean;
+  /** Null without TLS. */
+  readonly cipher: { readonly name: string; readonly version: string } | null;
   readonly readFile: Client["readFile"];
   readonly disconnect: () => void;
 }
@@ -47,7 +48,11 @@ export class Activities extends Map<number, Activity> {
     this.#firstId = (serverId % serversMax) * idsPerServer + 1;
   }
 
-  /** Each server has its own range, so a KILL that a load balancer sends to another server hits nobody. */
+  /** Each server has its own range of ids. */
+  isInRange(id: number): boolean {
+    return id >= this.#firstId && id < this.#firstId + idsPerServer;
+  }
+
   nextId(): number {
     for (;;) {
       const id = this.#firstId + (this.#issued++ % idsPerServer);

@@ -1,5 +1,5 @@
 import { nodeWorld } from "@skein/base";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createMemoryDatabase } from "../engine/memory/memory-engine.ts";
 import { openDatabase } from "../testing/index.ts";
 
@@ -45,10 +45,45 @@ test("tidb_snapshot reads the data of a position, and never a table that was reb
   expect(await reader.query("SET tidb_snapshot = ''; SELECT n FROM t WHERE id = 1")).toEqual([["5"]]);
 });
 
-test("named locks are counted, exclude other servers, and end with their session", async () => {
+async function openTwoServers() {
   const cluster = createMemoryDatabase(nodeWorld());
-  await using first = await openDatabase({ engine: cluster.connect() });
-  await using second = await openDatabase({ engine: cluster.connect() });
+  const open = async (host: string) => {
+    const engine = cluster.connect();
+    await engine.cluster.register({ host, port: 0, statusPort: 0, version: "", startedAtMs: 0 });
+    const server = await openDatabase({ engine });
+    onTestFinished(async () => await server[Symbol.asyncDispose]());
+    return server;
+  };
+  return [await open("first"), await open("second")] as const;
+}
+
+test("KILL reaches the sessions of other servers, with the same privileges", async () => {
+  const [first, second] = await openTwoServers();
+  const [root, target] = [await first.connect(), await second.connect()];
+  await root.execute("CREATE USER ann");
+  const ann = await first.connect({ user: "ann", database: null });
+  const sleeping = target.execute("DO SLEEP(600)").catch((error: unknown) => error);
+  await expect(ann.execute(`KILL ${target.id}`)).rejects.toMatchObject({ errno: 1095 });
+  await expect(root.execute(`KILL ${target.id + 1}`)).rejects.toMatchObject({ errno: 1094 });
+  await root.execute(`KILL QUERY ${target.id}`);
+  expect(await sleeping).toMatchObject({ errno: 1317 });
+  expect(await target.query("SELECT 1")).toEqual([["1"]]);
+  await root.execute(`KILL ${target.id}`);
+  await expect(target.query("SELECT 1")).rejects.toMatchObject({ errno: 1158 });
+});
+
+test.each(["UNLOCK TABLES", "BEGIN", "LOCK TABLES t READ"])("write locks on a table exclude each other until %s", async (release) => {
+  const [first, second] = await openTwoServers();
+  const root = await first.connect();
+  await root.execute(`${table}; LOCK TABLES t WRITE`);
+  const increment = `LOCK TABLES T WRITE; SELECT MAX(n) INTO @n FROM t; UPDATE t SET n = @n + 1; ${release}`;
+  const increments = [first, second, first, second].map(async (server) => (await server.connect()).execute(increment));
+  await Promise.all([root[Symbol.asyncDispose](), ...increments]);
+  expect(await (await first.connect()).query("SELECT MAX(n) FROM t")).toEqual([["4"]]);
+});
+
+test("named locks are counted, exclude other servers, and end with their session", async () => {
+  const [first, second] = await openTwoServers();
   const [a, b] = [await first.connect(), await second.connect()];
   expect(await a.query("DO GET_LOCK('é', 0), GET_LOCK('É', 0); COMMIT; SELECT RELEASE_LOCK('é'), RELEASE_LOCK('x')")).toEqual([
     ["1", null],

@@ -27,11 +27,11 @@ type Command = Exclude<Ast.Statement, PlannedStatement | SchemaChange | Statemen
 const discard: RowSink = { write: () => {} };
 
 export function dispatch(state: SessionState, request: Request, sink: RowSink): Promise<OkResult> {
-  const { statement, ignored } = request.statement.parsed;
+  const { statement, ignored, executionMsMax = state.variables.settings.executionMsMax } = request.statement.parsed;
   for (const clause of ignored) state.warn(sessionErrors.noEffect(clause));
   if (request.engineStatement !== undefined) return runEngineStatement(state, request.engineStatement, sink);
   if (statement.kind === "do") return runInTransaction(state, request, discard).then(() => ok);
-  if (statement.kind === "query" && state.variables.settings.executionMsMax > 0) return runWithTimeLimit(state, request, sink);
+  if (statement.kind === "query" && executionMsMax > 0) return runWithTimeLimit(state, request, sink, executionMsMax);
   if (isPlanned(statement)) return runInTransaction(state, request, sink);
   switch (statement.kind) {
     case "selectInto":
@@ -86,6 +86,7 @@ async function runCommand(state: SessionState, request: Request, statement: Comm
     case "createUser":
     case "alterUser":
     case "dropUser":
+    case "renameUser":
     case "grant":
     case "revoke":
     case "revokeAll":
@@ -101,8 +102,8 @@ async function runCommand(state: SessionState, request: Request, statement: Comm
   }
 }
 
-function runWithTimeLimit(state: SessionState, request: Request, sink: RowSink): Promise<OkResult> {
-  const timer = state.service.world.clock.timer(state.variables.settings.executionMsMax, () => state.interrupt(sessionErrors.timeLimit()));
+function runWithTimeLimit(state: SessionState, request: Request, sink: RowSink, limitMs: number): Promise<OkResult> {
+  const timer = state.service.world.clock.timer(limitMs, () => state.interrupt(sessionErrors.timeLimit()));
   return runInTransaction(state, request, sink).finally(() => timer.cancel());
 }
 
@@ -154,9 +155,7 @@ async function flush(state: SessionState, { what }: StatementOf<"flush">): Promi
 async function kill(state: SessionState, request: Request, statement: StatementOf<"kill">): Promise<void> {
   const [value] = await evaluate(state, request, [statement.id]);
   const id = textOf(state, value) ?? "NULL";
-  const target = state.service.sessions.get(Number(id));
-  if (target === undefined) throw sessionErrors.unknownConnection(id);
-  if (target.login.account.user !== state.login.account.user && !state.access.has("SUPER")) throw sessionErrors.notOwner(id);
-  target.interrupt(sessionErrors.interrupted());
-  if (!statement.queryOnly) target.peer.disconnect();
+  if (!/^\d{1,10}$/.test(id)) throw sessionErrors.unknownConnection(id);
+  const user = state.access.has("SUPER") ? null : state.login.account.user;
+  await state.service.kills.kill({ id: Number(id), queryOnly: statement.queryOnly, user }, state.interruption.signal);
 }

@@ -17,8 +17,6 @@ import type { Request, Statement } from "./request.ts";
 import { runInTransaction } from "./run-in-transaction.ts";
 import type { SessionState } from "./session-state.ts";
 
-const userVariablesMax = 10_000;
-
 export async function evaluate(
   state: SessionState,
   request: Request,
@@ -42,8 +40,6 @@ export async function selectInto(state: SessionState, request: Request, query: A
 
 /** A user variable holds a number or a string; anything else is kept as its text. */
 export function setUserVariable({ client, variables }: SessionState, name: string, { value, type }: ConstantExpression): void {
-  if (client.userVariables.size >= userVariablesMax && !client.userVariables.has(name))
-    throw sessionErrors.limitReached("user variables", userVariablesMax);
   if (isNumeric(type) || type.kind === "null") {
     client.userVariables.set(name, constant(value, type));
     return;

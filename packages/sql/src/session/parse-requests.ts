@@ -1,5 +1,5 @@
 /** From the text that a client sends to statements that can run. */
-import { constant, fromCharset, nullType } from "@skein/expression";
+import { constant, fromCharset, nullType, toCharset } from "@skein/expression";
 import { type Ast, type ByteString, createLexer, parseSql, SqlParseError, statementShape } from "@skein/mysql";
 import { bindLiteral } from "../plan/bind-literal.ts";
 import { sessionErrors } from "./errors.ts";
@@ -12,7 +12,14 @@ import { contextOf } from "./statement-context.ts";
 const parametersMax = 65_535;
 
 /** A text that holds only comments succeeds without doing anything. */
-const nothing: Ast.ParsedStatement = { statement: { kind: "set", items: [] }, parameterCount: 0, text: "", last: true, ignored: [] };
+const nothing: Ast.ParsedStatement = {
+  statement: { kind: "set", items: [] },
+  parameterCount: 0,
+  text: "",
+  last: true,
+  ignored: [],
+  end: 0,
+};
 
 /** Each request must have run before the next one is taken. */
 export function parseRequests(state: SessionState, text: ByteString, allowsMany: boolean): Iterable<Request> {
@@ -31,23 +38,36 @@ export function prepareStatement(state: SessionState, text: ByteString): Prepare
   return { statement, database, parameterCount, columns };
 }
 
-/** Converts to UTF-8, except for strings that name their own character set, as in `_binary'…'`. */
-export function fromClientCharset({ variables }: SessionState, text: ByteString): ByteString {
-  const { clientCharset } = variables.settings;
+export function fromClientCharset(state: SessionState, text: ByteString): ByteString {
+  return recode(text, dialectOf(state), fromCharset);
+}
+
+/** The settings that decide how a client's text is read. */
+const dialectOf = ({ variables }: SessionState) => ({
+  clientCharset: variables.settings.clientCharset,
+  sqlMode: variables.get("sql_mode"),
+});
+
+/** Leaves out strings that name their own character set, as in `_binary'…'`. */
+function recode(
+  text: ByteString,
+  { clientCharset, sqlMode }: ReturnType<typeof dialectOf>,
+  convert: (text: ByteString, charset: string) => ByteString,
+): ByteString {
   if (clientCharset !== "latin1" || !/[\x80-\xff]/.test(text)) return text;
-  const lexer = createLexer(text, { flavor: "mysql", sqlMode: variables.get("sql_mode") });
+  const lexer = createLexer(text, { flavor: "mysql", sqlMode });
   let converted = "";
   let doneEnd = 0;
   try {
     for (let before = lexer.next(), token = lexer.next(); token.kind !== "end"; before = token, token = lexer.next()) {
       if (token.kind !== "string" || !/^_(BINARY|LATIN1|UTF8(MB[34])?)$/.test(before.keyword)) continue;
-      converted += fromCharset(text.slice(doneEnd, token.start), clientCharset) + text.slice(token.start, token.end);
+      converted += convert(text.slice(doneEnd, token.start), clientCharset) + text.slice(token.start, token.end);
       doneEnd = token.end;
     }
   } catch {
     // The parser meets the same error, and reports it after the statements before it have run.
   }
-  return converted + fromCharset(text.slice(doneEnd), clientCharset);
+  return converted + convert(text.slice(doneEnd), clientCharset);
 }
 
 /** Statements that differ only in their literals share a syntax tree and its plans. */
@@ -83,7 +103,7 @@ function* parseEach(state: SessionState, text: ByteString, allowsMany: boolean):
     text: parsed.text,
   });
   try {
-    for (const parsed of parseSql(text, state.variables.get("sql_mode"))) {
+    for (const parsed of parseScript(state, text)) {
       if (!parsed.last && !allowsMany) throw sessionErrors.severalStatements();
       if (parsed.parameterCount > 0) throw sessionErrors.unboundParameter();
       yield requestOf(parsed);
@@ -94,5 +114,20 @@ function* parseEach(state: SessionState, text: ByteString, allowsMany: boolean):
     const engineStatement = error instanceof SqlParseError ? state.service.engine.extension.statement(text) : null;
     if (engineStatement === null) throw error;
     yield { ...requestOf(nothing), text, engineStatement };
+  }
+}
+
+/** A statement such as SET NAMES changes how the rest of the text is read. */
+function* parseScript(state: SessionState, script: ByteString): Generator<Ast.ParsedStatement> {
+  for (let rest = script; rest !== ""; ) {
+    const [text, before] = [rest, dialectOf(state)];
+    rest = "";
+    for (const parsed of parseSql(text, before.sqlMode)) {
+      yield parsed;
+      const after = dialectOf(state);
+      if (after.clientCharset === before.clientCharset && after.sqlMode === before.sqlMode) continue;
+      rest = recode(recode(text.slice(parsed.end), before, toCharset), after, fromCharset);
+      break;
+    }
   }
 }

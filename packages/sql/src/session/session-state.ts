@@ -13,6 +13,7 @@ import type { SnapshotPosition } from "./snapshot-positions.ts";
 import type { SqlService } from "./sql-service.ts";
 import { serverVersion } from "./variables/definitions.ts";
 import { SessionVariables } from "./variables/session-variables.ts";
+import { UserVariables } from "./variables/user-variables.ts";
 
 /** Everything that the statements of a session read and change. */
 export class SessionState implements Activity {
@@ -22,6 +23,7 @@ export class SessionState implements Activity {
   readonly variables: SessionVariables;
   readonly prepared: PreparedStatements;
   readonly namedLocks: NamedLocks;
+  readonly tableLocks: NamedLocks;
   readonly client: Client;
   database: string | null = null;
 
@@ -69,13 +71,14 @@ export class SessionState implements Activity {
     this.login = login;
     this.variables = variablesAtLogin(service, login);
     this.prepared = new PreparedStatements(service);
-    this.namedLocks = new NamedLocks(service.engine.cluster, service.world.clock, peer.disconnect);
+    this.namedLocks = new NamedLocks("named", service.engine.cluster, service.world.clock, peer.disconnect);
+    this.tableLocks = new NamedLocks("table", service.engine.cluster, service.world.clock, peer.disconnect);
     this.diagnostics = new Diagnostics(this.variables);
     this.previousDiagnostics = this.diagnostics;
     this.sinceMs = service.world.clock.monotonicMs();
     this.client = {
       countsFoundRows: login.countsFoundRows,
-      userVariables: new Map(),
+      userVariables: new UserVariables(),
       warningCount: () => this.diagnostics.count,
       callLockFunction: (name, args) => {
         this.canRetry = false;

@@ -54,6 +54,12 @@ export class Session implements AsyncDisposable {
     return this.#state.isInTransaction;
   }
 
+  /** How long the client may take to send its next command. */
+  get idleMsMax(): number {
+    const inTransaction = this.isInTransaction ? this.variables.number("tidb_idle_transaction_timeout") : 0;
+    return (inTransaction || this.variables.number("wait_timeout")) * 1000;
+  }
+
   get warningCount(): number {
     return this.#state.diagnostics.count;
   }
@@ -119,7 +125,7 @@ export class Session implements AsyncDisposable {
     const state = this.#state;
     this.prepared.clear();
     state.service.sessions.delete(state.peer.id);
-    await endTransaction(state, "rollback").finally(() => state.namedLocks.releaseAll());
+    await endTransaction(state, "rollback").finally(() => Promise.all([state.namedLocks.releaseAll(), state.tableLocks.releaseAll()]));
   }
 
   #start(statement: Ast.Statement, text: ByteString): void {

@@ -50,7 +50,7 @@ export async function setTransaction(
   if (state.isInTransaction) throw sessionErrors.inTransaction();
   state.nextTraits = {
     ...state.nextTraits,
-    ...(isolation !== undefined && { isReadCommitted: isolation === "READ-COMMITTED" }),
+    ...(isolation !== undefined && { isReadCommitted: isolation !== "REPEATABLE-READ" }),
     ...(readOnly !== undefined && { isReadOnly: readOnly }),
   };
 }
@@ -64,8 +64,9 @@ function checked(state: SessionState, scope: Scope, name: VariableName, given: s
   if (given === null && !isNullable) throw sessionErrors.wrongValue(name, "NULL");
   const fallback = scope === "global" ? initial : state.service.globals.get(name);
   const value = given === null ? "" : accept(given ?? fallback, name, state.warn);
+  if (name === "transaction_isolation" && value === "READ-UNCOMMITTED") state.warn(sessionErrors.readsCommitted());
   if (name === "tidb_snapshot") state.service.snapshots.find(value);
-  if (name === "require_secure_transport" && value === "ON" && !state.peer.isSecure) throw sessionErrors.wouldLockOut();
+  if (name === "require_secure_transport" && value === "ON" && state.peer.cipher === null) throw sessionErrors.wouldLockOut();
   return [[name, value], ...implied(name, value)];
 }
 

@@ -6,6 +6,7 @@ import { type Catalog, type CatalogOptions, openCatalog } from "../catalog/catal
 import { type Ddl, startDdl } from "../ddl/ddl.ts";
 import type { Engine } from "../engine/engine.ts";
 import { Activities } from "./activity.ts";
+import { type Kills, openKills } from "./kills.ts";
 import { SnapshotPositions } from "./snapshot-positions.ts";
 import { StatementCache } from "./statement-cache.ts";
 import { Statistics } from "./statistics.ts";
@@ -27,6 +28,7 @@ export interface SqlService extends Surroundings, AsyncDisposable {
   readonly accounts: AccountStore;
   readonly globals: GlobalVariables;
   readonly sessions: Activities;
+  readonly kills: Kills;
   readonly statements: StatementCache;
   readonly snapshots: SnapshotPositions;
   readonly statistics: Statistics;
@@ -39,6 +41,8 @@ export async function openSqlService(options: Surroundings & CatalogOptions & Ac
   const accounts = opening.use(await openAccountStore(world, engine, options));
   const globals = new GlobalVariables(opening.use(await openSharedRecords<string>(world, engine, "variables")));
   const ddl = opening.use(startDdl({ world, engine, catalog, spillFolder: options.spillFolder }));
+  const sessions = new Activities(engine.cluster.serverId);
+  const kills = opening.use(await openKills(world, engine, sessions));
   globals.describe({ server_id: String(engine.cluster.serverId) });
   const opened = opening.move();
   return {
@@ -47,7 +51,8 @@ export async function openSqlService(options: Surroundings & CatalogOptions & Ac
     ddl,
     accounts,
     globals,
-    sessions: new Activities(engine.cluster.serverId),
+    sessions,
+    kills,
     statements: new StatementCache(),
     snapshots: new SnapshotPositions(),
     statistics: new Statistics(world.clock),

@@ -13,7 +13,7 @@ export function takeTraits(state: SessionState): TransactionTraits {
   state.nextTraits = null;
   return {
     isOptimistic: variables.get("tidb_txn_mode") === "optimistic",
-    isReadCommitted: nextTraits?.isReadCommitted ?? variables.get("transaction_isolation") === "READ-COMMITTED",
+    isReadCommitted: nextTraits?.isReadCommitted ?? variables.get("transaction_isolation") !== "REPEATABLE-READ",
     isReadOnly: nextTraits?.isReadOnly ?? variables.isOn("transaction_read_only"),
     position,
   };
@@ -43,8 +43,8 @@ export async function commitBeforeChange(state: SessionState): Promise<void> {
 
 export async function begin(state: SessionState, options: Omit<Extract<Ast.Statement, { kind: "begin" }>, "kind">): Promise<void> {
   await endTransaction(state, "commit");
+  if (state.hasLockedTables) await unlockTables(state);
   const traits = takeTraits(state);
-  state.hasLockedTables = false;
   state.transaction = new SessionTransaction(state.service, {
     ...traits,
     ...(options.mode !== undefined && { isOptimistic: options.mode === "optimistic" }),
@@ -59,7 +59,7 @@ export async function finish(state: SessionState, how: "commit" | "rollback", is
   if (isChained) state.transaction = new SessionTransaction(state.service, traits);
 }
 
-/** Dumps cannot be taken or loaded without this statement. Read locks give a snapshot, in which the tables do not change either. */
+/** Write locks exclude only each other. Read locks give a snapshot, in which the tables do not change either. */
 export async function lockTables(
   state: SessionState,
   { locks }: Extract<Ast.Statement, { kind: "lockTables" }>,
@@ -71,7 +71,12 @@ export async function lockTables(
     if (context.schema.table(database, table.name) === undefined) throw contextErrors.noSuchTable(database, table.name);
   }
   await endTransaction(state, "commit");
-  if (locks.every(({ mode }) => mode === "read")) {
+  await unlockTables(state);
+  const written = locks
+    .filter(({ mode }) => mode !== "read")
+    .map(({ table }) => `${databaseOf(table, context)}.${table.name}`.toLowerCase());
+  await takeWriteLocks(state, written);
+  if (written.length === 0) {
     state.nextTraits = { isReadCommitted: false };
     await begin(state, { mode: undefined, readOnly: true, consistentSnapshot: true });
   }
@@ -82,5 +87,17 @@ export async function lockTables(
 export async function unlockTables(state: SessionState): Promise<void> {
   if (!state.hasLockedTables) return;
   state.hasLockedTables = false;
-  await endTransaction(state, "commit");
+  await endTransaction(state, "commit").finally(() => state.tableLocks.releaseAll());
+}
+
+/** All or none, and in a fixed order, which rules out deadlocks. */
+async function takeWriteLocks({ tableLocks, variables, interruption }: SessionState, tables: readonly string[]): Promise<void> {
+  try {
+    for (const table of tables.toSorted())
+      if (!(await tableLocks.acquire(table, variables.settings.schemaLockWaitMs, interruption.signal)))
+        throw sessionErrors.tableLockTimeout(table);
+  } catch (error) {
+    await tableLocks.releaseAll();
+    throw error;
+  }
 }

@@ -76,7 +76,7 @@ function openSession(service: SqlService, user: string, database: string | null)
     id: service.sessions.nextId(),
     address: "127.0.0.1",
     port: 0,
-    isSecure: false,
+    cipher: null,
     readFile: (name) => createReadStream(decodeUtf8(name)),
     disconnect: () => void close(),
   };

@@ -16,6 +16,8 @@ export interface SqlDialectOptions {
   readonly version?: number;
   /** Called for each clause that is accepted but left out of the result. A server must not drop those silently. */
   readonly onSkip?: (clause: string) => void;
+  /** Called with the contents of each comment that holds optimizer hints. */
+  readonly onHints?: (hints: string) => void;
 }
 
 export type TokenKind =
@@ -166,7 +168,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
         skipLine();
       } else if (current === 47 && code(at + 1) === 42) {
         const third = code(at + 2);
-        if (third === 43) options.onSkip?.("optimizer hints");
+        if (third === 43) options.onHints?.(text.slice(at + 3, skipComment(at) - 2));
         if (third === 33 && versionedFrom === -1) versionedComment(at, at + 3);
         else if (third === 77 && code(at + 3) === 33 && options.flavor === "mariadb" && versionedFrom === -1) versionedComment(at, at + 4);
         else at = skipComment(at);

@@ -176,6 +176,7 @@ export type AccountStatement =
   | ({ readonly kind: "createUser"; readonly ifNotExists: boolean } & UserOptions)
   /** Also SET PASSWORD. */
   | ({ readonly kind: "alterUser"; readonly ifExists: boolean } & UserOptions)
+  | { readonly kind: "renameUser"; readonly pairs: readonly { readonly from: AccountReference; readonly to: AccountReference }[] }
   | { readonly kind: "dropUser"; readonly accounts: readonly AccountReference[]; readonly ifExists: boolean }
   | {
       readonly kind: "grant" | "revoke";
@@ -256,4 +257,8 @@ export interface ParsedStatement {
   readonly last: boolean;
   /** Clauses that cannot change a result and are not in the tree, such as `LOW_PRIORITY`. Each deserves a warning. */
   readonly ignored: readonly string[];
+  /** Where the rest of the text starts. */
+  readonly end: number;
+  /** From the hint MAX_EXECUTION_TIME. */
+  readonly executionMsMax?: number;
 }

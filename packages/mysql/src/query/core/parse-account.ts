@@ -12,14 +12,24 @@ export function parseAccount(cursor: SqlCursor): AccountReference {
   return { user, host: cursor.peek().kind === "variable" ? parseUserVariable(cursor).name : "%" };
 }
 
-/** CREATE USER, ALTER USER and DROP USER. */
+/** CREATE, ALTER, RENAME and DROP USER. */
 export function parseUserStatement(cursor: SqlCursor): AccountStatement {
   const verb = cursor.take().keyword;
   cursor.expect("USER");
   if (verb === "CREATE") return { kind: "createUser", ifNotExists: false, ...ifNotExists(cursor), ...parseUserOptions(cursor) };
   if (verb === "ALTER") return { kind: "alterUser", ifExists: false, ...ifExists(cursor), ...parseUserOptions(cursor) };
+  if (verb === "RENAME") return { kind: "renameUser", pairs: cursor.list(parseRenaming) };
   return { kind: "dropUser", ifExists: false, ...ifExists(cursor), accounts: cursor.list(parseAccount) };
 }
+
+function parseRenaming(cursor: SqlCursor) {
+  const from = parseAccount(cursor);
+  cursor.expect("TO");
+  return { from, to: parseAccount(cursor) };
+}
+
+/** These describe every account here. MySQL's SHOW CREATE USER prints them. */
+const usualPasswordRules = ["EXPIRE NEVER", "EXPIRE DEFAULT", "HISTORY DEFAULT", "REUSE INTERVAL DEFAULT", "REQUIRE CURRENT DEFAULT"];
 
 const unsupportedOptions =
   "ATTRIBUTE COMMENT DEFAULT DISCARD FAILED_LOGIN_ATTEMPTS PASSWORD PASSWORD_LOCK_TIME REPLACE REQUIRE RETAIN WITH".split(" ");
@@ -32,8 +42,7 @@ function parseUserOptions(cursor: SqlCursor): UserOptions {
     if (cursor.eat("REQUIRE", "SSL")) requireTls = true;
     else if (cursor.eat("REQUIRE", "NONE")) requireTls = false;
     else if (cursor.eat("ACCOUNT")) locked = cursor.expectOneOf("LOCK", "UNLOCK") === "LOCK";
-    // Passwords never expire.
-    else if (!cursor.eat("PASSWORD", "EXPIRE", "NEVER") && !cursor.eat("PASSWORD", "EXPIRE", "DEFAULT")) break;
+    else if (!usualPasswordRules.some((rule) => cursor.eat("PASSWORD", ...rule.split(" ")))) break;
   }
   if (cursor.atOneOf(...unsupportedOptions))
     cursor.unsupported(`the account option ${cursor.peek().keyword} ${cursor.peek(1).keyword}`.trim());
@@ -66,6 +75,7 @@ export function parseGrant(cursor: SqlCursor): AccountStatement {
   const level = parseLevel(cursor);
   cursor.expect("TO");
   const accounts = cursor.list(parseAccount);
+  if (cursor.at("IDENTIFIED")) cursor.unsupported("a password in GRANT; run CREATE USER first");
   if (cursor.eat("WITH", "GRANT", "OPTION")) privileges.push("GRANT OPTION");
   return { kind: "grant", privileges, level, accounts };
 }

@@ -117,7 +117,7 @@ describe("clauses that are not in the tree", () => {
 
   test("harmless ones are reported with their statement", () => {
     const statements = parseAll("DROP TABLE t CASCADE; DO 1; UPDATE /*+ BKA(t) */ LOW_PRIORITY t SET a = 1");
-    expect(statements.map(({ ignored }) => ignored)).toEqual([["CASCADE"], [], ["optimizer hints", "LOW_PRIORITY"]]);
+    expect(statements.map(({ ignored }) => ignored)).toEqual([["CASCADE"], [], ["an optimizer hint", "LOW_PRIORITY"]]);
   });
 });
 

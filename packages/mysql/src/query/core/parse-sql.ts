@@ -8,6 +8,7 @@ import { parseErrors } from "./errors.ts";
 import { parseArithmetic, parseExpression } from "./parse-expression.ts";
 import { parseQuery } from "./parse-query.ts";
 import { parseAnyStatement } from "./parse-statement.ts";
+import { readHints } from "./read-hints.ts";
 import { type Grammar, SqlCursor, serverDialect } from "./sql-cursor.ts";
 
 const grammar: Grammar = { expression: parseExpression, arithmetic: parseArithmetic, query: parseQuery };
@@ -22,7 +23,6 @@ const excerptBytesMax = 80;
 const harmlessClauses = new Set([
   ..."CASCADE CONCURRENT DELAYED HIGH_PRIORITY LOW_PRIORITY QUICK RESTRICT SQL_BIG_RESULT SQL_BUFFER_RESULT SQL_SMALL_RESULT".split(" "),
   "FOR in an index hint",
-  "optimizer hints",
   "the name of a primary key",
   "the type keyword of a default value",
 ]);
@@ -30,7 +30,8 @@ const harmlessClauses = new Set([
 /** The statements of a text. Each is parsed when it is asked for, so those before a syntax error can run. */
 export function* parseSql(text: ByteString, sqlMode = ""): Generator<ParsedStatement, void> {
   const skipped = new Set<string>();
-  const cursor = openCursor(text, sqlMode, skipped);
+  const hints: string[] = [];
+  const cursor = openCursor(text, sqlMode, skipped, hints);
   let next = findStatement(cursor);
   while (next !== "end") {
     if (next !== "statement") throw next.error;
@@ -38,11 +39,13 @@ export function* parseSql(text: ByteString, sqlMode = ""): Generator<ParsedState
     const statement = parseWhole(cursor, parseAnyStatement);
     const written = text.slice(start, cursor.takenEnd);
     const { parameterCount } = cursor;
-    const ignored = [...skipped];
+    const { end } = cursor.peek();
+    const hinted = readHints(hints.splice(0).join(" "), statement);
+    const ignored = [...hinted.ignored, ...skipped];
     skipped.clear();
     cursor.startStatement();
     next = findStatement(cursor);
-    yield { statement, parameterCount, text: written, last: next === "end", ignored };
+    yield { ...hinted, statement, parameterCount, text: written, last: next === "end", ignored, end };
   }
 }
 
@@ -57,18 +60,18 @@ export function parseSqlQuery(sql: string): Query {
 }
 
 function parseFragment<T extends object>(sql: string, rule: (cursor: SqlCursor) => T): T {
-  return parseWhole(openCursor(utf8ByteString(sql), "", new Set()), (cursor) => {
+  return parseWhole(openCursor(utf8ByteString(sql), "", new Set(), []), (cursor) => {
     const tree = rule(cursor);
     return cursor.at(";") ? cursor.fail("unexpected semicolon") : tree;
   });
 }
 
-function openCursor(text: ByteString, sqlMode: string, skipped: Set<string>): SqlCursor {
+function openCursor(text: ByteString, sqlMode: string, skipped: Set<string>, hints: string[]): SqlCursor {
   const onSkip = (clause: string) => {
     if (!harmlessClauses.has(clause)) throw parseErrors.unsupported(clause);
     skipped.add(clause);
   };
-  return new SqlCursor(text, { ...serverDialect(sqlMode), onSkip }, grammar);
+  return new SqlCursor(text, { ...serverDialect(sqlMode), onSkip, onHints: (found) => hints.push(found) }, grammar);
 }
 
 /** An error in the first token belongs to the next statement, so it is returned. */

@@ -1,6 +1,6 @@
 /** Chooses the rule for a statement by its first word. */
 import type { Explain, Statement } from "./ast.ts";
-import { parseGrant, parseRevoke } from "./parse-account.ts";
+import { parseGrant, parseRevoke, parseUserStatement } from "./parse-account.ts";
 import { parseAdmin, parseAnalyze } from "./parse-admin.ts";
 import { parseDdl, parseDefinition } from "./parse-definition.ts";
 import { parseQueryAfterWith, parseSelectItem, parseWith, simpleQuery } from "./parse-query.ts";
@@ -30,6 +30,7 @@ const rules: Readonly<Record<string, (cursor: SqlCursor) => Statement>> = {
   LOCK: session.parseTableLocks,
   PREPARE: session.parsePrepare,
   RELEASE: session.parseSavepoint,
+  RENAME: (cursor) => (cursor.at("RENAME", "USER") ? parseUserStatement(cursor) : parseDdl(cursor)),
   REVOKE: parseRevoke,
   ROLLBACK: session.parseCompletion,
   SAVEPOINT: session.parseSavepoint,

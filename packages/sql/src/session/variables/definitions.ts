@@ -60,13 +60,14 @@ const settable = {
   sql_mode: text(defaultSqlMode, normalizeSqlMode),
   sql_notes: flag(true),
   sql_select_limit: integer(unsignedMax, 0, unsignedMax),
+  tidb_idle_transaction_timeout: integer(0, 0, 31_536_000),
   tidb_mem_quota_query: integer(64 * mebibyte, 1024, 1024 * mebibyte),
   tidb_slow_log_threshold: integer(300, 0, timerMsMax),
   tidb_snapshot: session({ ...matching("", /^\d{0,19}$/), isNullable: true }),
   tidb_txn_mode: choice(["pessimistic", "optimistic"]),
   time_zone: timeZone,
   timestamp: session(matching("0", /^\d{1,10}(\.\d{1,6})?$/)),
-  transaction_isolation: choice(["REPEATABLE-READ", "READ-COMMITTED"], ["READ-UNCOMMITTED", "SERIALIZABLE"]),
+  transaction_isolation: choice(["REPEATABLE-READ", "READ-COMMITTED", "READ-UNCOMMITTED"], ["SERIALIZABLE"]),
   transaction_read_only: flag(false),
   wait_timeout: seconds(28_800),
 };
@@ -98,6 +99,7 @@ const informational = {
   character_set_filesystem: readOnly("binary"),
   character_set_system: readOnly("utf8mb3"),
   collation_database: readOnly(defaultCollationName),
+  default_collation_for_utf8mb4: readOnly(defaultCollationName),
   error_count: session(readOnly(0)),
   gtid_mode: readOnly("OFF"),
   have_ssl: readOnly("DISABLED"),
@@ -112,6 +114,7 @@ const informational = {
   port: readOnly(0),
   protocol_version: readOnly(10),
   server_id: readOnly(0),
+  skip_name_resolve: readOnly(true),
   socket: readOnly(""),
   system_time_zone: readOnly("UTC"),
   version: readOnly(serverVersion),
@@ -125,6 +128,7 @@ export type VariableName = keyof (typeof settable & typeof forCompatibility & ty
 export const definitions: Readonly<Record<VariableName, Variable>> = { ...settable, ...forCompatibility, ...informational };
 
 const aliases = new Map<string, VariableName>([
+  ["have_openssl", "have_ssl"],
   ["identity", "last_insert_id"],
   ["tx_isolation", "transaction_isolation"],
   ["tx_read_only", "transaction_read_only"],
