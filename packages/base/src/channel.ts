@@ -1,7 +1,6 @@
 /**
- * A bounded queue between two speeds. `send` waits while the channel is full, `for await` while it is empty.
- * `capacity` counts weights (1 each unless `weigh` says otherwise); one item over the capacity is let in when the
- * channel is empty, so that an item larger than the whole channel cannot block for ever.
+ * A bounded queue. `send` waits while it is full, `for await` while it is empty. `capacity` limits the total weight (1 per item, unless
+ * `weigh` is given). An empty channel accepts any item, so an oversized one cannot block forever.
  */
 export class Channel<T> implements AsyncIterable<T> {
   readonly #capacity: number;

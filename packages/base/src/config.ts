@@ -83,8 +83,8 @@ export function checkShape<T extends TSchema>(schema: T, value: unknown, file: s
 }
 
 /**
- * Takes each value as its key's type wants it, fills defaults, then checks all against `schema`; throws a `ConfigError` that lists every
- * problem. Objects declared with `additionalProperties: false` refuse unknown keys. A key without a value is not set.
+ * Coerces values to their keys' types, fills in defaults and validates against `schema`. Throws a `ConfigError` that lists every problem.
+ * Objects with `additionalProperties: false` reject unknown keys. A key without a value counts as unset.
  */
 export function readDocument<T extends TSchema>(schema: T, document: ConfigDocument): Static<T> {
   const { file } = document;

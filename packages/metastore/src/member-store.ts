@@ -1,6 +1,5 @@
 /**
- * Where the metadata of one member of a service lies: alone in a file of its own; with others, or once it has been with others, in an
- * etcd that it runs beside itself.
+ * Opens a member's metadata: a local file for a single member, or a supervised etcd for one that has ever been in a cluster.
  *
  *   <data-dir>/metastore.sqlite   alone
  *   <data-dir>/member/, etcd.log  with others

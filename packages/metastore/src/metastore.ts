@@ -3,7 +3,7 @@
  * each writing transaction, ordered keys, atomic compare-and-set, watches from a revision without gaps, and leases.
  *
  * Two stores keep one contract (`describeMetastoreContract`): *embedded* for one machine, *etcd* for more than one. A process that
- * embeds its store can serve it to others over etcd's own protocol (`registerEtcdServices`), so that a client needs only one kind.
+ * embeds its store can serve it to others over etcd's own protocol (`etcdServices`), so that a client needs only one kind.
  *
  * Keys are text, ordered by their UTF-8 bytes. Values are bytes; writes take text too (kept as UTF-8), `textOf` gives it back.
  * Errors are `metastoreErrors`; a call whose answer was lost may have been carried out (`outcomeUnknown`).

@@ -4,8 +4,8 @@ import { type EtcdOptions, openEtcdMetastore } from "./etcd/etcd-metastore.ts";
 import type { Metastore } from "./metastore.ts";
 
 /**
- * Where the metadata lies: in a file of this process, for example `<data-dir>/metastore.sqlite`; or behind etcd's protocol, in a
- * cluster or in another process that serves its embedded store (`etcdServices`).
+ * Where the metadata is: in a local file such as `<data-dir>/metastore.sqlite`, or behind etcd's protocol, in a cluster or in another
+ * process that serves its embedded store (`etcdServices`).
  */
 export type MetastoreLocation = ({ readonly kind: "embedded" } & EmbeddedOptions) | ({ readonly kind: "etcd" } & EtcdOptions);
 

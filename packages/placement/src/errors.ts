@@ -138,7 +138,7 @@ export const pdErrors = {
   unsupported: pd(63036, (what: string, instead: string) => `[PD:skein:ErrUnsupported]${what} is not supported. ${instead}`),
 };
 
-/** The words alone, without code and class. */
+/** The message without code and class. */
 export function detailOf(error: unknown): string {
   if (isCodedError(error)) return error.detail;
   return error instanceof Error ? error.message : String(error);

@@ -14,7 +14,7 @@ export interface RpcClientOptions {
   readonly tls?: TlsFiles;
   /** For unary calls that set none. Default 10 000. */
   readonly deadlineMs?: number;
-  /** Largest answer that is taken. Default 64 MiB. */
+  /** Maximum response size. Default 64 MiB. */
   readonly messageBytesMax?: number;
   /** The name sent to servers. Default `skein`. */
   readonly userAgent?: string;
@@ -38,7 +38,7 @@ export interface RpcStream {
 
 /** The calling side of a stream of typed messages. */
 export interface ClientStream<Q> {
-  /** False when what was sent piles up: wait for `drained`. After the stream's end it does nothing. */
+  /** False when the send buffer is full: wait for `drained`. Does nothing after the stream has ended. */
   send(message: Input<Q>): boolean;
   /** Sends no more; answers still come. */
   end(): void;
@@ -72,7 +72,7 @@ export interface RpcClient extends Disposable {
   close(): void;
 }
 
-/** `endpoint` is `host:port`; `http://` or `https://` before it is taken off. */
+/** `endpoint` is `host:port`; an `http://` or `https://` prefix is ignored. */
 export function createRpcClient(world: World, endpoint: string, options: RpcClientOptions = {}): RpcClient {
   const address = endpoint.replace(/^https?:\/\//, "");
   const messageBytesMax = options.messageBytesMax ?? 64 * 1024 * 1024;

@@ -7,8 +7,8 @@
  *                                                    ├─ `prefixed.prefix` → `prefixed.onConnection`
  *                                                    └─ else              → node:http → `http`
  *
- * Limits: connections, the time to the first bytes, header size, the time of a whole request, the size of a gRPC message, and the bytes
- * of all that have come and are not dealt with.
+ * Limits apply to connections, time to first byte, header size, request duration, gRPC message size and the total size of unhandled
+ * messages.
  */
 import { createServer as createHttpServer, type Server as HttpServer, type IncomingMessage, type RequestListener } from "node:http";
 import type { Socket } from "node:net";
@@ -33,19 +33,19 @@ export interface ServerOptions {
   readonly http?: RequestListener;
   readonly prefixed?: PrefixedConnections;
   readonly limits?: Partial<ServerLimits>;
-  /** Where the bytes of messages count that have come and are not dealt with. Default: with those of all servers of the process. */
+  /** The budget for unhandled requests. By default, all servers in the process share one. */
   readonly received?: ByteBudget;
-  /** Where the answers of unary calls count that their callers have not read. Default: with those of all servers of the process. */
+  /** The budget for unread unary responses. By default, all servers in the process share one. */
   readonly unread?: AnswerRoom;
 }
 
 /** Connections that speak neither gRPC nor HTTP/1. TLS, its certificates, and the time to the first bytes are as for the others. */
 export interface PrefixedConnections {
-  /** How each of them begins. Its first byte is 0x80 or more: no HTTP begins so. */
+  /** The first bytes of such a connection. The very first is at least 0x80, which no HTTP request starts with. */
   readonly prefix: Uint8Array;
   /** Beside `ServerLimits.connectionsMax`, so that clients cannot crowd them out. Default 1000. */
   readonly connectionsMax?: number;
-  /** The prefix is still to be read. The server's end is the connection's. */
+  /** The prefix has not been consumed. The connection closes when the server does. */
   readonly onConnection: (connection: Duplex) => void;
 }
 
@@ -126,7 +126,7 @@ export async function createServer(world: World, options: ServerOptions): Promis
       openPrefixed.delete(connection);
       if (open.size === openPrefixed.size) onEmpty();
     });
-    connection.on("error", () => connection.destroy()); // a peer that breaks off is no event of ours
+    connection.on("error", () => connection.destroy()); // a peer that disconnects is not a server error
     const timer = world.clock.timer(isSpare ? Math.min(spareMs, limits.idleMs) : limits.idleMs, () => connection.destroy());
     let first = Buffer.alloc(0);
     const onReadable = () => {
@@ -218,7 +218,7 @@ function httpServer(world: World, answer: RequestListener, limits: ServerLimits,
   const server = createHttpServer({ maxHeaderSize: limits.headerBytesMax, keepAliveTimeout: limits.idleMs }, (request, response) => {
     const { socket } = request;
     const ahead = unanswered.get(socket) ?? 0;
-    // Node hands over all requests of what it has read at once: a thousand fit where one is expected, and others would wait for them.
+    // Node emits all pipelined requests of a read together, so one connection could starve the others.
     if (ahead >= limits.pipelinedMax) socket.destroy();
     if (socket.destroyed) return;
     unanswered.set(socket, ahead + 1);

@@ -76,8 +76,8 @@ export type UnaryCall<Q, A> = (request: Q, context: CallContext) => Input<A> | P
 export interface StreamCall<A> {
   readonly context: CallContext;
   /**
-   * False when the answers pile up: wait for `drained`. A listener without it is given no more messages until the caller has read
-   * what there is.
+   * False when the send buffer is full: wait for `drained`. A listener without that callback receives no more messages until the caller
+   * catches up.
    */
   send(message: Input<A>): boolean;
   /** Ends with status ok. */
@@ -127,7 +127,7 @@ export interface Implementation {
   readonly routes: readonly Route[];
 }
 
-/** Puts handlers to their methods, with types that fit. */
+/** Binds handlers to their methods, checking their types. */
 export function implement<M extends Methods>(service: Service<M>, handlers: Handlers<M>): Implementation {
   const routes: Route[] = [];
   for (const [name, method] of Object.entries(service.methods)) {

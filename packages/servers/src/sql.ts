@@ -12,7 +12,7 @@ export interface SqlEndpoint {
 export type SqlRow = Record<string, string | null>;
 
 export interface SqlSession extends AsyncDisposable {
-  /** Rows by column name, every value as the server prints it; bytes that are no UTF-8 as latin1, so that different bytes stay different; none for a statement without rows. */
+  /** Rows by column name, as the server prints them. Invalid UTF-8 is decoded as latin1, so that different bytes stay different. */
   query(sql: string): Promise<SqlRow[]>;
   /** Ends the connection at once; running statements reject. */
   destroy(): void;

@@ -20,7 +20,7 @@ export function seeds(counts: { readonly fixed: number; readonly fresh?: number 
   return [...fixed, ...fresh];
 }
 
-/** The line that repeats a red run. */
+/** The command that reproduces a failed run. */
 export function repeatCommand(seed: number, testFile: string): string {
   return `SKEIN_SEED=${seed} vitest run ${testFile}`;
 }

@@ -4,8 +4,7 @@ import { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
 
 /**
- * A whole cluster in one process, under one seed. Each node has a World of its own: shared clock and network, its own
- * disk and chance. Nothing here waits for real time.
+ * A whole cluster in one process, driven by one seed. Nodes share the virtual clock and network; each has its own disk and random numbers.
  */
 export interface SimulationOptions {
   readonly seed: number;
@@ -24,7 +23,7 @@ interface Node {
   readonly faults: SeededFaults;
   skewMs: number;
   readonly drift: Drift;
-  /** Raised by each crash: what an earlier life left behind never runs again. */
+  /** Incremented by each crash, so that callbacks from before it never run. */
   life: number;
 }
 
@@ -44,7 +43,7 @@ export class Simulation {
     this.network = new VirtualNetwork(this.clock, this.random.fork("network"));
   }
 
-  /** The World of a node in its present life. After `crash(node)` ask again: the old World is dead. */
+  /** The node's current World. Call again after `crash(node)`, which disables the old one. */
   world(name: string): World {
     const node = this.node(name);
     const life = node.life;

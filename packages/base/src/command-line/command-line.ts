@@ -19,7 +19,7 @@ export interface CommandShape {
   /** As it is typed after the parent's name: `check-task <config-file> [--error count]`. */
   readonly usage: string;
   readonly about: string;
-  /** Whole lines, as somebody would type them; shown by `--help`. */
+  /** Complete command lines, shown by `--help`. */
   readonly examples?: readonly string[];
   readonly aliases?: readonly string[];
   /** What to use instead. Deprecated commands are not listed. */

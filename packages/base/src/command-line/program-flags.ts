@@ -1,6 +1,6 @@
 /**
- * Flags as Go programs take them: `-x v`, `-x=v`, `--x v`, `--x=v`; booleans as `-x`, `-x=false`. One table a program; help is made
- * from it.
+ * Go-style flags: `-x v`, `-x=v`, `--x v`, `--x=v`; booleans as `-x` or `-x=false`. Each program has one table, which also generates its
+ * help.
  */
 export interface FlagDefinition {
   readonly name: string;

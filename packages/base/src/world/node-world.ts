@@ -165,7 +165,7 @@ export const nodeDisk: Disk = {
   },
 };
 
-/** A peer that vanished without a word (power, a firewall that forgot the connection) is noticed in about 20 s. */
+/** Detects a peer that vanished silently (power loss, a firewall dropping the connection) in about 20 s. */
 const deadPeers = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const;
 
 const nodeNetwork: Network = {
@@ -304,7 +304,7 @@ function startChild(command: string, args: readonly string[], options: SpawnOpti
 const nodeProcesses: Processes = {
   spawn: (command, args, options): Child => {
     const { child, exited } = startChild(command, args, options);
-    exited.catch(() => {}); // whoever awaits `exited` gets the error; a child that nobody awaits must not end this process
+    exited.catch(() => {}); // avoids an unhandled rejection; callers that await `exited` still get the error
     return {
       pid: child.pid ?? -1,
       stdin: child.stdin,

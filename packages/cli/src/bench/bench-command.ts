@@ -54,7 +54,7 @@ async function loadBenchmark(name: string): Promise<Benchmark> {
   return module.benchmark;
 }
 
-/** Gives the count of goals that were missed. */
+/** Returns the number of missed goals. */
 async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Benchmark, options: RunOptions): Promise<number> {
   const folder = await makePrivateFolder(world, `bench-${benchmark.name}`);
   try {
@@ -89,7 +89,7 @@ async function runBenchmark({ io, world, signal }: CommandContext, benchmark: Be
   }
 }
 
-/** In turn, not one after the other: what changes on the machine meanwhile touches all. */
+/** Contenders alternate, so that changing load on the machine affects them equally. */
 async function runCase(bench: BenchContext, benchCase: BenchCase, runsWanted: number): Promise<ContenderRuns[]> {
   const runs = Math.min(runsWanted, benchCase.runsMax ?? runsWanted);
   const all = benchCase.contenders.map((contender) => ({ contender, runs: [] as Readonly<Record<string, number>>[] }));

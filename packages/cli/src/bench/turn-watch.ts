@@ -1,7 +1,4 @@
-/**
- * The longest turn of this process's event loop: for so long nothing else was heard, no heartbeat and no status. A timer that is
- * late by some milliseconds tells it.
- */
+/** Measures the longest stall of the event loop, which would delay heartbeats, by how late a timer fires. */
 import type { World } from "@skein/base";
 import type { Metric } from "./benchmark.ts";
 

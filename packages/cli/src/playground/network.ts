@@ -1,7 +1,7 @@
 /**
- * Where the processes of a playground live: on the loopback, or each in a network namespace of its own. Namespaces hang on one
- * bridge, which has an address in this machine's own namespace, so that clients reach them; whoever is cut off is moved to
- * another bridge that leads nowhere. Nothing is forged: packets between the two sides are lost, connections stay open.
+ * A playground's processes run on loopback, or each in its own network namespace. The namespaces share a bridge, which has an address in
+ * this machine's namespace so that clients can reach them. A partition moves hosts to an isolated bridge, so packets are really lost while
+ * connections stay open.
  *
  *   client ── skNb (198.18.x.254) ─┬─ store-1 (198.18.x.1)      skNi (no address) ─── store-3, cut off
  *                                  └─ store-2 (198.18.x.2)
@@ -41,7 +41,7 @@ export type NetworkKind = "loopback" | "namespaces" | "auto";
 /**
  * `auto`: namespaces when this process may make them.
  *
- * @param subnet the one to take if it is free: where the hosts were the last time
+ * @param subnet the previous run's subnet, reused if it is free
  */
 export async function createNetwork(world: World, kind: NetworkKind, subnet: string | null = null): Promise<PlaygroundNetwork> {
   if (kind === "loopback") return loopback(world, "it was started with --network loopback");
@@ -217,7 +217,7 @@ class Namespaces implements PlaygroundNetwork {
       const theirs = await namespaceOf(String(pid));
       if (theirs !== "" && theirs !== ours) return;
       if (this.#world.clock.monotonicMs() > endMs) throw new Error("a network namespace was not created within 5 s");
-      await this.#world.clock.sleep(5); // the kernel tells nobody
+      await this.#world.clock.sleep(5); // there is no event to wait for
     }
   }
 

@@ -154,8 +154,8 @@ export class Tables {
   }
 
   /**
-   * Drops what nobody can ask for once `revision` is the oldest that can be read, when `from` was that before: older versions of the
-   * keys that changed in between, and deletions. The newest version at or before `revision` stays, and all of `revision` itself.
+   * Advances the oldest readable revision from `from` to `revision`, dropping superseded versions and deletions in between. Keeps each
+   * key's newest version at or before `revision`, and all changes of `revision` itself.
    */
   dropHistory(from: Revision, revision: Revision): void {
     const changed = this.#all("SELECT DISTINCT key FROM history WHERE revision BETWEEN ? AND ?", from, revision) as { key: string }[];

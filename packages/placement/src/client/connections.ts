@@ -1,7 +1,4 @@
-/**
- * The way to the leader of the placement drivers: asks all known endpoints at once who leads, keeps to that one, and asks again when
- * it does not answer or says that it does not lead.
- */
+/** Finds the leading placement driver by asking all known endpoints in parallel, and looks again when it stops responding or leading. */
 import { type TlsFiles, type World } from "@skein/base";
 import { createRpcClient, isRpcError, type RpcClient, RpcError } from "@skein/rpc";
 import { pdpb } from "../wire/index.ts";
@@ -65,7 +62,7 @@ export class Connections implements Disposable {
     if (this.leader === client) this.leader = null;
   }
 
-  /** One look for the leader; rejects with `RpcError` or `clusterMismatch`. */
+  /** One leader lookup; rejects with `RpcError` or `clusterMismatch`. */
   find(): Promise<RpcClient> {
     this.closing.throwIfAborted();
     if (this.leader !== null) return Promise.resolve(this.leader);
@@ -95,10 +92,10 @@ export class Connections implements Disposable {
       return leader;
     };
     const others = this.addresses().filter((address) => this.clientOf(address) !== used);
-    return await Promise.any(others.map(ask)).catch(() => null); // they know no better: the one that is used may answer yet
+    return await Promise.any(others.map(ask)).catch(() => null); // no other leader is known, and the current one may still respond
   }
 
-  /** Calls the leader until it answers with what is no matter of who leads. Rejects with `unavailable` when patience ends. */
+  /** Calls the leader, retrying across leader changes. Rejects with `unavailable` after `patienceMs`. */
   async run<T>(what: string, call: (client: RpcClient) => Promise<T>, signal?: AbortSignal): Promise<T> {
     const patienceMs = this.options.patienceMs ?? 15_000;
     const startMs = this.world.clock.monotonicMs();
@@ -120,7 +117,7 @@ export class Connections implements Disposable {
     }
   }
 
-  /** Waits, with some chance in it, so that many clients do not come back in one moment. */
+  /** Backs off with jitter, so that clients do not all retry together. */
   async pause(ms: number, signal?: AbortSignal): Promise<void> {
     const signals = signal === undefined ? this.closing : AbortSignal.any([this.closing, signal]);
     await this.world.clock.sleep(ms / 2 + this.world.random.float() * (ms / 2), signals);

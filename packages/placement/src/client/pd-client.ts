@@ -70,9 +70,9 @@ export interface PdClient extends Disposable {
   reportMinResolvedTs(storeId: StoreId, timestamp: bigint): Promise<void>;
   clusterConfig(): Promise<{ readonly maxPeerCount: number }>;
   gcSafePoint(): Promise<bigint>;
-  /** The one that holds now: it never goes down. */
+  /** Returns the current safe point, which never decreases. */
   updateGcSafePoint(safePoint: bigint): Promise<bigint>;
-  /** The service with the lowest one now. `ttlS` of 0 or less takes the entry out. */
+  /** Returns the service with the lowest safe point. A `ttlS` of 0 or less removes the entry. */
   updateServiceGcSafePoint(serviceId: string, ttlS: number, safePoint: bigint): Promise<ServiceSafePoint>;
   scatterRegions(ids: readonly RegionId[], group?: string): Promise<{ readonly finishedPercentage: number }>;
   /** Null when the region has none. */

@@ -7,7 +7,7 @@ import type { Connections } from "./connections.ts";
 export interface RegionHeartbeatListener {
   /** At most one action: see `pdpb.RegionHeartbeatResponse`. */
   answer(response: pdpb.RegionHeartbeatResponse): void;
-  /** The stream stands, perhaps to another placement driver: it knows nothing of what was sent on the one before. */
+  /** The stream is open, possibly to another placement driver, which has not seen earlier reports. */
   connected?(): void;
   /** The buffer has drained: `send` accepts more after having returned false. */
   room?(): void;

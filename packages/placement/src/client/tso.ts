@@ -1,6 +1,6 @@
 /**
- * Timestamps: what is asked for in one turn goes out as one request, on one stream, with several requests under way. Answers come in
- * the order of the requests; each is the last timestamp of the number that was asked for.
+ * Batches the timestamp requests of one event-loop turn, and pipelines the batches on one stream. Responses arrive in order, each with the
+ * last timestamp of its batch.
  */
 import type { World } from "@skein/base";
 import { type ClientStream, isRpcError, type RpcClient, RpcError } from "@skein/rpc";
@@ -94,8 +94,8 @@ export class TimestampStream implements Disposable {
   }
 
   /**
-   * A stream whose answer takes too long is given up: its driver may hang without its connection breaking. Sooner, when the others
-   * say that another one leads.
+   * Abandons a stream whose response is overdue, since a server can hang with its connection open. Does so sooner if other members report a
+   * new leader.
    */
   private watch(): void {
     const { world, connections, stream } = this;

@@ -1,6 +1,6 @@
 /**
- * Keys inside of the cluster model are texts of one character a byte: they cost a fourth of a `Uint8Array`, compare as bytes do, and
- * neighbours share them.
+ * The cluster model stores keys as strings with one character per byte. They take a quarter of the memory of a `Uint8Array`, sort like
+ * bytes, and can be shared by neighbouring regions.
  */
 export type KeyText = string;
 
@@ -19,7 +19,7 @@ export function isKey(text: KeyText, key: Uint8Array): boolean {
 export function isKeyAt(text: KeyText, bytes: Uint8Array, start: number, end: number): boolean {
   const { length } = text;
   if (end - start !== length) return false;
-  // From the end: keys of one cluster begin alike.
+  // Compare backwards, since keys tend to share a prefix.
   for (let i = length - 1; i >= 0; i--) if (text.charCodeAt(i) !== bytes[start + i]) return false;
   return true;
 }

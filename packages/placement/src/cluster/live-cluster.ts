@@ -28,7 +28,7 @@ interface StoreEntry {
   pausedLeaderOut: readonly string[];
 }
 
-/** Holes last for an election at most: those of many splits at once, not of all times. */
+/** Gaps last for one election at most, so this only has to cover concurrent splits. */
 const formerMax = 256;
 const noRegions: readonly RegionId[] = [];
 const unchanged: HeartbeatResult = { isMetaChanged: false, isLeaderChanged: false, removed: noRegions };

@@ -6,7 +6,7 @@
  *   stores  for each store a list of records for each of leader, follower, learner: a random one is found by its place in the list.
  *           The place stands with the peer in the record, so taking one out is a swap with the last.
  *
- * Regions here never overlap; holes there may be.
+ * Regions never overlap, but there may be gaps.
  */
 import type { RegionId, StoreId } from "../core/model.ts";
 import type { KeyText } from "./keys.ts";
@@ -79,7 +79,7 @@ export class RegionIndex {
     }
   }
 
-  /** In key order; none that comes or goes while it is walked may be counted on. */
+  /** In key order. Regions added or removed during iteration may or may not be visited. */
   *all(): Generator<RegionRecord, void, void> {
     for (const block of this.#blocks) yield* block;
   }

@@ -1,4 +1,4 @@
-/** Asks placement drivers over HTTP/1, the first that can be reached; whatever scheme was typed, TLS is spoken when there are files for it. */
+/** Sends HTTP/1 requests to the first reachable placement driver. Uses TLS if certificates are given, regardless of the URL scheme. */
 import { request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { decodePem, type World } from "@skein/base";

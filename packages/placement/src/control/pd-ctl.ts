@@ -1,6 +1,6 @@
 /**
- * pd-ctl: one command, lines of standard input, or a prompt. What the server refuses is text with exit code 0, as scripts know it; only
- * lines that cannot be understood and `CommandFailed` end with 1.
+ * Runs one command, lines from standard input, or a prompt. Server errors are printed with exit code 0, as existing scripts expect; only
+ * parse errors and `CommandFailed` exit with 1.
  */
 import {
   CommandLineError,
@@ -37,7 +37,7 @@ const api = "/pd/api/v1/";
 export async function runPdCtl(world: World, options: PdCtlOptions): Promise<number> {
   const { io } = options;
   const root = options.root ?? rootCommand;
-  // The variable is put behind the line, so it wins over a flag.
+  // The variable is appended to the command line, so it overrides the flag.
   const argv = [...options.argv, ...(io.env["PD_ADDR"] === undefined || io.env["PD_ADDR"] === "" ? [] : ["-u", io.env["PD_ADDR"]])];
   let flags: FlagValues;
   try {
@@ -126,7 +126,7 @@ async function runLine(
     return 0;
   }
   if (command.run === undefined) {
-    // A group, or a word that none of its commands is called.
+    // A command group, or an unknown subcommand.
     io.stdout(helpText(line.path, false));
     return 0;
   }
@@ -186,7 +186,7 @@ function contextOf(
     },
     post: async (path, body) => {
       const answer = await request("POST", path, JSON.stringify(body));
-      // The first quote of the sentence is taken off and the last one stays: scripts know it so.
+      // Only the opening quote is removed, as existing scripts expect.
       print(answer.status === 200 ? `Success! ${answer.text.replace(/^"/, "")}` : `Failed! ${failureText(answer)}`);
     },
     interactive,

@@ -5,12 +5,12 @@
  * `Uint8Array`s as they came over the wire; an empty end key is the end of all keys.
  */
 
-/** Ids of stores, regions and peers come from one count: no two things of a cluster have the same. */
+/** Stores, regions and peers share one id sequence, so ids are unique within a cluster. */
 export type StoreId = number;
 export type RegionId = number;
 export type PeerId = number;
 
-/** Where a store stands, or what it is: `zone` and `east`. */
+/** A store's location or property, such as `zone` = `east`. */
 export interface Label {
   readonly key: string;
   readonly value: string;
@@ -34,7 +34,10 @@ export interface StoreMeta {
   readonly gitHash: string;
   readonly deployPath: string;
   readonly startTimestampS: number;
-  /** A number that the store raises in its data folder, and then reports: a folder that has a smaller one is an older copy. None, or 0: not reported. */
+  /**
+   * A counter that the store increments in its data folder and then reports. A lower value reveals an older copy. Absent or 0: not
+   * reported.
+   */
   readonly folderAge?: number;
   /** Wall time; 0 when there was none. Persisted now and then only. */
   readonly lastHeartbeatMs: number;
@@ -68,7 +71,7 @@ export interface StoreStats {
   readonly slowScore: number;
   /** Null: not reported. */
   readonly slowTrend: SlowTrend | null;
-  /** It ends soon, and its leaders should go. */
+  /** The store is shutting down, so its leaders should move. */
   readonly isStopping: boolean;
 }
 

@@ -6,7 +6,7 @@ import type { Peer, PeerId, RegionMeta } from "./model.ts";
 
 export type PeerChangeType = "addNode" | "removeNode" | "addLearnerNode";
 
-/** One peer that is to come, to go, or to vote no longer. */
+/** A peer to add, remove or demote. */
 export interface PeerChange {
   readonly type: PeerChangeType;
   readonly peer: Peer;

@@ -80,7 +80,7 @@ async function promote(situation: Situation, wanted: FailoverRequest): Promise<P
   const request = { ...wanted, alsoFailed: [...new Set([...removed, ...wanted.alsoFailed])] };
   const sides = sidesOf(addressesOf(pd.cluster.stores(), layout.config.labelKey), other, request);
   await checkSides(pd.world, sides, []);
-  // After a quorum recovery, the state in the metadata is only the last one that this member heard of.
+  // After a quorum recovery, the metadata has only the last state that reached this member.
   const earlier = failed?.evidence ?? (await readRecord<Evidence>(pd.metadata, evidenceKey));
   const otherStores = lostStores(pd, { ...request, alsoFailed: [] }, layout);
   const lastHeardMs = Math.max(0, ...otherStores.map(({ meta }) => meta.lastHeartbeatMs));

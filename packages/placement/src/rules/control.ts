@@ -102,8 +102,8 @@ function syntaxProblem(path: string, text: string): string | null {
 }
 
 /**
- * What the file says. A key that is nearly one of a rule's, or a word that is none, is refused before anything is stored: without it the
- * data could go anywhere. Other keys are ignored, with a warning.
+ * Parses a rule file. Misspelt keys and invalid values are rejected before anything is stored, since a dropped constraint would let data go
+ * anywhere. Other unknown keys only cause a warning.
  */
 function decode<T>(context: CommandContext, { path, text, value }: RuleFile, kind: "rule" | "bundle", read: (value: unknown) => T): T {
   let decoded: T;
@@ -208,7 +208,7 @@ async function saveBundles(context: CommandContext): Promise<void> {
   const problem = syntaxProblem(path, text);
   if (problem !== null && context.isSet("dry-run")) throw new Stop(problem);
   if (problem !== null) {
-    // the server's words follow, which scripts know
+    // followed by the server's message, which scripts match on
     context.warn(problem);
     const refused = await context.request("POST", "config/placement-rule", text);
     return context.print(`failed to save rule bundles ${text}: ${failureText(refused)}`);

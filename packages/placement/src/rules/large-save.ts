@@ -33,7 +33,7 @@ export async function saveAll(metadata: Metadata, writes: readonly Write[]): Pro
   await apply(metadata, parts);
 }
 
-/** Brings a save to its end that has happened, or drops what is left of one that has not. Whether there was one that has. */
+/** Completes a committed save, or discards an uncommitted one. Returns whether there was a committed one. */
 export async function finishSave(metadata: Metadata): Promise<boolean> {
   const found = new Map((await metadata.list(folder)).map(({ key, value }) => [key, new TextDecoder().decode(value)]));
   const mark = found.get(markKey);

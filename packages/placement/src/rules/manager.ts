@@ -25,7 +25,7 @@ import { buildRuleSet, isDefaultGroup, type RuleSet } from "./core/rule-set.ts";
 import { reviveRule } from "./core/validate.ts";
 import { finishSave, saveAll, type Write } from "./large-save.ts";
 
-/** That are logged and answered. */
+/** The limit on warnings that are logged and returned. */
 const warningsMax = 10;
 
 export interface RuleManager {
@@ -34,7 +34,7 @@ export interface RuleManager {
   readonly labels: LabelSet;
   readonly services: PdServices | null;
   facts(): ChangeFacts;
-  /** Makes the change durable, then counts by it. Answers what its author should know. Throws `HttpRefusal`. */
+  /** Persists the change, then applies it. Returns warnings for the user. Throws `HttpRefusal`. */
   change(make: (before: RuleSet, facts: ChangeFacts) => Changed): Promise<readonly string[]>;
   changeLabels(changes: ReadonlyMap<string, LabelRule | null>): Promise<void>;
   /** A label rule from a request, or a refusal with upstream PD's wording. */

@@ -194,7 +194,7 @@ export function plainContext(rules: RuleSet, services: PdServices): CheckerConte
   return baseContext(rules, services.cluster, services.cluster.nowMs, services.config.current.schedule);
 }
 
-/** For a simulation: what lasts, and nothing of the moment. */
+/** For dry runs, which ignore temporary conditions. */
 export function simulationFacts(services: PdServices) {
   const nowMs = services.cluster.nowMs;
   const { schedule, replication } = services.config.current;

@@ -53,7 +53,7 @@ export async function scatterRegions(
   return { finishedPercentage: regionIds.length === 0 ? 100 : Math.floor((100 * done) / regionIds.length), failedRegionIds: failed };
 }
 
-/** The older form of the request, for one region: why it cannot be is a status, whose words clients know. */
+/** The legacy single-region request, which reports failure as a gRPC status that clients match on. */
 export async function scatterRegion(
   state: SchedulingState,
   regionId: RegionId,

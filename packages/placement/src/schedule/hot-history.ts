@@ -10,7 +10,7 @@ import type { PdServices } from "../server/services.ts";
 import type { HotCache, HotKind } from "./core/hot-cache.ts";
 import { peerById } from "./core/regions.ts";
 
-/** As the HTTP interface shows it. Rates are a second's. */
+/** In the form of the HTTP interface. Rates are per second. */
 export interface HotRecord {
   readonly update_time: number;
   readonly region_id: number;
@@ -143,7 +143,7 @@ export function hotNow(state: HotState, nowMs: number): readonly HotRecord[] {
   );
 }
 
-/** Writes for as long as this member leads. A disk that fails costs records, not the lead. */
+/** Writes while this member leads. A disk failure loses records, but does not end leadership. */
 export async function keepHotHistory(state: HotState, signal: AbortSignal): Promise<void> {
   const { world, config, log } = state.services;
   const { clock } = world;

@@ -35,7 +35,7 @@ function configOf(definition: SchedulerDefinition, entry: SchedulerEntry): Sched
   return definition.args?.parse(entry.args ?? []) ?? {};
 }
 
-/** Leaders stay away from stores that a scheduler found, and may come back to those that it found well again. */
+/** Blocks leader transfers to the stores that a scheduler evicted, and allows them again for those that recovered. */
 export function pauseEvicted(state: SchedulingState, scheduler: Scheduler): void {
   const { cluster, stores } = state.services;
   for (const id of scheduler.evicted)
@@ -90,7 +90,7 @@ async function keepEntries(state: SchedulingState, change: (entries: SchedulerEn
   await state.services.config.set({ schedule: { schedulersV2: change([...state.services.config.current.schedule.schedulersV2]) } });
 }
 
-/** Resolves to the sentence for the person who asked. */
+/** Resolves to the message for the user. */
 export async function addScheduler(state: SchedulingState, definition: SchedulerDefinition, config: SchedulerConfig = {}): Promise<string> {
   const { services } = state;
   const scheduler = createScheduler(definition, config, services.world.clock.nowMs());

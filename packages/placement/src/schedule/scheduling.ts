@@ -279,8 +279,8 @@ async function refill(services: PdServices, internal: Internal): Promise<void> {
 }
 
 /**
- * A store where a region had a replica before takes a new one only with a higher id. Of a region that a split made since, ids that
- * were put by before are lower: its replica would be waited for in vain.
+ * A store that once held a replica of a region accepts a new one only with a higher id. Ids preallocated before a split are lower than the
+ * new region's, so such a replica would never be created.
  */
 function dropOldIds(services: PdServices, internal: Internal): void {
   if (services.world.clock.monotonicMs() - internal.idsFromMs > idsKeptMs) internal.ids.length = 0;
@@ -312,7 +312,7 @@ async function loop(world: World, state: State, signal: AbortSignal): Promise<vo
   }
 }
 
-/** Decisions before most leaders are known would be made on counts that are wrong. */
+/** Until most leaders have reported, decisions would be based on wrong counts. */
 function isSettled(state: State, nowMs: number): boolean {
   const sinceMs = nowMs - state.startedMs;
   if (sinceMs < settleMs) return false;

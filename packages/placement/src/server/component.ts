@@ -30,7 +30,7 @@ export interface PdComponent {
   answerStoreHeartbeat?(request: pdpb.StoreHeartbeatRequest, answer: StoreHeartbeatAnswer): void;
   /** True for a store that must be treated as a tombstone even after its record is gone. */
   isStoreBanned?(id: StoreId): boolean;
-  /** Throws `HeaderRefusal` when no split may be; null lets it be. */
+  /** Throws `HeaderRefusal` to forbid a split. */
   refuseSplit?(region: metapb.Region): string | null;
   /** Receives a store's statistics for parts of a region. */
   onBuckets?(buckets: metapb.Buckets): void;

@@ -1,7 +1,4 @@
-/**
- * What the server reads from messages of the wire and answers with: refusals in its own words, heartbeats, actions. What is written
- * alike everywhere is in `wire/convert.ts`.
- */
+/** Converts heartbeats, actions and errors to and from wire messages. Conversions shared with clients are in `wire/convert.ts`. */
 
 import type { Input } from "@skein/rpc";
 import type { DownPeer, Peer, PeerRole, RegionMeta, RegionView, StoreMeta, StoreStats } from "../core/model.ts";

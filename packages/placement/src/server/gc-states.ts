@@ -1,7 +1,7 @@
 /**
  * How far old versions may be collected: one safe point, and those of services that hold it back for a time.
  *
- * `gc_worker` is the service of collection itself: it never ends, and starts at 0 as soon as anyone asks.
+ * `gc_worker` is the garbage collector's own entry. It never expires, and is created at 0 on first use.
  */
 import { pdErrors } from "../errors.ts";
 import type { Metadata } from "./services.ts";
@@ -38,7 +38,7 @@ export class GcStates {
     return BigInt(`0x${text}`);
   }
 
-  /** Never goes back; the one that holds. */
+  /** Returns the current safe point, which never decreases. */
   advance(safePoint: bigint): Promise<bigint> {
     return this.#inTurn(async () => {
       const before = await this.safePoint();
@@ -53,7 +53,7 @@ export class GcStates {
     return items.map(({ key, value }) => serviceOf(this.#metadata.keyOf(key), value));
   }
 
-  /** Sets a service's safe point, or takes it away when `ttlS` ≤ 0. The one with the least that holds then. */
+  /** Sets a service's safe point, or removes it if `ttlS` ≤ 0. Returns the service with the lowest one. */
   update(serviceId: string, ttlS: number, safePoint: bigint): Promise<ServiceSafePoint> {
     return this.#inTurn(async () => {
       const nowS = Math.floor(this.#nowMs() / 1000);
@@ -69,7 +69,7 @@ export class GcStates {
     });
   }
 
-  /** Throws for the collection's own. */
+  /** Throws for `gc_worker`. */
   async remove(serviceId: string): Promise<void> {
     await this.#inTurn(() => this.#metadata.delete(servicePrefix + serviceId));
   }

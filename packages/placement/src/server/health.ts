@@ -1,4 +1,4 @@
-/** gRPC's own question whether a server serves. */
+/** The standard gRPC health check. */
 import { message, names, serverStream, service, text, unary } from "@skein/rpc";
 
 export type HealthCheckRequest = { readonly service: string };

@@ -163,7 +163,7 @@ function splitOnce(text: string, mark: string): readonly [string, string] {
   return at < 0 ? [text, ""] : [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** It counts with what has come by gRPC until it is answered. */
+/** The body counts against the same byte budget as gRPC requests until it is answered. */
 async function readBody(request: IncomingMessage, response: ServerResponse): Promise<Uint8Array | "too large" | "no room"> {
   const chunks: Buffer[] = [];
   let size = 0;
@@ -197,7 +197,7 @@ function write(response: ServerResponse, given: PdHttpAnswer): void {
   response.end(text);
 }
 
-/** Where the leader listens. Null: this member leads by now, as one that is alone does a moment after it gave the lead up. */
+/** The leader's address, or null if this member has become the leader, as a single member does right after resigning. */
 async function elsewhere(options: RouterOptions, request: IncomingMessage): Promise<string | null> {
   if (header(request, redirectorHeader) !== "")
     throw new HttpRefusal({ status: 500, text: "redirect to not leader\n", type: "text/plain; charset=utf-8" });

@@ -8,7 +8,7 @@
  */
 import type { PdServices } from "./services.ts";
 
-/** Where the first interface begins: most routes are of it. */
+/** The prefix of API v1, which most routes belong to. */
 export const api = "/pd/api/v1";
 
 export type HttpMethod = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -65,7 +65,7 @@ export interface HttpRoutes {
   add(routes: readonly HttpRoute[]): void;
 }
 
-/** Thrown by a handler to answer so. */
+/** A handler throws this to send an error response. */
 export class HttpRefusal extends Error {
   override readonly name = "HttpRefusal";
   readonly answer: PdHttpAnswer;

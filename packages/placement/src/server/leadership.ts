@@ -32,7 +32,7 @@ export interface CampaignOptions {
   readonly log: Logger;
 }
 
-/** Between two machines' clocks that measure the same seconds. */
+/** Allows for clock drift between machines. */
 const driftMs = 100;
 /** The retry interval while the store is unreachable. */
 const retryMs = 100;
@@ -51,7 +51,7 @@ export async function campaignForLead(
   const { store, root, world, leaseS, name } = options;
   const { clock } = world;
   const key = leaderKey(root);
-  /** The leader's last word, and when it was seen. Kept while the store is away: the leader's time keeps running. */
+  /** The leader's last write, and when it was seen. Kept while the store is unreachable, since the lease keeps running. */
   const seen = { modRevision: 0, atMs: 0 };
   for (;;) {
     signal.throwIfAborted();

@@ -1,4 +1,4 @@
-/** `/metric/query…`: questions for the metrics of the cluster, handed on to the Prometheus that `pd-server.metric-storage` names. */
+/** Forwards `/metric/query…` to the Prometheus server in `pd-server.metric-storage`. */
 import { request as httpRequest } from "node:http";
 import type { Duplex } from "node:stream";
 import type { World } from "@skein/base";
@@ -29,7 +29,7 @@ export function metricRoutes(world: World, storage: () => string): readonly Http
   );
 }
 
-/** As plain text: what draws graphs reads it so. */
+/** Dashboards expect plain text. */
 function refused(status: number, text: string): HttpRefusal {
   return new HttpRefusal({ status, text: `${text}\n` });
 }

@@ -15,8 +15,8 @@ export interface RegionStorage extends Disposable {
   save(region: RegionMeta): void;
   delete(id: RegionId): void;
   /**
-   * In the order of ids, some thousand a turn: a lease is kept meanwhile, and a million take seconds. Rejects with `regionStorage`, or
-   * the signal's reason.
+   * Loads in id order, yielding every few thousand regions so that the lease can be renewed. Rejects with `regionStorage` or the signal's
+   * reason.
    */
   load(each: (region: RegionRecord) => void, signal: AbortSignal): Promise<void>;
   clear(): void;
@@ -68,7 +68,7 @@ class SqliteRegions implements RegionStorage {
 
   async load(each: (region: RegionRecord) => void, signal: AbortSignal): Promise<void> {
     this.flush();
-    // Page by page, each as one text of lengths and regions: a row costs more than its region does, all at once would need room for all.
+    // Each page is read as one value, because fetching a row costs more than decoding its region. Paging bounds memory use.
     const page = this.#database.prepare(
       `SELECT max(id) AS last, group_concat(printf('%08x', length(meta)) || hex(meta), '') AS regions
        FROM (SELECT id, meta FROM regions WHERE id > ? ORDER BY id LIMIT ${pageRows})`,

@@ -35,7 +35,7 @@ const controllerDefaults = {
 };
 type ControllerConfig = typeof controllerDefaults;
 
-/** All clients use it that name no other; it has no limit. */
+/** The unlimited group for clients that name no other. */
 export const defaultGroup: Input<ResourceGroup> = {
   name: "default",
   mode: "RUMode",
@@ -45,7 +45,7 @@ export const defaultGroup: Input<ResourceGroup> = {
 
 export interface ResourceControl {
   controller(): Promise<ControllerConfig>;
-  /** Throws a refusal for an item that is not known or a value that is none. */
+  /** Throws for an unknown item or an invalid value. */
   setController(item: string, value: unknown): Promise<void>;
   groups(): Promise<readonly ResourceGroup[]>;
   /** Throws `not_found`. */

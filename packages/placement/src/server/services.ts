@@ -58,14 +58,14 @@ export interface ConfigStore {
     readonly schedule?: Partial<DynamicConfig["schedule"]>;
     readonly replication?: Partial<DynamicConfig["replication"]>;
   }): Promise<void>;
-  /** Called after each durable change, in order of registration; the return value takes it off. */
+  /** Listeners are called after each durable change, in registration order. Returns a function that unsubscribes. */
   onChange(listener: (now: DynamicConfig, before: DynamicConfig) => void): () => void;
   /** Called before a change of the replication section is made durable: it may refuse by throwing (rules follow `max-replicas`). */
   onReplicationChange(guard: (next: DynamicConfig["replication"], before: DynamicConfig["replication"]) => Promise<void>): () => void;
 }
 
 export interface IdAllocator {
-  /** Never given before, nor ever again: ids of stores, regions, peers and states. */
+  /** Allocates a unique id for a store, region, peer or state. */
   alloc(): Promise<number>;
   /** Allocates this many consecutive values and returns the last. */
   allocMany(count: number): Promise<number>;

@@ -53,7 +53,7 @@ export class Watermarks {
     return least !== null && least > this.#minResolvedTs ? least : this.#minResolvedTs;
   }
 
-  /** A timestamp that somebody else sets and reads, for reads at one common time; 0 before it was set. */
+  /** A timestamp that clients set in order to read at a common time; initially 0. */
   async externalTimestamp(): Promise<bigint> {
     return u64Of(externalKey, await this.#pd.metadata.get(externalKey));
   }

@@ -6,7 +6,7 @@ import { IdWindow } from "./core/id-window.ts";
 export const idKey = "alloc_id";
 
 export interface ResettableIds extends IdAllocator {
-  /** Nothing of the window is given any more: another has led, or will. */
+  /** Discards the rest of the window when leadership changes. */
   drop(): void;
   /** Ids from here on are larger than `base`. Throws when that many are given already. */
   raise(base: number): Promise<void>;

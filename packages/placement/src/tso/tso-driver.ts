@@ -16,12 +16,12 @@ export interface TsoOptions {
   readonly log: Logger;
   readonly updateIntervalMs: number;
   readonly windowMs: number;
-  /** The window could not be made durable: this member must not lead on. */
+  /** The window could not be persisted, so this member must step down. */
   readonly onBroken: (error: unknown) => void;
 }
 
 export interface TsoSource extends Disposable {
-  /** The last of `count` in a row; null when there are none at once: `wait`, then ask again. Throws `notLeader`. */
+  /** The last of `count` consecutive timestamps. Null if none are available yet: `wait`, then retry. Throws `notLeader`. */
   take(count: number): OracleTime | null;
   /** Calls when the oracle has moved. False when too many wait already. */
   wait(run: () => void): boolean;

@@ -87,7 +87,7 @@ export class Leadership {
 
   get mayLease(): boolean {
     if (this.#leaseBroken || this.#isForced || this.#transferee !== 0) return false;
-    // Restarted members ask each other whether anyone leads (`endSilence`): one that they do not know must not rest on them.
+    // Restarted members ask each other whether anyone leads (`endSilence`), so a leader unknown to them must not rely on their promises.
     if (this.#pendingChangeIndex > this.#log.applied || !isVoter(this.#membership, this.#id)) return false;
     return this.#log.term(this.#log.committed) === this.#term;
   }
@@ -127,7 +127,7 @@ export class Leadership {
   proposeChange(change: MembershipChange): ProposeResult | "impossible" {
     if (this.#pendingChangeIndex > this.#log.applied) return "busy";
     const next = applyChange(this.#membership, change);
-    // A leader does not propose its own end: those who stay could not know that it is committed. It transfers first.
+    // A leader transfers leadership before its own removal: the remaining voters could not learn that the removal is committed.
     if (next === null || !next.voters.includes(this.#id)) return "impossible";
     return this.proposeMembership(next, encodeChange(change));
   }
@@ -168,8 +168,8 @@ export class Leadership {
   }
 
   /**
-   * A leader that is no longer a voter (its removal was proposed by the one before it) leads on until a voter that has
-   * everything takes over: if it just stopped, those who stay might never learn that the removal is committed.
+   * A leader whose removal was proposed by its predecessor keeps leading until an up-to-date voter takes over. Otherwise the remaining
+   * voters might never learn that the removal is committed.
    */
   handOver(): void {
     for (const { peer, match } of this.progress.values()) {
@@ -192,7 +192,7 @@ export class Leadership {
     if (this.#advanceCommit()) this.#broadcastCommit();
   }
 
-  /** Appends, news of commits and heartbeats of one turn, one message a peer where possible. */
+  /** Sends this turn's appends, commit updates and heartbeats, in one message per peer where possible. */
   flush(): void {
     if (this.#appendDue || this.#commitDue) {
       // While later entries are in flight, the commit travels with the next append, commit or heartbeat. A membership change cannot
@@ -248,7 +248,7 @@ export class Leadership {
   }
 
   #sendSnapshot(progress: Progress): void {
-    if (!progress.isActive) return; // it would not arrive; its next sign of life asks again
+    if (!progress.isActive) return; // the peer is unreachable; its next response triggers another attempt
     const snapshot: SnapshotMeta = this.#options.log.snapshot();
     assert(snapshot.index > 0, "a compacted log has a snapshot");
     this.#host.send(progress.peer, { kind: "snapshot", snapshot });

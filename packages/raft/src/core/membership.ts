@@ -100,7 +100,7 @@ function sorted(peers: Iterable<PeerId>): PeerId[] {
   return [...new Set(peers)].sort((a, b) => a - b);
 }
 
-/** The form in which a change stands in the log; an empty one leaves a joint configuration. */
+/** Encodes a change for the log; an empty one leaves a joint configuration. */
 export function encodeChange(change: MembershipChange): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(change.steps.map(({ kind, peer }) => [kind, peer])));
 }

@@ -27,8 +27,8 @@ export interface RaftOptions {
   /** The leader leaves a joint configuration automatically. Default true. */
   readonly autoLeave?: boolean;
   /**
-   * It may have promised a leader to help nobody else for an election timeout, and forgotten (a restart): it votes for nobody
-   * until that time is over, or leases of leaders would mean nothing (SPEC R9). Default false.
+   * Set after a restart, when the peer may have forgotten a promise to a leader. It then withholds its vote for an election timeout, which
+   * keeps leader leases safe (SPEC R9). Default false.
    */
   readonly isRestarted?: boolean;
   /** Ticks during which it must not vote, inherited from an earlier replica (`Raft.promiseTicks`). Default 0. */

@@ -26,7 +26,7 @@ export class Progress {
   sentCommit = 0;
   /** The last round of heartbeats that it answered. */
   heardRound = 0;
-  /** Heard of since the last check of the quorum. */
+  /** Whether it has responded since the last quorum check. */
   isActive = true;
 
   constructor(peer: PeerId, next: number) {

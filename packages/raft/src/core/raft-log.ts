@@ -1,5 +1,5 @@
 /**
- * The log as the core sees it: what is durable (a LogView), and behind it what is not yet.
+ * The log as the core sees it: durable entries (a LogView), followed by unstable ones.
  *
  *   snapshot │ durable entries …………… │ unstable entries ……………
  *            └ view.firstIndex         └ offset            └ lastIndex
@@ -160,8 +160,8 @@ export class RaftLog {
   }
 
   /**
-   * Entries up to `index`, as they were in `term`, are durable. A report about entries that were replaced since is nothing, also when
-   * the same ones have come back: what replaced them meanwhile is yet to be written, over them.
+   * Marks entries up to `index`, as they were in `term`, as durable. Ignored if they were replaced since, even if the same entries came
+   * back: the pending write of their replacements will still overwrite them.
    */
   persisted(index: number, term: number): void {
     this.#reportsDue = Math.max(0, this.#reportsDue - 1);

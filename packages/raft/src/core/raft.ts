@@ -1,6 +1,6 @@
 /**
- * Raft as a step function: inputs in, a Ready out. No clock, no chance of its own, no disk, no network; the same inputs give
- * the same outputs. SPEC.md numbers what holds; the order in which a Ready must be done stands in `types.ts`.
+ * Raft as a deterministic step function: inputs in, a Ready out, with no clock, randomness, disk or network of its own. SPEC.md lists the
+ * invariants, and `types.ts` the order in which a Ready must be processed.
  *
  *                 election timeout            majority would vote          majority voted
  *   follower ───────────────────────▶ preCandidate ───────────▶ candidate ───────────▶ leader
@@ -56,7 +56,7 @@ export class Raft {
   /** The term is durable and may be announced. Otherwise the peer could lead the same term again after a crash. */
   #isTermOpen = true;
   readonly #silence: Silence;
-  /** Ticks until it stands for election before its time, and how often it will; 0: it waits like everyone. */
+  /** Ticks until an early campaign, and the attempts left; 0 means the normal election timeout. */
   #soonTicks = 0;
   #soonTries = 0;
 
@@ -135,8 +135,8 @@ export class Raft {
     return this.#silence.isOfRestart && this.#leader === 0 && this.#role !== "leader";
   }
   /**
-   * Its leader counts on what this log does not have, though only this peer can have said that it has it: its disk went back to an
-   * earlier state. It takes part in nothing from then on, and must be replaced (SPEC P7).
+   * The log lacks entries that this peer has acknowledged, so its disk was rolled back. The peer stops participating and must be replaced
+   * (SPEC P7).
    */
   get hasForgotten(): boolean {
     return this.#hasForgotten;
@@ -169,15 +169,15 @@ export class Raft {
     if (this.#leader !== 0 || this.#soonTries === 0) this.#soonTicks = 0;
     else if (--this.#soonTicks === 0 && this.#mayCampaign()) {
       this.#soonTries--;
-      // The others may vote a little later, or somebody else be ahead.
+      // Retry, since the others may not be ready to vote yet, or another peer may be ahead.
       this.#soonTicks = soonTicksAgain + this.#options.draw(soonTicksAgain);
       this.#campaign("preVote", false);
     }
   }
 
   /**
-   * After a restart: every member said since that it leads nobody, and knows of no other membership. So no lease rests on what was
-   * forgotten, and nobody leads: it votes again, and stands for election in `ticks`.
+   * Call after a restart, once every member has confirmed that it does not lead and knows no other membership. No lease can then depend on
+   * a forgotten promise, so the peer votes again and campaigns in `ticks`.
    */
   endSilence(ticks: number): void {
     if (!this.isSilentOfRestart) return;
@@ -185,7 +185,7 @@ export class Raft {
     this.standSoon(ticks);
   }
 
-  /** Stands for election in `ticks`, and a few times more, unless somebody leads by then: long before an election timeout. */
+  /** Campaigns in `ticks`, well before the election timeout, and retries a few times until there is a leader. */
   standSoon(ticks: number): void {
     this.#soonTicks = Math.max(1, ticks);
     this.#soonTries = soonTriesMax;
@@ -246,8 +246,8 @@ export class Raft {
   }
 
   /**
-   * What is known from elsewhere to be committed: the log up to the last of `entries`, of which this peer may lack the end. What it
-   * has before them must be known to be the same as what is committed. False when it lacks something before them.
+   * Accepts entries that are known from another source to be committed. The caller guarantees that the local log before them matches the
+   * committed one. Returns false if there is a gap before them.
    */
   learnCommitted(entries: readonly Entry[]): boolean {
     const last = entries.at(-1);
@@ -325,7 +325,7 @@ export class Raft {
     if (progress === undefined || progress.state.kind !== "snapshot") return;
     if (!isInstalled) progress.state = { kind: "snapshot", index: 0 };
     progress.becomeProbe();
-    progress.state = { kind: "probe", paused: true }; // until it is heard of: it is busy with the snapshot
+    progress.state = { kind: "probe", paused: true }; // until it responds: it is installing the snapshot
   }
 
   /** Commits the entries that only the previous commit groups held back. */
@@ -539,7 +539,7 @@ export class Raft {
   #tickLeader(leadership: Leadership): void {
     if (this.#electionElapsed >= this.#options.electionTicks && !this.isForced) {
       this.#electionElapsed = 0;
-      if (!leadership.checkQuorum()) return this.#becomeFollower(this.#term, 0); // nobody hears it: it must not serve reads
+      if (!leadership.checkQuorum()) return this.#becomeFollower(this.#term, 0); // an isolated leader must not serve reads
       if (!isVoter(this.#membership, this.id)) leadership.handOver();
     }
     leadership.tick();
@@ -586,7 +586,7 @@ export class Raft {
     const role = message.kind === "voteAnswer" ? "candidate" : "preCandidate";
     if (this.#role !== role || this.#answers.has(message.from)) return;
     this.#answers.set(message.from, message.granted);
-    // Among what is committed may be the end of the membership by which it counts: then it stands again when that is applied.
+    // The committed entries may change the membership. If so, it campaigns again after applying them.
     if (message.commitTerm > 0 && this.#log.matches(message.commit, message.commitTerm) && this.#log.commitTo(message.commit)) {
       if (!this.#mayCampaign()) return this.#becomeFollower(this.#term, 0);
     }

@@ -1,11 +1,9 @@
-/**
- * The words of the protocol. Indexes and terms are numbers: at a million entries a second 2^53 lasts 285 years.
- */
+/** The protocol's types. Indexes and terms are numbers: at a million entries per second, 2^53 lasts 285 years. */
 
 /** A member of one Raft group. */
 export type PeerId = number;
 
-/** One place of the log. */
+/** A log entry. */
 export interface Entry {
   readonly term: number;
   readonly index: number;
@@ -14,7 +12,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Durable before anything that depends on it is said (SPEC P1). */
+/** Must be durable before any message that depends on it is sent (SPEC P1). */
 export interface HardState {
   readonly term: number;
   /** 0 if it has not voted in this term. */
@@ -111,7 +109,7 @@ export interface Ready {
 
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** The durable log, read synchronously: recent entries are kept in memory by whoever implements it. */
+/** The durable log. Reads are synchronous, so implementations keep recent entries in memory. */
 export interface LogView {
   /** The first index that can be read; everything before is in the snapshot. */
   readonly firstIndex: number;
@@ -119,15 +117,15 @@ export interface LogView {
   /** Term of `firstIndex - 1` … `lastIndex`; undefined when it is compacted away or not there. */
   term(index: number): number | undefined;
   /**
-   * Entries from `from` up to and without `to`, cut at `bytesMax` (the first one always included). May be cut short where bytes
-   * are not in memory: a follower that needs them is asked again with its next heartbeat. What is not applied must be there.
+   * Entries in `[from, to)`, limited to `bytesMax` except for the first. May stop early at entries that are not in memory; the leader
+   * retries with the next heartbeat. Unapplied entries must always be available.
    */
   entries(from: number, to: number, bytesMax: number): readonly Entry[];
   snapshot(): SnapshotMeta;
 }
 
 /**
- * Where the proposal stands in the log, if it is committed in that term; else why it was not taken: this peer does not lead, too much is
- * not committed yet (`uncommittedBytesMax`), or the lead is being handed over.
+ * The proposal's position in the log, or why it was rejected: this peer is not the leader, `uncommittedBytesMax` is exceeded, or leadership
+ * is being transferred.
  */
 export type ProposeResult = { readonly index: number; readonly term: number } | "notLeader" | "busy" | "transferring";

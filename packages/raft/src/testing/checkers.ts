@@ -1,6 +1,6 @@
 /**
- * The invariants of SPEC.md as a cluster's run is watched: what is written, applied, led and read is told to the checkers, which
- * throw at the first event that breaks a rule. They remember what was, so that a rule is broken also by what was seen long ago.
+ * Checks the invariants of SPEC.md against every write, apply, election and read of a run, and throws at the first violation. The checkers
+ * keep the whole history, so they also catch conflicts with much earlier events.
  */
 import type { Entry, PeerId } from "../core/types.ts";
 
@@ -46,7 +46,7 @@ export class Checkers {
     }
   }
 
-  /** R3: whoever applies an index applies the same entry there. */
+  /** R3: all peers apply the same entry at an index. */
   applied(peer: PeerId, entry: Entry): void {
     const known = this.committed.get(entry.index);
     if (known === undefined) this.committed.set(entry.index, { entry, termMax: this.termMax });

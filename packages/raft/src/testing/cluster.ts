@@ -1,7 +1,7 @@
 /**
  * A whole Raft cluster in one loop, under one seed: messages are delayed, reordered, doubled and lost; peers crash and lose
  * what was not durable (or not all of it); clocks drift; partitions come and go; members are added and removed, leaders moved.
- * All that happens is told to the checkers of SPEC.md.
+ * Every event is reported to the invariant checkers.
  */
 import { assert, type Random, seededRandom } from "@skein/base";
 import type { RaftOptions } from "../core/options.ts";

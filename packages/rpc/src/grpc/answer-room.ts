@@ -1,9 +1,8 @@
 /**
- * Room for answers of unary calls that their callers have not read yet, over all connections of a process. Each answer has its own
- * limit; many callers who ask for large ones and read slowly must not fill the memory together.
+ * A process-wide budget for unary responses that callers have not read yet, so that many slow readers cannot exhaust memory.
  *
- * Without room an answer is refused. So that nobody holds the room by not reading, those who have held a part of it for long are
- * cut off first, oldest first.
+ * When it is used up, callers that have held their share for too long are disconnected, oldest first. If that is not enough, the new
+ * response is refused.
  */
 export class AnswerRoom {
   readonly bytesMax: number;
@@ -22,7 +21,7 @@ export class AnswerRoom {
     return this.#used;
   }
 
-  /** Null: there is none. Else what gives it back. `cutOff` is called at most once, after which nothing need be given back. */
+  /** Returns a release function, or null if there is no room. `cutOff` is called at most once, and makes releasing unnecessary. */
   take(bytes: number, nowMs: number, cutOff: () => void): (() => void) | null {
     for (const held of this.#held) {
       if (this.#used + bytes <= this.bytesMax || nowMs - held.sinceMs < this.#readMs) break;

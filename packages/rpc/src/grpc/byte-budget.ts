@@ -1,9 +1,8 @@
 /**
- * Room for what has been received and not been dealt with, over all connections of a process. Each message has its own limit; a
- * thousand callers who stay under it must not fill the memory together: a call without room is refused with `resource_exhausted`.
- * It is refused, and does not wait, because those who hold the room may be waiting, too: half a message each, with no end to come.
+ * A process-wide budget for received messages that have not been handled yet. Calls beyond it fail with `resource_exhausted`. Waiting
+ * instead could deadlock, with every caller holding half a message.
  *
- * Small messages may go beyond the limit by a fourth: heartbeats and lookups pass while large ones are refused.
+ * Small messages may exceed the limit by a quarter, so heartbeats and lookups pass while large ones are refused.
  */
 export class ByteBudget {
   readonly bytesMax: number;

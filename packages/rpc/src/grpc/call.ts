@@ -3,7 +3,7 @@
  *
  *   data ─▶ frames ─▶ (unpack) ─▶ decode ─▶ handler ─▶ encode ─▶ gathered ─▶ one write for all that came up in a turn
  *
- * What of a message has come counts in the byte budget until the message is whole; a unary call's message until it is answered.
+ * A partial message counts against the byte budget until it is complete; a unary request counts until it is answered.
  */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import { CodedError, type Timer, type World } from "@skein/base";
@@ -49,7 +49,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   /** The caller is gone, or its time is up. */
   #isCancelled = false;
 
-  // ── what comes ──
+  // ── receiving ──
   #chunk: Buffer = noBytes;
   #at = 0;
   /** The beginning of a message that continues in the next chunks. */
@@ -66,7 +66,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
   #request: unknown;
   #hasRequest = false;
 
-  // ── what goes ──
+  // ── sending ──
   #unsent: Buffer[] = [];
   #unsentBytes = 0;
   #isFlushing = false;
@@ -143,7 +143,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
     return true;
   }
 
-  // ── what comes ──
+  // ── receiving ──
 
   #take(chunk: Buffer): void {
     if (this.#isOver) return;
@@ -344,7 +344,7 @@ export class GrpcCall implements StreamCall<unknown>, CallContext {
     }
   }
 
-  // ── what goes ──
+  // ── sending ──
 
   #answer(message: unknown): void {
     if (this.#isOver) return;

@@ -41,21 +41,17 @@ export interface GrpcServer {
   take(connection: Duplex): void;
   /** Takes no more calls; connections end with their last one. */
   drain(): void;
-  /** Cuts all. */
+  /** Drops all connections. */
   cut(): void;
 }
 
-/**
- * What a caller may send ahead of what is read: the usual 64 KiB make a fast one stop and go. A stream that is not read holds as much
- * in memory.
- */
+/** The flow-control window. The default of 64 KiB stalls fast callers. An unread stream can hold this much memory. */
 const streamWindowBytes = 256 * 1024;
 const connectionWindowBytes = 1024 * 1024;
 
 /**
- * Calls of one connection that their callers take back; one that takes back more is cut. Node's own limit is 33, which clients with
- * short deadlines pass by far. A call that is taken back costs no more than one that is answered, and of those a connection may make
- * as many as the process can answer.
+ * The limit on cancelled calls, beyond which a connection is dropped. Clients with short deadlines far exceed Node's default of 33, and a
+ * cancelled call costs no more than an answered one.
  */
 const abandonedPerSecondMax = 10_000;
 
@@ -117,7 +113,7 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
       return new GrpcCall(around, stream, headers, route).start();
     }
     stream.on("error", () => {});
-    if (stream.destroyed || stream.closed) return; // taken back in the packets that brought it
+    if (stream.destroyed || stream.closed) return; // cancelled before it could be dispatched
     stream.respond(
       {
         [constants.HTTP2_HEADER_STATUS]: 200,

@@ -1,4 +1,4 @@
-/** Compressed messages. A few kilobytes can become as much as a message may have, so large ones are unpacked one after the other. */
+/** A few compressed kilobytes can expand to the maximum message size, so large messages are inflated one at a time. */
 
 import { promisify } from "node:util";
 import { constants, gunzip, gunzipSync, inflate, inflateSync } from "node:zlib";

@@ -1,7 +1,6 @@
 /**
- * Is a history linearizable? Wing & Gong's search with Lowe's memory of the states that were tried ("Testing from
- * 'just right' histories", 2017): operations are taken in every order that their times allow, and a set of taken operations
- * that led to the same state before is not tried again.
+ * Checks linearizability with Wing and Gong's search and Lowe's memoisation: operations are tried in every order that their times allow,
+ * skipping any set of operations that has already led to the same state.
  *
  *   call A ──────── return A             A takes effect somewhere between its call and its return;
  *        call B ─────────── return B     an operation whose answer never came may take effect at any time after its call, or never.

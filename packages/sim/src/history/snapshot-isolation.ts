@@ -50,7 +50,7 @@ export function checkSnapshotIsolation(history: readonly RecordedTransaction[]):
   }
   for (const list of versions.values()) list.sort((a, b) => (a.commitTs < b.commitTs ? -1 : 1));
 
-  // commits of unknown outcome that somebody saw: when they can have happened
+  // possible commit times of transactions with an unknown outcome whose writes were read
   const windows = new Map<RecordedTransaction, { after: bigint; until: bigint }>();
   const unseen: (RecordedTransaction["reads"][number] & { readonly reader: RecordedTransaction; readonly after: bigint })[] = [];
   for (const reader of history) {
@@ -139,8 +139,8 @@ function hasUnknownDelete(history: readonly RecordedTransaction[], key: string, 
 }
 
 /**
- * Long fork: keys are written once each, readers read them all. Any two reads must be comparable: what the one saw and the other
- * did not, and the other way round, cannot both be. Gives the first two that are not.
+ * Detects a long fork. Each key is written once and readers read all keys, so of any two reads, one must include everything that the other
+ * saw. Returns the first pair that violates this.
  */
 export function findLongFork(reads: readonly ReadonlyMap<string, string | null>[]): readonly [number, number] | null {
   // sorted by how much they saw, each must contain the one before it

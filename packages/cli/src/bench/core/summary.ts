@@ -96,7 +96,7 @@ export function ratioOf(
   return metric.better === "higher" ? a / b : b / a;
 }
 
-/** Three digits that count: 0.0123, 1.23, 12.3, 123, 1 234 567. */
+/** Three significant digits: 0.0123, 1.23, 12.3, 123, 1 234 567. */
 export function formatFigure(value: number): string {
   if (!Number.isFinite(value)) return "-";
   if (value !== 0 && Math.abs(value) < 100) return String(Number(value.toPrecision(3)));

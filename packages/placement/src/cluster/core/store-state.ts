@@ -5,7 +5,7 @@
  *   (none) ──────▶ up ◀──────────────────────── offline ───────────────────────────▶ tombstone ──▶ forgotten
  *          preparing → serving        up        removing                             removed       by hand, or after 30 days
  *
- * Functions from what is to what shall be; what may not be throws an error of `pdErrors` with upstream PD's wording.
+ * Each function returns the next state, or throws one of `pdErrors` with upstream PD's wording.
  */
 
 import type { Label, StoreMeta, StoreView } from "../../core/model.ts";

@@ -50,7 +50,7 @@ export async function change(
   context.print(answer.status === 200 ? "Success!" : `${failed}${failureText(answer)}`);
 }
 
-/** A key as it was typed in one of the three formats; null: unknown format. Throws `KeyError` for a key that is none. */
+/** Parses a key in one of the three formats. Returns null for an unknown format, and throws `KeyError` for an invalid key. */
 export function keyBytes(text: string, format: string): Uint8Array | null {
   switch (format) {
     case "raw":

@@ -1,4 +1,4 @@
-/** Commands beside the cluster's own: keyspaces, resource control, and those that this program refuses with what to do instead. */
+/** Commands for keyspaces and resource control, and unsupported commands, which suggest an alternative. */
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { wholeNumber } from "./helpers.ts";
 
@@ -23,7 +23,7 @@ const counted =
   (least: number, most: number, run: (context: CommandContext, ...words: string[]) => Promise<void>) => (context: CommandContext) =>
     context.args.length < least || context.args.length > most ? Promise.resolve(context.usage()) : run(context, ...context.args);
 
-/** `a=1,b=2`; null after a word on the one that is none. */
+/** Parses `a=1,b=2`. Reports an invalid pair and returns null. */
 function pairs(context: CommandContext, words: readonly string[]): Readonly<Record<string, string>> | null {
   const bad = words.find((word) => !word.includes("="));
   if (bad === undefined)
@@ -203,7 +203,7 @@ export const maintenanceCommand: Command = {
     ),
 };
 
-/** `hot history <start_time> <end_time> [<key> <value>]…` as the request's body; a text when a word is none. */
+/** Builds the request body for `hot history <start_time> <end_time> [<key> <value>]…`, or returns an error message. */
 export function historyRequest(words: readonly string[]): Readonly<Record<string, unknown>> | string {
   const [start, end, ...rest] = words as [string, string, ...string[]];
   if (!wholeNumber.test(start)) return "start_time should be a number";

@@ -20,7 +20,7 @@ export interface RosterFile extends DrStateFile {
   readonly timestamp_ms: number;
 }
 
-/** The lost members may have issued ids that the survivor never heard of. */
+/** The lost members may have issued ids that the survivor never saw. */
 export const idMargin = 100_000_000n;
 /** Covers the delivery of the file, and clock differences between the lost members. */
 const timestampMarginMs = 10_000;

@@ -48,14 +48,14 @@ function look(context: CheckerContext, region: RegionView, maySwap: boolean): Ru
   return new RegionCheck(context, region, fit, maySwap).run();
 }
 
-/** By rules alone: a rule for voters or the leader means the store. */
+/** Whether a voter or leader rule matches the store. */
 export function mayLeadByRules(rules: readonly Rule[], store: StoreView): boolean {
   return rules.some((rule) => (rule.role === "leader" || rule.role === "voter") && matches(store, rule.constraints));
 }
 
 /**
- * A peer on `to` in the place of the one on `from` serves the same rule, no less apart from the region's other stores that the rule means:
- * the measure of `move-to-better-location`, or what a balancer moves would be moved back. False when no rule takes the peer on `from`.
+ * Whether moving the peer from `from` to `to` satisfies the same rule without reducing isolation. This must use the measure of
+ * `move-to-better-location`, which would otherwise undo a balancer's moves. False if no rule covers the peer on `from`.
  */
 export function isAsGood(fit: RegionFit, from: StoreId, to: StoreView, storeOf: (id: StoreId) => StoreView | null): boolean {
   const served = fit.fits.find((each) => each.peers.some((peer) => peer.storeId === from));
@@ -268,8 +268,8 @@ class RegionCheck {
   }
 
   /**
-   * A swap is worth it when the very next step gives the rule its peer, and all rules together are better off then: with rules that pull
-   * at the same stores it could continue for ever.
+   * Swaps only if the next step gives the rule its peer and improves the overall fit. Rules that compete for the same stores could
+   * otherwise swap forever.
    */
   #helps(swap: RuleSuggestion, rule: Rule): boolean {
     let nextId = Number.MAX_SAFE_INTEGER - 1000;
@@ -348,7 +348,7 @@ class RegionCheck {
     return null;
   }
 
-  /** With another leader the rules are met better than now: else two rules would hand the lead to and fro. */
+  /** Whether another leader would improve the fit. Without this check, two rules could pass leadership back and forth. */
   #isBetterLed(by: Peer): boolean {
     return compareRegionFit(this.#fitOf({ ...this.#region, leaderPeerId: by.id }), this.#fit) > 0;
   }
@@ -413,7 +413,7 @@ class RegionCheck {
     });
   }
 
-  /** No rule is met worse, and the peers of all rules together are further apart: so moves come to an end. */
+  /** No rule fits worse and overall isolation improves, which guarantees that moves terminate. */
   #isBetterPlaced(target: Target): boolean {
     const after = applyTarget(this.#region, target, null, () => Number.MAX_SAFE_INTEGER);
     return compareRegionFit(this.#fitOf(after), this.#fit) >= 0 && this.#distance(after) > this.#distance(this.#region);
@@ -431,7 +431,7 @@ class RegionCheck {
 
   // Choosing
 
-  /** The region's stores that a rule means, whichever rule their peers serve. */
+  /** The region's stores that match a rule, whichever rule their peers serve. */
   #storesThatMatch(rule: Rule, region: RegionView = this.#region): StoreView[] {
     const stores: StoreView[] = [];
     for (const peer of region.meta.peers) {
@@ -447,8 +447,8 @@ class RegionCheck {
   }
 
   /**
-   * First the stores that are best apart, whatever their state of the moment; then, among these, those that can take a peer now; then the
-   * one with the most room. So a short trouble of the best place does not make peers move twice.
+   * Narrows the stores to the best isolated ones, then to those that can take a peer now, then picks the one with the most room. In this
+   * order, a brief outage of the best store does not make a peer move twice.
    */
   #chooseAmong(rule: Rule, around: readonly StoreView[], own: readonly StoreView[], isWanted: (store: StoreView) => boolean): Choice {
     const { locationLabels: labels, isolationLevel: level } = rule;
@@ -553,7 +553,7 @@ class RegionCheck {
     };
   }
 
-  /** Removing or demoting may not make a majority out of voters that do not answer. Voters that come are well when they count. */
+  /** A removal or demotion must leave a responsive majority. New voters count as healthy. */
   #keepsMajority(target: Target): boolean {
     let voters = 0;
     let unwell = 0;

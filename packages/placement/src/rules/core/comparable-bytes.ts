@@ -1,6 +1,6 @@
 /**
- * The order-keeping form of bytes that keys of tables and transactions have: groups of eight bytes, each followed by 0xFF less the
- * number of zeros that fill it up; a group that is not full is the last one.
+ * The memcomparable encoding of table and transaction keys: groups of eight bytes, each followed by 0xFF minus the number of padding zeros.
+ * A padded group ends the key.
  */
 
 /** Null when the key begins with bytes in that form; otherwise why not. */

@@ -100,7 +100,7 @@ class Fitting {
   readonly #rules: readonly Rule[];
   readonly #peers: readonly Candidate[];
   readonly #leader: PeerId;
-  /** By rule: the peers whose store the rule means. */
+  /** For each rule, the peers whose store matches it. */
   readonly #matching: readonly number[];
   readonly #best: (Choice | null)[];
   /** Keyed by rule and pair of peers; filled on demand. */
@@ -162,7 +162,7 @@ class Fitting {
     const free = (this.#matching[index] as number) & ~this.#selected;
     const count = Math.min(rule.count, bitCount(free));
     let isBetter = false;
-    // Choices of `count` of the free bits, as growing numbers: the order that the first candidates come first in.
+    // Enumerates subsets of `count` free bits in ascending order, so that earlier candidates are preferred.
     for (let chosen = smallest(free, count); ; ) {
       this.#selected |= chosen;
       if (this.#tryChoice(chosen, index, rule)) isBetter = true;

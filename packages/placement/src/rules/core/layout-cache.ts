@@ -1,7 +1,6 @@
 /**
- * Layouts that need nothing. Many regions have their peers on the same stores in the same roles; what the checker found out for one of
- * them holds for all, while the rules and what lasts of the stores (labels, states, silence) are the same. So a patrol over a hundred
- * thousand regions costs hardly more than looking at them.
+ * Caches layouts that need no change. Many regions have the same peer stores and roles, so one check covers all of them until the rules or
+ * the stores' labels, states or liveness change.
  */
 import type { RegionView } from "../../core/model.ts";
 import type { CheckerContext } from "./checker.ts";

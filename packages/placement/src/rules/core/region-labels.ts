@@ -56,7 +56,7 @@ export function sortedLabelRules(set: LabelSet): readonly LabelRule[] {
   return [...set.rules.values()].sort((a, b) => a.index - b.index || compareText(a.id, b.id));
 }
 
-/** The value that the last rule in order gives; "" when none does. Rules mean regions that lie in one of their ranges as a whole. */
+/** The value from the last matching rule, or "". A rule matches regions that lie entirely within one of its ranges. */
 export function labelOf(set: LabelSet, startKey: Uint8Array, endKey: Uint8Array, key: string, nowMs: number): string {
   let found: { readonly rule: LabelRule; readonly value: string } | null = null;
   for (const rule of rulesOver(set, startKey, endKey))

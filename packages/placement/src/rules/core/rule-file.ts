@@ -41,7 +41,7 @@ const wordLists: Readonly<Record<string, readonly string[]>> = { role: ruleRoles
 
 export interface UnknownKey {
   readonly text: string;
-  /** It is so near to a known one that it was most likely meant: the rule would lack it. */
+  /** The key is probably a misspelling of a known one, which the rule would then lack. */
   readonly isSlip: boolean;
 }
 
@@ -72,7 +72,7 @@ export function unknownKeys(body: unknown, kind: "rule" | "bundle", text: string
   return found;
 }
 
-/** The file's value with the words of its rules as they are known, however they were written, and what is none of them. */
+/** Normalises the spelling of enumerated values, and reports invalid ones. */
 export function knownWords(body: unknown, text: string, file: string): { readonly value: unknown; readonly problems: readonly string[] } {
   const problems: string[] = [];
   const visit = (value: unknown, path: Path, rule: string): unknown => {
@@ -82,7 +82,7 @@ export function knownWords(body: unknown, text: string, file: string): { readonl
     return Object.fromEntries(
       Object.entries(value).map(([key, member]) => {
         const words = wordLists[key.toLowerCase()];
-        // That there is none is the placement driver's to say.
+        // The placement driver reports a missing value.
         if (words === undefined || typeof member !== "string" || member === "") return [key, visit(member, [...path, key], name)];
         const word = words.find((each) => each.toLowerCase() === member.trim().toLowerCase());
         if (word === undefined)

@@ -1,6 +1,6 @@
 /**
- * Rules, groups and bundles as JSON: members in upstream PD's order, what is empty left out where upstream PD leaves it out. What is
- * read may lack anything; members of the wrong type are refused with the words and the place that upstream PD names.
+ * Rules, groups and bundles as JSON, with upstream PD's field order and omissions. All input fields are optional; a wrong type is rejected
+ * with upstream PD's message and offset.
  */
 import { jsonKind } from "../../core/value-words.ts";
 import { type BundleInput, type ConstraintInput, emptyRule, type RuleGroup, type RuleInput, type RuleOperation } from "./rule.ts";
@@ -214,8 +214,8 @@ export function bundleJson(group: RuleGroup, rules: readonly RuleInput[]) {
 }
 
 /**
- * How far a reader of JSON text has come when it has taken the value at a path: behind its last character, of lists and records behind
- * the first one. The text must be valid JSON. 0 when there is no such path.
+ * A JSON decoder's offset after reading the value at a path: past the end of a scalar, or past the opening bracket of an array or object.
+ * The text must be valid JSON. Returns 0 if the path does not exist.
  */
 export function offsetOf(text: string, path: readonly (string | number)[]): number {
   let at = 0;

@@ -38,7 +38,7 @@ export interface RuleInput {
   readonly isolationLevel: string;
   /** Starts at 0 and grows with each update of the same key. A value sent by the client is ignored. */
   readonly version: number;
-  /** Seconds since 1970; 0 of a rule that was made before there were such. */
+  /** Unix seconds; 0 if the rule has no creation time. */
   readonly createTimestamp: number;
 }
 

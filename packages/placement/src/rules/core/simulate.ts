@@ -1,6 +1,6 @@
 /**
- * What a change of the rules would do, without doing it: the checker's suggestions are carried out on a copy of each region until it
- * settles. Limits and silent stores of the moment are left out of it; stores that are gone, leaving or full are not.
+ * Dry-runs a rule change by applying the checker's suggestions to a copy of each region until it settles. Ignores rate limits and brief
+ * outages, but not stores that are down, leaving or full.
  */
 import type { ClusterView, Peer, RegionView, StoreId, StoreView } from "../../core/model.ts";
 import { leaderStore } from "../../schedule/core/regions.ts";

@@ -1,7 +1,6 @@
 /**
- * Which parts of a region bear its load: stores that keep buckets (about 50 MiB of keys each) report what was read and written in each.
- * A bucket's degree goes up with each report above the least rates and down with each one below; a split or a new set of borders passes
- * degrees on to the buckets that overlap.
+ * Tracks load per bucket (about 50 MiB of a region's keys). A bucket's degree rises with each report above the thresholds and falls with
+ * each one below. When boundaries change, new buckets inherit the degrees of those they overlap.
  */
 import { compareBytes, copyBytes } from "@skein/base";
 import type { RegionId } from "../../core/model.ts";
@@ -10,7 +9,7 @@ export interface Bucket {
   readonly startKey: Uint8Array;
   readonly endKey: Uint8Array;
   readonly degree: number;
-  /** A second. */
+  /** Per second. */
   readonly readBytes: number;
   readonly readKeys: number;
   readonly writtenBytes: number;
@@ -45,7 +44,7 @@ export interface HotBuckets {
   forget(regionId: RegionId): void;
 }
 
-/** The least rates a second: those from which a region is hot. */
+/** The per-second rates at which a region counts as hot. */
 const floors = { readBytes: 8192, readKeys: 128, writtenBytes: 1024, writtenKeys: 32 } as const;
 const degreeMost = 20;
 /** Callers choose the count; a region of the largest size has a few dozen. */

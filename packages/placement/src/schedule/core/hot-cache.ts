@@ -12,9 +12,9 @@ export interface HotPeer {
   readonly regionId: RegionId;
   readonly peerId: PeerId;
   readonly isLeader: boolean;
-  /** A second. */
+  /** Per second. */
   readonly load: Load;
-  /** How many reports running it was above the least rates. */
+  /** The number of consecutive reports above the thresholds. */
   readonly degree: number;
   readonly lastMs: number;
   readonly antiCount: number;
@@ -26,7 +26,7 @@ export interface HotLimits {
   readonly peersMax: number;
 }
 
-/** The least rates, a second. With many peers above them, only the larger ones count: see `topCount`. */
+/** Per-second thresholds, which rise when many peers exceed them: see `topCount`. */
 const floors: Record<HotKind, Load> = { write: [1024, 32, 32], read: [8192, 128, 128] };
 /** Once a store has this many hot peers, the threshold becomes 0.8 of the load of the coolest. */
 const topCount = 60;

@@ -6,7 +6,7 @@
  *      ├──▶ expired   not started in time      ├──────▶ replaced    by one of a higher priority
  *      └──▶ canceled ◀─────────────────────────┘
  *
- * A step is asked for again and again until the region shows that it happened; so every step must be harmless twice.
+ * A step is repeated until the region shows its effect, so every step must be idempotent.
  * Texts and times are those of PD.
  */
 import type { PeerId, RegionEpoch, RegionId, RegionMeta, StoreId } from "../../core/model.ts";

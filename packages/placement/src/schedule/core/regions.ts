@@ -47,7 +47,7 @@ export function isHealthy(region: RegionView, learnersMayLag = false): boolean {
   return !region.pendingPeers.some(counts) && !region.downPeers.some((down) => counts(down.peerId));
 }
 
-/** The whole of MiB that an empty region of a fresh table has; below it nothing is worth a move on its own. */
+/** An empty region still reports 1 MiB. */
 export function isEmptyRegion(region: RegionView): boolean {
   return region.approximateSize <= 1 && region.approximateSize !== 0;
 }

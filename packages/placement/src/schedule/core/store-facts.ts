@@ -7,7 +7,7 @@ import { labelValue } from "../../rules/core/store-labels.ts";
 /** A store that has been silent for longer is given no important work. */
 export const unhealthyAfterMs = 600_000;
 
-/** How long a store has been silent; a store that never spoke has been so since 1970. */
+/** Time since the last heartbeat, or since 1970 if there was none. */
 export function silentMs(store: StoreView, nowMs: number): number {
   return Math.max(0, nowMs - store.meta.lastHeartbeatMs);
 }
@@ -35,7 +35,7 @@ export function leaderScore(store: StoreView, policy: string, delta = 0): number
   return (sum + delta) / Math.max(store.leaderWeight, 1e-6);
 }
 
-/** MiB and ratios in, a number to compare out (version v2 of the formula; v1 as its older sibling). */
+/** A store's region score by formula v1 or v2. Sizes are in MiB. */
 export function regionScore(
   store: StoreView,
   options: { readonly version: string; readonly highSpaceRatio: number; readonly lowSpaceRatio: number },
@@ -55,7 +55,7 @@ export function regionScore(
   return score / weight;
 }
 
-/** By size while there is room, by what is free when there is little, between the two in between. */
+/** Scores by size while space is plentiful and by free space when it is scarce, interpolating in between. */
 function scoreV1(store: StoreView, ratios: { readonly highSpaceRatio: number; readonly lowSpaceRatio: number }, size: number): number {
   const stats = store.stats;
   if (stats === null || stats.capacity === 0) return size;

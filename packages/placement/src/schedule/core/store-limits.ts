@@ -24,7 +24,7 @@ export function ratesOf(set: Readonly<Record<string, StoreRates>>, store: StoreV
   return set[String(store.meta.id)] ?? { addPeer: fallback, removePeer: fallback };
 }
 
-/** Rates that were meant for an automatic mode of older releases: they are kept for those who set them, and nothing follows from them. */
+/** Rates for the automatic mode of older PD releases. They can be set and read, but have no effect. */
 export interface LimitScene {
   readonly Idle: number;
   readonly Low: number;
@@ -38,7 +38,7 @@ interface Bucket {
   tokens: number;
   atMs: number;
   capacity: number;
-  /** A second. */
+  /** Per second. */
   rate: number;
 }
 

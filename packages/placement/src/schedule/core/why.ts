@@ -55,7 +55,7 @@ export function whyStore(
   if (store.meta.state === "offline") draining(context, store, regionsOn, operatorOf, say);
   else {
     const noPeers = regionTarget(context, store);
-    // That it is silent has been said.
+    // The missing heartbeats were already reported.
     const isSaid = noPeers === "down" || noPeers === "disconnected";
     if (noPeers !== null && !isSaid) say(`It gets no peers: ${noPeers}.`, nextFor(noPeers, store));
     else if (isLowSpace(store, schedule.lowSpaceRatio)) say("It is low on space.", `pd-ctl store ${id}`);

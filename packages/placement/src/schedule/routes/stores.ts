@@ -229,7 +229,7 @@ async function takeOut(pd: PdServices, id: number, isDestroyed: boolean): Promis
 
 const patternLengthMax = 1024;
 
-/** Part of a name, in any case, as RE2 reads it: what a caller sends cannot hold up the others. */
+/** A case-insensitive partial match. RE2 runs in linear time, so a caller's pattern cannot stall the server. */
 function patternOf(query: URLSearchParams, name: string): RE2JS {
   const text = query.get(name) ?? "";
   if (text.length > patternLengthMax)

@@ -1,4 +1,4 @@
-/** A placement driver's file: one table of the keys that it may have, with their old names, and each value as its key wants it. */
+/** The keys of pd-server's configuration file, with their deprecated names and types. */
 import {
   type ConfigDocument,
   ConfigError,
@@ -49,7 +49,7 @@ const passed = `enable-grpc-gateway max-concurrent-tso-proxy-streamings tso-prox
   keyspace.wait-region-split-timeout keyspace.check-region-split-interval controller.degraded-mode-wait-duration
   controller.ltb-max-wait-duration controller.ltb-token-rpc-max-delay controller.enable-controller-trace-log
   schedule.disable-raft-learner schedule.disable-namespace-relocation schedule.store-limit-mode pd-server.trace-region-flow`.split(/\s+/);
-/** Tables with keys of the operator's own. */
+/** Tables with user-defined keys. */
 const openTables = ["labels", "label-property", "controller.request-unit", "schedule.store-limit", "security.encryption.master-key"];
 const sections: readonly (readonly [string, SectionForm])[] = [
   ["schedule", scheduleForm],
@@ -88,7 +88,7 @@ const itemWords: Readonly<Record<string, Words>> = {
   "store-limit-version": { words: ["v1", "v2"] },
   "key-type": { words: ["table", "raw", "txn"] },
 };
-/** 0 and "" are no value for these: the default holds. For other limits 0 is "none at a time". */
+/** For these keys, 0 and "" select the default. For other limits, 0 means none. */
 const zeroIsDefault: ReadonlySet<string> = new Set([
   "split-merge-interval",
   "switch-witness-interval",
@@ -153,7 +153,7 @@ export class PdFile {
     return this.text(key) === undefined ? undefined : this.#take(key, (given) => takeWord(given, words));
   }
 
-  /** Texts by keys of the operator's own. */
+  /** A table of strings with user-defined keys. */
   texts(key: string): Readonly<Record<string, string>> {
     const table = this.#valueOf(key) ?? {};
     if (!isObject(table)) return this.refuse(key, "is not a table");

@@ -69,7 +69,7 @@ export interface PdConfig {
   readonly dynamic: DynamicConfig;
   /** Unknown keys in the file. */
   readonly undefinedItems: readonly string[];
-  /** Lines for the person who reads of them. */
+  /** Hints about those keys. */
   readonly hints: readonly string[];
 }
 

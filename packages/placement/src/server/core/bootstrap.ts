@@ -1,7 +1,7 @@
 /** Validates a bootstrap request: one store, and one region on it that covers all keys. */
 import type { Region, Store } from "../../wire/metapb.ts";
 
-/** Null when it may be; else what is wrong, in upstream PD's wording. */
+/** Null if the request is valid, otherwise the problem in upstream PD's wording. */
 export function bootstrapProblem(store: Store | null, region: Region | null): string | null {
   if (store === null) return "missing store meta";
   if (store.id === 0) return "invalid zero store id";

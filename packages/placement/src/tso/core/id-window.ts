@@ -1,6 +1,6 @@
 /**
- * Ids from windows whose ends are durable before an id of them is given. A new leader starts at the end that the one before it saved:
- * ids may be skipped, they never come twice.
+ * Issues ids from a window whose end is persisted first. A new leader starts at its predecessor's saved end, so ids may be skipped but
+ * never repeat.
  */
 import { assert } from "@skein/base";
 

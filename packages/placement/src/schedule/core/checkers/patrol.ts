@@ -81,7 +81,7 @@ export function planChange(context: ScheduleContext, region: RegionView, change:
   });
 }
 
-/** By rules, label properties and the store's state; disconnected stores count, for who else should lead. */
+/** Considers rules, label properties and store state. Disconnected stores qualify, since there may be no alternative. */
 export function mayLead(context: ScheduleContext, region: RegionView, storeId: StoreId): boolean {
   const store = context.view.store(storeId);
   return store !== null && leaderTargetTemporary(context, store) === null && context.policy.mayLead(region, storeId);

@@ -18,7 +18,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
       .map((peer) => context.view.store(peer.storeId))
       .filter((store) => store !== null);
 
-  /** The best apart from the others, then the one with the most room; null when none may take the peer. */
+  /** The best isolated store, with ties broken by free space; null if none may take the peer. */
   function bestTarget(context: ScheduleContext, region: RegionView, without: StoreId | null): StoreView | null {
     const { locationLabels, isolationLevel } = context.replication;
     const others = storesOf(context, region, without);

@@ -39,7 +39,7 @@ export function balanceRegion(context: ScheduleContext, description: string): Sc
       const region = pick(context, source);
       if (region === null) break;
       if (!isMovable(context, region)) continue;
-      // Empty regions are many after tables were made; moving them balances nothing while others have size.
+      // New tables leave many empty regions, and moving those does not balance data.
       if (isEmptyRegion(region) && view.averageRegionSize > 10) continue;
       const cost = region.approximateSize <= smallRegionMib ? smallPeerCost : peerCost;
       if (regionSource(context, source, cost) !== null) continue;

@@ -34,9 +34,9 @@ export interface TrendState {
 
 export const noTrend: TrendState = { evicted: null, evictedMs: 0, candidate: null };
 
-/** Rates that small are no trend. */
+/** Smaller rates do not count as a trend. */
 const epsilon = 1e-9;
-/** A store may be so much slower than most and still count as well. */
+/** A store may be this much slower than most and still count as healthy. */
 const wellRatio = 1.1;
 
 /**

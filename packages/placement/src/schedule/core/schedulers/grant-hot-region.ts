@@ -32,7 +32,7 @@ interface GrantHotConfig {
   readonly peers: readonly StoreId[];
 }
 
-/** Leads of hot regions go to one store, their peers to the stores that were named; as far as the rules allow. */
+/** Moves the leaders of hot regions to one store and their peers to the named stores, as far as the rules allow. */
 function grantHotRegion(context: ScheduleContext, cache: HotCache, config: GrantHotConfig): ScheduleResult {
   const { view } = context;
   const kinds = context.random.chance(0.5) ? hotKinds : [...hotKinds].reverse();
@@ -46,7 +46,7 @@ function grantHotRegion(context: ScheduleContext, cache: HotCache, config: Grant
           .filter((id) => peerOn(region.meta, id) === null && context.policy.isAsGood(region, misplaced.storeId, id))
           .map((id) => view.store(id))
           .filter((store) => store !== null && regionTarget(context, store) === null)
-          // The store of the leads first: its peer is the one that they need.
+          // The leader's store comes first, since leadership needs a peer there.
           .sort((x, y) => Number(y?.meta.id === config.leader) - Number(x?.meta.id === config.leader))[0];
         if (target === undefined || target === null) continue;
         const plan = movePeer(context, region, {

@@ -1,6 +1,6 @@
 /**
- * Load from stores that have much of it to stores that have little: by leads where only leaders bear it (reads, and the leaders' part of
- * writes), else by peers. A move must lower the larger of the two stores' loads in the first dimension and not spoil the second.
+ * Moves load from busy stores to idle ones: by leader transfer for reads and the leader's share of writes, otherwise by moving peers. A
+ * move must lower the higher of the two stores' loads in the first dimension without spoiling the second.
  */
 import type { StoreId, StoreView } from "../../../core/model.ts";
 import type { ScheduleContext } from "../context.ts";
@@ -103,7 +103,7 @@ function solve(
   const counted = (peer: HotPeer) => task.by === "peer" || peer.isLeader;
   const loads = new Map<StoreId, Load>();
   for (const store of stores) {
-    // Leads of writes have no rates of stores of their own: the sum of the hot ones stands for them.
+    // Stores do not report leader write rates, so the sum over their hot leaders is used.
     const whole = cache.storeLoad(store.meta.id, task.kind);
     const hot = sum(cache.peers(task.kind, store.meta.id).filter(counted));
     loads.set(

@@ -15,7 +15,7 @@ interface GroupCounts {
 }
 
 export interface Scatterer {
-  /** Null when the region is well where it is. */
+  /** Null if the region is already well placed. */
   scatter(context: ScheduleContext, region: RegionView, group: string): Plan | null;
 }
 
@@ -45,7 +45,7 @@ export function createScatterer(): Scatterer {
       // Earlier moves count when placing the next peer, so that two do not share a location.
       let shape = region;
       for (const [storeId, role] of now) {
-        // The peer's own store wins a draw: what need not move stays.
+        // Ties go to the peer's current store, to avoid a move.
         let best = storeId;
         for (const store of context.view.stores()) {
           const id = store.meta.id;

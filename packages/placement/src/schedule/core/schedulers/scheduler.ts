@@ -41,12 +41,12 @@ export function isFree(context: ScheduleContext, region: RegionView): boolean {
   );
 }
 
-/** Free, complete, every peer well. */
+/** The region has no operator, is fully replicated, and all its peers are healthy. */
 export function isMovable(context: ScheduleContext, region: RegionView): boolean {
   return isFree(context, region) && isHealthy(region) && context.policy.isSatisfied(region) && !context.isHot(region.meta.id);
 }
 
-/** Stores that may take the lead now, by those that lead least. */
+/** Stores that may take over leadership now, least loaded first. */
 export function leaderCandidates(context: ScheduleContext, region: RegionView, isStrict = true): readonly StoreView[] {
   const lead = leaderStore(region);
   return voters(region.meta)

@@ -29,7 +29,7 @@ export interface Item<T extends ItemType = ItemType> {
 }
 
 export interface StoreLimit {
-  /** A minute. */
+  /** Per minute. */
   readonly addPeer: number;
   readonly removePeer: number;
 }
@@ -46,7 +46,7 @@ export interface ItemValues {
   int: number;
   float: number;
   bool: boolean;
-  /** A boolean that is one in JSON too. */
+  /** Encoded as a JSON boolean rather than a string. */
   jsonBool: boolean;
   /** Milliseconds. */
   duration: number;

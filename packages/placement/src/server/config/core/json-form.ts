@@ -1,7 +1,4 @@
-/**
- * The JSON form of the configuration, with what is odd in it: booleans as texts, Go's durations, lists as one text; and the words of
- * Go's decoder for values of a wrong type, which scripts and people know.
- */
+/** The configuration in PD's JSON form: booleans and lists as strings, Go durations, and Go's messages for type errors. */
 
 import { formatDuration, parseDuration } from "@skein/base";
 import { jsonKind } from "../../../core/value-words.ts";
