@@ -1,10 +1,13 @@
-/** ADMIN statements and ANALYZE TABLE. They run their own transactions. */
+/** ADMIN statements and table maintenance. They run their own transactions. */
+
 import type { Row } from "@skein/expression";
 import type { Ast, TableName } from "@skein/mysql";
 import type { Catalog } from "../catalog/catalog.ts";
 import { catalogErrors } from "../catalog/errors.ts";
 import { publicKeys, sameName, type Table } from "../catalog/table.ts";
 import type { SessionContext } from "../context/context.ts";
+import { databaseOf } from "../context/database-of.ts";
+import { contextErrors } from "../context/errors.ts";
 import { ok, type StatementResult, textResult } from "../context/result.ts";
 import type { Ddl } from "../ddl/ddl.ts";
 import { ddlErrors } from "../ddl/errors.ts";
@@ -22,8 +25,8 @@ import { cleanUpIndex, recoverIndex } from "./repair-index.ts";
 type IndexStatement = Extract<Ast.Admin, { index: string }>;
 type CheckIndex = Extract<Ast.Admin, { action: "checkIndex" }>;
 
-export async function runAdmin(statement: Ast.Admin | Ast.AnalyzeTables, context: SessionContext, ddl: Ddl): Promise<StatementResult> {
-  if (statement.kind === "analyzeTables") return analyze(statement.tables, context);
+export async function runAdmin(statement: Ast.Admin | Ast.MaintainTables, context: SessionContext, ddl: Ddl): Promise<StatementResult> {
+  if (statement.kind === "maintainTables") return maintain(statement, context, ddl.catalog);
   context.access.require("SUPER");
   const { catalog } = ddl;
   switch (statement.action) {
@@ -106,9 +109,21 @@ async function cancel(ids: readonly number[], ddl: Ddl): Promise<StatementResult
   return textResult(["JOB_ID", "RESULT"], rows);
 }
 
-/** Answers as MySQL does for a storage engine that keeps no statistics. */
-function analyze(names: readonly TableName[], context: SessionContext): StatementResult {
-  const tables = names.map((name) => baseTable(name, context.schema, context));
-  const rows = tables.map(({ database, name }) => [`${database}.${name}`, "analyze", "note", "This server keeps no table statistics"]);
+const maintenanceNotes = { ANALYZE: "This server keeps no table statistics", OPTIMIZE: "This server reclaims space in the background" };
+
+/** As in MySQL, a table's problem is a row of the result, so that `mysqlcheck` continues with the next table. */
+async function maintain({ action, tables }: Ast.MaintainTables, context: SessionContext, catalog: Catalog): Promise<StatementResult> {
+  const rows: string[][] = [];
+  for (const name of tables) {
+    const subject = [`${databaseOf(name, context)}.${name.name}`, action.toLowerCase()];
+    try {
+      if (action === "CHECK") await check(name, undefined, context, catalog);
+      else baseTable(name, context.schema, context);
+      rows.push(action === "CHECK" ? [...subject, "status", "OK"] : [...subject, "note", maintenanceNotes[action]]);
+    } catch (error) {
+      if (![adminErrors.inconsistent, contextErrors.noSuchTable, ddlErrors.wrongKind].some((known) => known.is(error))) throw error;
+      rows.push([...subject, "error", (error as Error).message]);
+    }
+  }
   return textResult(["Table", "Op", "Msg_type", "Msg_text"], rows);
 }

@@ -64,6 +64,7 @@ function buildTable(entry: TableEntry): Table {
   return {
     kind: "table",
     id: entry.id,
+    counterId: entry.counterId,
     database: definition.schema,
     name: definition.name,
     columns,

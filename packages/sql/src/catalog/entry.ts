@@ -35,6 +35,7 @@ export interface TableEntry {
   readonly kind: "table";
   readonly id: number;
   readonly definition: TableDefinition;
+  readonly counterId?: number | undefined;
   /** In the order of `definition.columns`. */
   readonly columns: readonly StoredColumn[];
   readonly writeOnlyColumns: readonly (StoredColumn & { readonly type: ColumnType })[];

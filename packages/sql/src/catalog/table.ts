@@ -5,6 +5,8 @@ import type { Ast, CheckDefinition, ColumnDefinition, TableDefinition } from "@s
 export interface Table {
   readonly kind: "table";
   readonly id: number;
+  /** Names the AUTO_INCREMENT counter, if the table's id does not. */
+  readonly counterId?: number | undefined;
   readonly database: string;
   readonly name: string;
   /** Public columns in their declared order, then those that are being added or dropped. A row is an array in this order. */
@@ -50,7 +52,7 @@ export interface Index {
 /** Always stored ascending. */
 export interface IndexPart {
   readonly column: Column;
-  /** Characters, or bytes of a binary column. Never set in a primary key. */
+  /** Characters, or bytes of a binary column. A PRIMARY KEY with a prefix is kept as a unique secondary index. */
   readonly prefixLength: number | undefined;
 }
 
@@ -99,3 +101,5 @@ export function keyStartingWith(table: Table, columnNames: readonly string[]): I
     part !== undefined && part.prefixLength === undefined && sameName(part.column.name, name);
   return publicKeys(table).find((index) => columnNames.every((name, at) => isWhole(index.parts[at], name)));
 }
+
+export const counterIdOf = (table: Pick<Table, "id" | "counterId">): number => table.counterId ?? table.id;

@@ -8,8 +8,8 @@ import { type OkResult, ok } from "../context/result.ts";
 import type { Engine } from "../engine/engine.ts";
 import { transact } from "../engine/transact.ts";
 import { ddlErrors } from "./errors.ts";
-import { jobIn, type StoredError } from "./job.ts";
-import { readFinishedJob } from "./job-records.ts";
+import { jobIn } from "./job.ts";
+import { type JobSummary, readFinishedJob } from "./job-records.ts";
 import type { DdlAst } from "./plan/plan-ddl.ts";
 import { rolledBack } from "./run/job-run.ts";
 import { adoptOrphanedJobs, runOwnJobs } from "./run/run-jobs.ts";
@@ -53,32 +53,34 @@ export function startDdl(options: DdlOptions): Ddl {
 async function runStatement(ast: DdlAst, context: SessionContext, options: DdlOptions): Promise<OkResult> {
   const id = await submitJob(ast, context, options.catalog);
   if (id === undefined) return ok;
-  const failure = await awaitOutcome(id, context, options.catalog).catch(async (error: unknown) => {
+  const outcome = await awaitOutcome(id, context, options.catalog).catch(async (error: unknown) => {
     // KILL QUERY cancels the job. When the client or the server goes away, the job continues.
     const isKilled = error instanceof SqlError && error.errno === queryInterrupted;
     if (!isKilled || (await cancelJob(id, options))) throw error;
     context.evaluation.warn(ddlErrors.stillFinishing(id));
+    return undefined;
   });
+  const failure = outcome?.error;
   if (failure !== undefined) throw new SqlError(failure.errno, failure.sqlState, failure.message);
-  return ok;
+  return outcome?.subject?.type === "create table" ? { ...ok, affectedRows: outcome.rowCount ?? 0 } : ok;
 }
 
-async function awaitOutcome(id: number, context: SessionContext, catalog: Catalog): Promise<StoredError | undefined> {
+async function awaitOutcome(id: number, context: SessionContext, catalog: Catalog): Promise<Partial<JobSummary>> {
   const { world, engine, settings, signal } = context;
   let decidedAtMs: number | undefined;
   for (let job = jobIn(catalog.state, id); job !== undefined; job = jobIn(catalog.state, id)) {
     // The rest of such a rollback may wait for the very transaction that held up the job.
     const wasHeldUp = job.error?.errno === ddlErrors.waitTimeout.errno || job.error?.errno === ddlErrors.cancelled.errno;
-    if (wasHeldUp && job.position > 0) return job.error;
+    if (wasHeldUp && job.position > 0) return job;
     if (job.phase !== "prepare") decidedAtMs ??= world.clock.monotonicMs();
     if (decidedAtMs !== undefined && world.clock.monotonicMs() - decidedAtMs > settings.schemaLockWaitMs) {
       if (job.error === undefined) context.evaluation.warn(ddlErrors.stillFinishing(id));
-      return job.error;
+      return job;
     }
     await catalog.changed(signal);
   }
   const finished = await transact(engine.storage, (transaction) => readFinishedJob(transaction.snapshot(), id));
-  return finished === undefined ? ddlErrors.jobFailed("its record was lost; check the table with SHOW CREATE TABLE") : finished.error;
+  return finished ?? { error: ddlErrors.jobFailed("its record was lost; check the table with SHOW CREATE TABLE") };
 }
 
 async function cancelJob(id: number, { engine, catalog }: DdlOptions): Promise<boolean> {

@@ -26,6 +26,13 @@ export const ddlErrors = {
   noVisibleColumn: defineSqlError(4028, "HY000", () => "A table must have at least one visible column."),
   tooManyColumns: defineSqlError(1117, "HY000", (max: number) => `Too many columns; max ${max} columns allowed`),
   cannotDrop: defineSqlError(1091, "42000", (name: string) => `Can't DROP '${name}'; check that column/key exists`),
+  namedTwice: defineSqlError(1066, "42000", (name: string) => `Not unique table/alias: '${name}'`),
+  yearWidth: defineSqlError(1818, "HY000", (column: string) => `Invalid display width for column '${column}'. Use YEAR instead.`),
+  zeroDateAdded: defineSqlError(
+    1292,
+    "22007",
+    (column: string) => `Incorrect date value: '0000-00-00' for column '${column}' in existing rows. Give it a default or allow NULL`,
+  ),
   badSpecifier: defineSqlError(1063, "42000", (column: string) => `Incorrect column specifier for column '${column}'`),
   invalidDefault: defineSqlError(1067, "42000", (column: string) => `Invalid default value for '${column}'`),
   invalidOnUpdate: defineSqlError(1294, "HY000", (column: string) => `Invalid ON UPDATE clause for '${column}' column`),
@@ -74,6 +81,11 @@ export const ddlErrors = {
 
   duplicateKeyName: defineSqlError(1061, "42000", (name: string) => `Duplicate key name '${name}'`),
   multiplePrimaryKeys: defineSqlError(1068, "42000", () => "Multiple primary key defined"),
+  nullInPrimaryKey: defineSqlError(
+    1171,
+    "42000",
+    (column: string) => `All parts of a PRIMARY KEY must be NOT NULL; if you need NULL in '${column}', use UNIQUE instead`,
+  ),
   tooManyKeys: defineSqlError(1069, "42000", (max: number) => `Too many keys specified; max ${max} keys allowed`),
   tooManyKeyParts: defineSqlError(1070, "42000", (max: number) => `Too many key parts specified; max ${max} parts allowed`),
   keyTooLong: defineSqlError(1071, "42000", (max: number) => `Specified key was too long; max key length is ${max} bytes`),
@@ -103,6 +115,11 @@ export const ddlErrors = {
   ),
   checkOnAuto: defineSqlError(3818, "HY000", (name: string) => `Check constraint '${name}' cannot refer to an auto-increment column.`),
   checkViolated: defineSqlError(3819, "HY000", (name: string) => `Check constraint '${name}' is violated.`),
+  checkColumnMissing: defineSqlError(
+    3820,
+    "HY000",
+    (name: string, column: string) => `Check constraint '${name}' refers to non-existing column '${column}'.`,
+  ),
   unknownCheck: defineSqlError(3821, "HY000", (name: string) => `Check constraint '${name}' is not found in the table.`),
   duplicateCheck: defineSqlError(3822, "HY000", (name: string) => `Duplicate check constraint name '${name}'.`),
   unknownConstraint: defineSqlError(3940, "HY000", (name: string) => `Constraint '${name}' does not exist.`),
@@ -174,6 +191,8 @@ export const ddlErrors = {
 
   viewColumnCount: defineSqlError(1353, "HY000", () => "The view's SELECT list and column names list have different column counts"),
 
+  unknownAlgorithm: defineSqlError(1800, "HY000", (name: string) => `Unknown ALGORITHM '${name}'`),
+  unknownLock: defineSqlError(1801, "HY000", (name: string) => `Unknown LOCK type '${name}'`),
   notOnline: defineSqlError(
     1846,
     "0A000",

@@ -11,16 +11,18 @@ export type Step =
   /** Waits until every server, and every transaction that uses the job's tables, has seen the steps so far. */
   | { readonly kind: "sync" }
   | { readonly kind: "allocate" | "discard"; readonly tables: readonly TableData[] }
-  /** Raises AUTO_INCREMENT to a number, or to where that of another table stands. */
-  | { readonly kind: "raiseCounter"; readonly tableId: number; readonly next: bigint | { readonly tableId: number } }
+  /** Raises AUTO_INCREMENT to a number, to where another counter stands, or past the rows of a table. */
+  | { readonly kind: "raiseCounter"; readonly counterId: number; readonly next: bigint | { readonly counterId: number } | TableEntry }
   | FillStep
   | CopyStep
+  | SelectStep
   | ValidateStep;
 
 export interface TableData {
   readonly tableId: number;
   readonly indexIds: readonly number[];
   readonly withRows: boolean;
+  readonly counterId?: number | undefined;
 }
 
 export interface FillStep {
@@ -34,6 +36,14 @@ export interface CopyStep {
   readonly kind: "copy";
   readonly tableId: number;
   readonly target: TableEntry;
+}
+
+/** Fills a new table with the result of a query. Columns are matched by name. */
+export interface SelectStep {
+  readonly kind: "select";
+  readonly target: TableEntry;
+  readonly sql: string;
+  readonly database: string | null;
 }
 
 /** Fails if a query finds a row in the table as it is about to be. */

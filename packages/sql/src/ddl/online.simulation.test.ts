@@ -215,3 +215,31 @@ test("of two servers that make the same change at once, exactly one succeeds", (
     expect(await race("ALTER TABLE t ADD w INT")).toEqual(new Set([0, 1060]));
     expect(await race("DROP DATABASE shop")).toEqual(new Set([0, 1008]));
   }));
+
+test("CREATE TABLE … SELECT shows its table only when complete, and never to an older snapshot", () =>
+  withTwoServers(async ({ a, b }) => {
+    await b.session.execute("BEGIN; SELECT * FROM other");
+    const job = await pausedAt("ddl:batch", a, "CREATE TABLE u SELECT * FROM t");
+    expect(await errnoOf(b.session.execute("SELECT * FROM u"))).toBe(1146);
+    expect(await job.resume()).toBe(0);
+    expect(await errnoOf(b.session.execute("SELECT * FROM u"))).toBe(1412);
+    expect(await b.session.query("ROLLBACK; SELECT COUNT(*) FROM u")).toEqual([[String(rowCount)]]);
+  }));
+
+test("CREATE TABLE … SELECT leaves nothing behind when its owner dies", () =>
+  withTwoServers(async ({ a, b, until }) => {
+    await pausedAt("ddl:batch", a, "CREATE TABLE u SELECT * FROM t");
+    await a.link.kill();
+    await until(async () => (await latestJob(b.session)).state === "rollback done");
+    expect(await b.session.execute("CREATE TABLE u SELECT * FROM t")).toMatchObject({ affectedRows: rowCount });
+  }));
+
+test("a lowered AUTO_INCREMENT stays above the rows of a transaction that was still open", () =>
+  withTwoServers(async ({ a, b, world }) => {
+    await b.session.execute("CREATE TABLE u (id SERIAL) AUTO_INCREMENT 900; BEGIN; INSERT INTO u VALUES (40)");
+    const lowering = a.session.execute("ALTER TABLE u AUTO_INCREMENT 1");
+    await world.clock.sleep(leaseMs);
+    await b.session.execute("COMMIT");
+    await lowering;
+    expect(await b.session.execute("INSERT INTO u VALUES ()")).toMatchObject({ insertId: 41 });
+  }));

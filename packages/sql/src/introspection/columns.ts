@@ -1,4 +1,5 @@
 /** Listings of columns. */
+
 import {
   collationNamed,
   columnTypeOf,
@@ -10,10 +11,12 @@ import {
   type SqlType,
   sqlTypeOf,
 } from "@skein/expression";
+import type { IndexDefinition } from "@skein/mysql";
 import { type ColumnDefinition, parseSqlExpression, parseSqlQuery, quoteTable, typeFacts } from "@skein/mysql";
 import type { PlanningContext } from "../context/context.ts";
 import { fullAccess } from "../context/full-access.ts";
 import { prepareQuery } from "../plan/prepare-query.ts";
+import { withShownDefault } from "../write/literal-defaults.ts";
 import { type Fields, integer, text, yesOrNo } from "./fields.ts";
 import { typeSql } from "./show-create.ts";
 import { type Listed, tableNameFields } from "./tables.ts";
@@ -36,7 +39,7 @@ export function columnItems(table: Listed, context: PlanningContext): ColumnItem
 }
 
 function definitionsOf(table: Listed, context: PlanningContext): readonly ColumnDefinition[] {
-  if (table.kind === "table") return table.definition.columns;
+  if (table.kind === "table") return table.definition.columns.map((column) => withShownDefault(column, context));
   const query = parseSqlQuery(`SELECT * FROM ${quoteTable(table.database, table.name)}`);
   const { columns } = prepareQuery(query, { ...context, access: fullAccess });
   return columns.map(({ name, type, origin }) => ({ name, type: columnTypeOf(type), nullable: origin?.isNotNull !== true }));
@@ -98,8 +101,13 @@ function numericPrecision(type: SqlType): number | undefined {
 const hasScale = (type: SqlType) => numericPrecision(type) !== undefined && type.name !== "bit" && type.scale !== floatingScale;
 
 function keyRole({ table, column }: ColumnItem): string {
-  const indexes = table.kind === "table" ? table.definition.indexes : [];
-  if (indexes.some(({ kind, parts }) => kind === "primary" && parts.some((part) => part.column === column.name))) return "PRI";
+  if (table.kind !== "table") return "";
+  const { indexes, columns } = table.definition;
+  const identifiesRows = ({ kind, parts }: IndexDefinition) =>
+    kind === "unique" &&
+    parts.every((part) => part.prefixLength === undefined && columns.some(({ name, nullable }) => name === part.column && !nullable));
+  const primary = indexes.find(({ kind }) => kind === "primary") ?? indexes.find(identifiesRows);
+  if (primary?.parts.some((part) => part.column === column.name)) return "PRI";
   const led = indexes.filter(({ parts }) => parts[0]?.column === column.name);
   if (led.some(({ kind, parts }) => kind === "unique" && parts.length === 1)) return "UNI";
   return led.length > 0 ? "MUL" : "";

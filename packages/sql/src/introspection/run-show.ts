@@ -1,4 +1,5 @@
 /** The SHOW statements that describe the schema. */
+
 import { collations, decodeUtf8, defaultCollationName, notSupported } from "@skein/expression";
 import type { Ast, TableName } from "@skein/mysql";
 import type { Database } from "../catalog/schema.ts";
@@ -7,13 +8,14 @@ import type { SessionContext } from "../context/context.ts";
 import { databaseOf } from "../context/database-of.ts";
 import { contextErrors } from "../context/errors.ts";
 import { ddlErrors } from "../ddl/errors.ts";
+import { withShownDefault } from "../write/literal-defaults.ts";
 import { absentSubjects } from "./absent-objects.ts";
 import { columnItems, showColumnFields } from "./columns.ts";
 import { charsets, engines, showCharsetFields, showCollationFields, showEngineFields } from "./features.ts";
 import { type Listing, listing, text } from "./fields.ts";
 import { filterListing } from "./filter-listing.ts";
 import { indexPartItems, showIndexFields } from "./keys.ts";
-import { createDatabaseSql, createTableSql, createViewSql } from "./show-create.ts";
+import { createDatabaseSql, createTableSql, createViewSql, inSessionQuotes } from "./show-create.ts";
 import {
   databaseFields,
   informationSchema,
@@ -51,7 +53,7 @@ function listAll(show: Ast.Show, context: SessionContext): Listing | Promise<Lis
     case "createDatabase":
       return listing([findDatabase(show, context)], {
         Database: databaseFields.SCHEMA_NAME,
-        "Create Database": text((database) => createDatabaseSql(database, show.ifNotExists)),
+        "Create Database": text((database) => inSessionQuotes(createDatabaseSql(database, show.ifNotExists), context.settings)),
       });
     case "charsets":
       return listing(charsets, showCharsetFields);
@@ -109,16 +111,17 @@ async function showTableStatus(database: Database, show: Ast.Show, context: Sess
 async function showCreateTable(table: Listed, context: SessionContext): Promise<Listing> {
   if (table.kind === "system") throw notSupported("SHOW CREATE TABLE for system views; use SHOW COLUMNS");
   if (table.kind === "view") return showCreateView(table, context);
-  const sql = createTableSql(table.definition, await nextNumberOf(table, context));
+  const columns = table.definition.columns.map((column) => withShownDefault(column, context));
+  const sql = inSessionQuotes(createTableSql({ ...table.definition, columns }, await nextNumberOf(table, context)), context.settings);
   return listing([table], { Table: text(table.name), "Create Table": text(sql) });
 }
 
-function showCreateView(view: Listed, { access, database }: SessionContext): Listing {
+function showCreateView(view: Listed, { access, database, settings }: SessionContext): Listing {
   if (view.kind !== "view") throw ddlErrors.wrongKind(`${view.database}.${view.name}`, "VIEW");
   access.require("SHOW VIEW", view.database, view.name);
   return listing([view], {
     View: text(view.name),
-    "Create View": text(createViewSql(view, database)),
+    "Create View": text(inSessionQuotes(createViewSql(view, database), settings)),
     character_set_client: text("utf8mb4"),
     collation_connection: text(defaultCollationName),
   });

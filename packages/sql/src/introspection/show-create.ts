@@ -1,4 +1,5 @@
 /** Definitions in the exact layout of MySQL 8, which dump tools and ORMs parse line by line. */
+
 import { collationNamed } from "@skein/expression";
 import {
   type CheckDefinition,
@@ -14,6 +15,7 @@ import {
 } from "@skein/mysql";
 import type { Database } from "../catalog/schema.ts";
 import { sameName, type View } from "../catalog/table.ts";
+import type { Settings } from "../context/settings.ts";
 
 /** Joins the parts that are present. */
 const words = (...parts: (string | false | undefined)[]) => parts.filter(Boolean).join(" ");
@@ -22,6 +24,14 @@ const onOneLine = (literal: string) => literal.replaceAll("\n", "\\n").replaceAl
 const quoted = (value: string) => onOneLine(quoteText(value));
 const commentSql = (comment: string | undefined) => comment !== undefined && `COMMENT ${quoted(comment)}`;
 const needsCollate = (collation: string) => !collationNamed(collation).isDefault || collation.startsWith("utf8mb4");
+
+/** Tools that parse definitions expect double quotes around names under ANSI_QUOTES. */
+export function inSessionQuotes(sql: string, { sqlMode }: Settings): string {
+  if (!sqlMode.has("ANSI_QUOTES")) return sql;
+  return sql.replace(/'(?:[^'\\]|\\.)*'|`((?:[^`]|``)*)`/gs, (literal, name: string | undefined) =>
+    name === undefined ? literal : `"${name.replaceAll("``", "`").replaceAll('"', '""')}"`,
+  );
+}
 
 export function createDatabaseSql({ name, charset, collation }: Database, ifNotExists: boolean): string {
   const defaults = words(`/*!40100 DEFAULT CHARACTER SET ${charset}`, needsCollate(collation) && `COLLATE ${collation}`, "*/");

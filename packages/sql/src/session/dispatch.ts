@@ -22,7 +22,7 @@ import { begin, commitBeforeChange, endTransaction, finish, joinTransaction, loc
 type StatementOf<Kind> = Extract<Ast.Statement, { kind: Kind }>;
 type SchemaChange = Ast.Ddl | Ast.CreateView | Ast.DropViews;
 /** The statements that only succeed or fail. */
-type Command = Exclude<Ast.Statement, PlannedStatement | SchemaChange | StatementOf<"admin" | "analyzeTables" | "selectInto" | "execute">>;
+type Command = Exclude<Ast.Statement, PlannedStatement | SchemaChange | StatementOf<"admin" | "maintainTables" | "selectInto" | "execute">>;
 
 const discard: RowSink = { write: () => {} };
 
@@ -43,7 +43,7 @@ export function dispatch(state: SessionState, request: Request, sink: RowSink): 
     case "dropViews":
       return changeSchema(state, request, statement, sink);
     case "admin":
-    case "analyzeTables":
+    case "maintainTables":
       return administer(state, request, statement, sink);
     default:
       return runCommand(state, request, statement).then(() => ok);
@@ -124,7 +124,7 @@ async function changeSchema(state: SessionState, request: Request, statement: Sc
 async function administer(
   state: SessionState,
   request: Request,
-  statement: Ast.Admin | Ast.AnalyzeTables,
+  statement: Ast.Admin | Ast.MaintainTables,
   sink: RowSink,
 ): Promise<OkResult> {
   if (statement.kind !== "admin" || statement.action !== "showDdlJobs") await endTransaction(state, "commit");

@@ -1,10 +1,10 @@
 /** AUTO_INCREMENT values and hidden row ids. A server reserves them from the cluster in ranges that grow with its use of the table. */
 import type { Clock } from "@skein/base";
-import type { Table } from "../catalog/table.ts";
+import { counterIdOf, type Table } from "../catalog/table.ts";
 import type { SessionContext } from "../context/context.ts";
 import type { Cluster } from "../engine/cluster.ts";
 
-export const autoIncrementCounter = (tableId: number): string => `auto-increment-${tableId}`;
+export const autoIncrementCounter = (counterId: number): string => `auto-increment-${counterId}`;
 export const rowIdCounter = (tableId: number): string => `row-id-${tableId}`;
 
 /** Until it has used this many ids a server reserves no spare ones, so a restart leaves no gap in a small table. */
@@ -27,7 +27,7 @@ export function idRangesOf(table: Table, { engine: { cluster }, world: { clock }
   const known = tables.get(table);
   if (known !== undefined) return known;
   const ranges = {
-    autoIncrement: new IdRange(cluster, clock, autoIncrementCounter(table.id)),
+    autoIncrement: new IdRange(cluster, clock, autoIncrementCounter(counterIdOf(table))),
     rowIds: new IdRange(cluster, clock, rowIdCounter(table.id)),
   };
   servers.set(cluster, tables.set(table, ranges));
@@ -36,7 +36,7 @@ export function idRangesOf(table: Table, { engine: { cluster }, world: { clock }
 
 /** A value above all that were used, for SHOW CREATE TABLE. */
 export async function nextAutoIncrement(table: Table, cluster: Cluster): Promise<bigint> {
-  const unreserved = await cluster.allocateIds(autoIncrementCounter(table.id), 0);
+  const unreserved = await cluster.allocateIds(autoIncrementCounter(counterIdOf(table)), 0);
   return servers.get(cluster)?.get(table)?.autoIncrement.firstUnused(unreserved) ?? unreserved;
 }
 

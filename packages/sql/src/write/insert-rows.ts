@@ -9,11 +9,16 @@ export interface GivenColumn {
   readonly column: Column;
   /** Of the values that are given for it. */
   readonly type: SqlType;
+  /** The values come from a column of this very type, so even those that strict mode refuses are kept. */
+  readonly isStored?: boolean;
 }
 
 /** Converts a row's values to their columns. Values beyond `given` are appended to the draft. */
 export function rowConverter(given: readonly GivenColumn[]): (row: Row, draft: DraftRow, run: WriteRun) => void {
-  const setters = given.map(({ column, type }, at) => ({ column, value: columnValue(columnAt(at, type), column) }));
+  const setters = given.map(({ column, type, isStored }, at) => ({
+    column,
+    value: isStored ? (row: Row) => row[at] ?? null : columnValue(columnAt(at, type), column),
+  }));
   return (row, draft, run) => {
     for (const { column, value } of setters) draft[column.offset] = value(row, run);
     for (let at = setters.length; at < row.length; at++) draft.push(row[at]);

@@ -1,4 +1,5 @@
 /** What a table's definition says about its rows: defaults, NOT NULL, generated columns, ON UPDATE and CHECK. */
+
 import {
   assigner,
   call,
@@ -20,6 +21,7 @@ import type { Column, Table } from "../catalog/table.ts";
 import type { PlanningContext } from "../context/context.ts";
 import { bindExpression } from "../plan/bind-expression.ts";
 import { writeErrors } from "./errors.ts";
+import { literalDefault } from "./literal-defaults.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /** Computes a value of a column's type. */
@@ -55,9 +57,12 @@ export function rulesOf(table: Table, planning: PlanningContext): TableRules {
 }
 
 /** A stored expression means the same in every session. */
+function neutral(planning: PlanningContext): PlanningContext {
+  return { ...planning, settings: { ...planning.settings, connectionCollation: defaultCollationName } };
+}
+
 function bindStored(sql: string, table: Table, planning: PlanningContext): Expression {
-  const settings = { ...planning.settings, connectionCollation: defaultCollationName };
-  return bindExpression(parseSqlExpression(sql), { ...planning, settings }, [table]);
+  return bindExpression(parseSqlExpression(sql), neutral(planning), [table]);
 }
 
 const readsRow = (column: Column) => column.generated !== undefined || column.defaultSql?.startsWith("(") === true;
@@ -69,6 +74,8 @@ const lacksDefault = (column: Column) =>
 export function initialExpression(table: Table, column: Column, planning: PlanningContext): Expression {
   const { defaultSql, nullable, type } = column;
   if (readsRow(column)) throw writeErrors.defaultIsExpression(column.name);
+  const literal = literalDefault(column, neutral(planning));
+  if (literal !== undefined) return constant(literal, type);
   return defaultSql === undefined ? constant(nullable ? null : zeroValue(type), type) : cast(bindStored(defaultSql, table, planning), type);
 }
 
@@ -80,6 +87,8 @@ export function defaultExpression(table: Table, column: Column, planning: Planni
 
 function compileDefault(table: Table, column: Column, planning: PlanningContext): ColumnValue {
   if (column.state !== "public") return () => column.missingValue;
+  const literal = column.generated === undefined ? literalDefault(column, neutral(planning)) : undefined;
+  if (literal !== undefined) return () => literal;
   const sql = column.generated?.expression ?? column.defaultSql;
   if (sql !== undefined) return columnValue(bindStored(sql, table, planning), column);
   const value = column.nullable ? null : zeroValue(column.type);

@@ -220,8 +220,9 @@ export type Admin = { readonly kind: "admin" } & (
   | { readonly action: "cancelDdlJobs"; readonly ids: readonly number[] }
 );
 
-export interface AnalyzeTables {
-  readonly kind: "analyzeTables";
+export interface MaintainTables {
+  readonly kind: "maintainTables";
+  readonly action: "ANALYZE" | "CHECK" | "OPTIMIZE";
   readonly tables: readonly TableName[];
 }
 
@@ -245,7 +246,7 @@ export type Statement =
   | AccountStatement
   | Show
   | Admin
-  | AnalyzeTables
+  | MaintainTables
   | Explain;
 
 export interface ParsedStatement {

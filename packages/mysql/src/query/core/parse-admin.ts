@@ -1,5 +1,5 @@
-/** ADMIN statements and ANALYZE TABLE. */
-import type { Admin, AnalyzeTables } from "./ast.ts";
+/** ADMIN statements and table maintenance. */
+import type { Admin, MaintainTables } from "./ast.ts";
 import { parseWhere } from "./parse-expression.ts";
 import type { SqlCursor } from "./sql-cursor.ts";
 
@@ -38,12 +38,14 @@ function parseHandle(cursor: SqlCursor): bigint {
   return sign * BigInt(cursor.take().text);
 }
 
-export function parseAnalyze(cursor: SqlCursor): AnalyzeTables {
-  cursor.expect("ANALYZE");
+export function parseMaintenance(cursor: SqlCursor): MaintainTables {
+  const action = cursor.expectOneOf("ANALYZE", "CHECK", "OPTIMIZE") as MaintainTables["action"];
   // There is no binlog to write to.
   cursor.eatOneOf("NO_WRITE_TO_BINLOG", "LOCAL");
   cursor.expectOneOf("TABLE", "TABLES");
   const tables = parseTables(cursor);
   if (cursor.atOneOf("UPDATE", "DROP")) cursor.unsupported("histograms");
-  return { kind: "analyzeTables", tables };
+  // The check is always complete, which satisfies each of these.
+  while (action === "CHECK" && cursor.atOneOf("QUICK", "FAST", "MEDIUM", "EXTENDED", "CHANGED")) cursor.take();
+  return { kind: "maintainTables", action, tables };
 }

@@ -22,6 +22,7 @@ export function parseDdl(cursor: SqlCursor): Ddl {
   if (statement.kind === "other") return cursor.unsupported(`${statement.what.toUpperCase()} statements`);
   const placeholder = tokens.find((token) => token.keyword === "?");
   if (placeholder !== undefined) cursor.fail("a definition cannot contain placeholders", placeholder);
+  if ("asSelect" in statement) checkOperators(cursor, tokens, "CREATE TABLE ... SELECT");
   return { kind: "ddl", statement: decodeStrings(statement) };
 }
 
@@ -49,10 +50,15 @@ function parseView(cursor: SqlCursor): CreateView {
 }
 
 function portableSql(cursor: SqlCursor, tokens: readonly Token[]): string {
-  for (const { kind, keyword } of tokens) {
-    if (kind === "variable" || keyword === "?") throw parseErrors.variableInView();
-    if (keyword === "||" && cursor.modes.pipesAsConcat) cursor.unsupported("|| in a view under PIPES_AS_CONCAT; use CONCAT()");
-    if (keyword === "NOT" && cursor.modes.highNotPrecedence) cursor.unsupported("NOT in a view under HIGH_NOT_PRECEDENCE");
-  }
+  if (tokens.some(({ kind, keyword }) => kind === "variable" || keyword === "?")) throw parseErrors.variableInView();
+  checkOperators(cursor, tokens, "a view");
   return decodeBytes(tokensSql(tokens));
+}
+
+/** A stored query is parsed again without the session's `sql_mode`. */
+function checkOperators(cursor: SqlCursor, tokens: readonly Token[], place: string): void {
+  for (const { keyword } of tokens) {
+    if (keyword === "||" && cursor.modes.pipesAsConcat) cursor.unsupported(`|| in ${place} under PIPES_AS_CONCAT; use CONCAT()`);
+    if (keyword === "NOT" && cursor.modes.highNotPrecedence) cursor.unsupported(`NOT in ${place} under HIGH_NOT_PRECEDENCE`);
+  }
 }

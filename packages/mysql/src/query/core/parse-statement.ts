@@ -1,7 +1,7 @@
 /** Chooses the rule for a statement by its first word. */
 import type { Explain, Statement } from "./ast.ts";
 import { parseGrant, parseRevoke, parseUserStatement } from "./parse-account.ts";
-import { parseAdmin, parseAnalyze } from "./parse-admin.ts";
+import { parseAdmin, parseMaintenance } from "./parse-admin.ts";
 import { parseDdl, parseDefinition } from "./parse-definition.ts";
 import { parseQueryAfterWith, parseSelectItem, parseWith, simpleQuery } from "./parse-query.ts";
 import * as session from "./parse-session.ts";
@@ -12,8 +12,9 @@ import type { SqlCursor } from "./sql-cursor.ts";
 const rules: Readonly<Record<string, (cursor: SqlCursor) => Statement>> = {
   ADMIN: parseAdmin,
   ALTER: parseDefinition,
-  ANALYZE: parseAnalyze,
+  ANALYZE: parseMaintenance,
   BEGIN: session.parseBegin,
+  CHECK: parseMaintenance,
   COMMIT: session.parseCompletion,
   CREATE: parseDefinition,
   DEALLOCATE: session.parseDeallocate,
@@ -28,6 +29,7 @@ const rules: Readonly<Record<string, (cursor: SqlCursor) => Statement>> = {
   KILL: session.parseKill,
   LOAD: parseLoadData,
   LOCK: session.parseTableLocks,
+  OPTIMIZE: parseMaintenance,
   PREPARE: session.parsePrepare,
   RELEASE: session.parseSavepoint,
   RENAME: (cursor) => (cursor.at("RENAME", "USER") ? parseUserStatement(cursor) : parseDdl(cursor)),

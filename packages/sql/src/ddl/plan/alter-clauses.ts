@@ -1,9 +1,11 @@
 /** Reads the clauses of ALTER TABLE against the table as it is. */
+
 import { notSupported } from "@skein/expression";
 import type { AlterChange, TableDefinition } from "@skein/mysql";
 import { tableOf } from "../../catalog/build-schema.ts";
 import type { TableEntry } from "../../catalog/entry.ts";
 import { findColumn, publicKeys, sameName, type Table } from "../../catalog/table.ts";
+import { withStoredDefault } from "../../write/literal-defaults.ts";
 import { ddlErrors } from "../errors.ts";
 import type { Clauses } from "./definitions.ts";
 import type { Draft } from "./draft.ts";
@@ -34,6 +36,16 @@ function candidatesFor({ kind }: AlterChange, table: Table): readonly { readonly
   if (kind === "dropIndex") return publicKeys(table);
   if (kind === "dropForeignKey") return table.foreignKeys;
   return kind === "dropCheck" || kind === "alterCheck" ? table.checks : undefined;
+}
+
+export function withStoredDefaults(changes: readonly AlterChange[], table: TableDefinition, { context }: Draft): AlterChange[] {
+  const columns = [...clausesOf(changes).columns, ...table.columns];
+  return changes.map((change) => {
+    if ("column" in change) return { ...change, column: withStoredDefault(change.column, context) };
+    if (change.kind !== "alterColumnDefault") return change;
+    const type = columns.find(({ name }) => sameName(name, change.name))?.type;
+    return type === undefined ? change : withStoredDefault({ ...change, type }, context);
+  });
 }
 
 export function clausesOf(changes: readonly AlterChange[]): Clauses {

@@ -3,12 +3,20 @@ import { notSupported } from "@skein/expression";
 import { type AlterChange, type AlterTable, alterTable } from "@skein/mysql";
 import { tableOf } from "../../catalog/build-schema.ts";
 import type { TableEntry } from "../../catalog/entry.ts";
-import { findColumn, type Table } from "../../catalog/table.ts";
+import { counterIdOf, findColumn, type Table } from "../../catalog/table.ts";
 import { contextErrors } from "../../context/errors.ts";
 import { ddlErrors } from "../errors.ts";
 import type { JobPlan, Phases, Step, ValidateStep } from "../job.ts";
-import { checkDroppedColumn, clausesOf, isEffective, newColumnName, survivorsOf, targetColumn } from "./alter-clauses.ts";
-import { canCoexist, isNewForeignKey, isRewritten, orphanProbes, reasonToCopy, rowProbes } from "./compare-tables.ts";
+import {
+  checkDroppedColumn,
+  clausesOf,
+  isEffective,
+  newColumnName,
+  survivorsOf,
+  targetColumn,
+  withStoredDefaults,
+} from "./alter-clauses.ts";
+import { canCoexist, isNewForeignKey, isRewritten, orphanProbes, reasonToCopy, rowProbes, zeroDateProbes } from "./compare-tables.ts";
 import { autoIncrementSteps, buildDefinition } from "./definitions.ts";
 import type { Draft, FullName } from "./draft.ts";
 import { checkForeignKeys, checkReferencesTo, updateReferencesTo } from "./foreign-keys.ts";
@@ -44,7 +52,9 @@ function applyChanges(entry: TableEntry, changes: readonly AlterChange[], draft:
     changes.flatMap((change) => targetColumn(change) ?? []),
     (column) => ddlErrors.unknownColumn(column, before.name),
   );
-  const definition = buildDefinition(before, clausesOf(changes), draft, (context) => alterTable(entry.definition, changes, context));
+  const definition = buildDefinition(before, clausesOf(changes), draft, (context) =>
+    alterTable(entry.definition, withStoredDefaults(changes, entry.definition, draft), context),
+  );
   for (const change of changes) if (change.kind === "dropColumn") checkDroppedColumn(change.name, before, definition, draft);
   draft.put(changedTableEntry(entry, definition, survivorsOf(entry, changes), draft.context));
   updateReferencesTo(before, draft, (key) => ({
@@ -61,11 +71,20 @@ function applyChanges(entry: TableEntry, changes: readonly AlterChange[], draft:
 
 function planInPlace(before: TableEntry, after: TableEntry, statement: AlterTable, draft: Draft): Phases {
   const [from, to] = [tableOf(before), tableOf(after)];
-  const probes = [...rowProbes(from, to), ...foreignKeyProbes(from, to, draft)];
+  const probes = [...rowProbes(from, to), ...sessionProbes(from, to, draft)];
   const validation: Step[] = probes.length > 0 ? [...setGate("readOnly"), { kind: "validate", target: after, probes }] : [];
-  const finalSteps = [...validation, ...autoIncrementSteps(clausesOf(statement.changes).options, after.id)];
-  const isOnline = probes.length === 0 && draft.touchedTables.length === 1 && canCoexist(from, to);
-  return inPlacePhases({ before, after, finalSteps, swap: isOnline ? undefined : draft.change });
+  const finalSteps = [...validation, ...restartCounter(after, statement, draft)];
+  const isOnline = finalSteps.length === 0 && draft.touchedTables.length === 1 && canCoexist(from, to);
+  return inPlacePhases({ before, after: draft.table(to), finalSteps, swap: isOnline ? undefined : draft.change });
+}
+
+/** Counters only rise, which makes steps safe to repeat. AUTO_INCREMENT=n may go down, so the table gets a new counter. */
+function restartCounter(table: TableEntry, { changes }: AlterTable, draft: Draft): Step[] {
+  const counterId = draft.newId;
+  const requested = autoIncrementSteps(clausesOf(changes).options, counterId);
+  if (requested.length === 0) return [];
+  draft.put({ ...table, counterId });
+  return [...requested, ...setGate("readOnly"), { kind: "raiseCounter", counterId, next: table }];
 }
 
 function planCopy(before: TableEntry, after: TableEntry, statement: AlterTable, draft: Draft): Phases {
@@ -73,22 +92,34 @@ function planCopy(before: TableEntry, after: TableEntry, statement: AlterTable, 
   if (draft.context.settings.foreignKeyChecks) checkLinkedColumns(from, to, draft);
   // Every copied record has every column, and an old value for missing ones may not fit the new type.
   const columns = after.columns.map((column) => (column.id > before.lastColumnId ? column : { ...column, missingValue: null }));
-  const target = { ...after, id: draft.newId, columns };
+  const target = { ...after, id: draft.newId, counterId: undefined, columns };
   draft.remove(before.id);
   draft.put(target);
+  const [counter = { kind: "raiseCounter", counterId: target.id, next: { counterId: counterIdOf(before) } }] = autoIncrementSteps(
+    clausesOf(statement.changes).options,
+    target.id,
+  );
+  const copy: Step = { kind: "copy", tableId: before.id, target };
+  const keepsNumbers = to.columns.some(
+    (column) => column.autoIncrement && from.columns.some((old) => old.id === column.id && old.autoIncrement),
+  );
   return swapPhases(draft, [
     // Outlasts open transactions and dead servers before any statement has to wait.
     ...setGate("open"),
     ...setGate("readOnly"),
-    { kind: "raiseCounter", tableId: target.id, next: { tableId: before.id } },
-    ...autoIncrementSteps(clausesOf(statement.changes).options, target.id),
-    { kind: "copy", tableId: before.id, target },
-    { kind: "validate", target, probes: foreignKeyProbes(from, to, draft) },
+    // Storing numbers below the counter moves it too, which would leave a gap.
+    ...(keepsNumbers ? [copy, counter] : [counter, copy]),
+    { kind: "validate", target, probes: sessionProbes(from, to, draft) },
   ]);
 }
 
-function foreignKeyProbes(before: Table, after: Table, draft: Draft): ValidateStep["probes"] {
-  return draft.context.settings.foreignKeyChecks ? orphanProbes(before, after) : [];
+/** The checks that a session's settings turn on and off. */
+function sessionProbes(before: Table, after: Table, draft: Draft): ValidateStep["probes"] {
+  const { foreignKeyChecks, isStrict, sqlMode } = draft.context.settings;
+  return [
+    ...(isStrict && sqlMode.has("NO_ZERO_DATE") ? zeroDateProbes(before, after) : []),
+    ...(foreignKeyChecks ? orphanProbes(before, after) : []),
+  ];
 }
 
 /** Converting the values at one end of a foreign key could orphan rows. */
@@ -105,7 +136,13 @@ function checkLinkedColumns(before: Table, after: Table, draft: Draft): void {
 }
 
 /** ALGORITHM and LOCK set an upper bound on what the change may cost. */
-function checkPromises({ algorithm = "", lock, online }: AlterTable, { prepare }: Phases, copyReason: string | undefined): void {
+function checkPromises(
+  { algorithm = "DEFAULT", lock = "DEFAULT", online }: AlterTable,
+  { prepare }: Phases,
+  copyReason: string | undefined,
+): void {
+  if (!["DEFAULT", "INSTANT", "NOCOPY", "INPLACE", "COPY"].includes(algorithm)) throw ddlErrors.unknownAlgorithm(algorithm);
+  if (!["DEFAULT", "NONE", "SHARED", "EXCLUSIVE"].includes(lock)) throw ddlErrors.unknownLock(lock);
   const has = (kind: Step["kind"]) => prepare.some((step) => step.kind === kind);
   const blockReason = copyReason ?? (has("validate") ? "writes wait while existing rows are checked" : undefined);
   const scanReason = blockReason ?? (has("fill") ? "an index must be built" : undefined);

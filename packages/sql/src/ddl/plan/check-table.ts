@@ -1,6 +1,6 @@
 /** The rules that every table obeys, however it came about. */
-import { collationNamed, decodeUtf8, notSupported } from "@skein/expression";
-import { typeFacts } from "@skein/mysql";
+import { collationNamed, decodeUtf8 } from "@skein/expression";
+import { type IndexDefinition, typeFacts } from "@skein/mysql";
 import { type Column, type Index, type IndexPart, publicKeys, sameName, type Table } from "../../catalog/table.ts";
 import { ddlErrors } from "../errors.ts";
 import { checkDistinct, checkName } from "./names.ts";
@@ -19,16 +19,13 @@ export function checkTable(table: Table): void {
     checkLength(column);
     checkMembers(column);
   }
-  for (const { name } of table.indexes) {
-    checkName(name, ddlErrors.badIndexName);
-    if (sameName(name, "PRIMARY")) throw ddlErrors.badIndexName(name);
-  }
+  for (const index of table.definition.indexes) checkKeyName(index);
   checkDistinct(
     table.indexes.map(({ name }) => name),
     ddlErrors.duplicateKeyName,
   );
   for (const index of publicKeys(table)) checkKey(index);
-  if (table.primaryKey !== undefined) checkPrimaryKey(table.primaryKey);
+  for (const index of publicKeys(table)) if (index.name === "PRIMARY") checkPrimaryKey(index);
   checkAutoIncrement(table);
 }
 
@@ -51,6 +48,11 @@ function checkMembers({ name, type }: Column): void {
   if (type.name === "set" && seen.size > bitsMax) throw ddlErrors.tooManyMembers(name);
 }
 
+function checkKeyName({ kind, name }: IndexDefinition): void {
+  checkName(name, ddlErrors.badIndexName);
+  if (kind === "primary" ? name !== "PRIMARY" : sameName(name, "PRIMARY")) throw ddlErrors.badIndexName("PRIMARY");
+}
+
 function checkKey({ parts }: Index): void {
   if (parts.length > keyPartsMax) throw ddlErrors.tooManyKeyParts(keyPartsMax);
   checkDistinct(
@@ -69,11 +71,9 @@ function stringBytes({ column: { type }, prefixLength }: IndexPart): number {
   return type.kind === "string" ? (prefixLength ?? type.length) * collationNamed(type.collation).bytesMax : 0;
 }
 
-function checkPrimaryKey({ name, parts, invisible }: Index): void {
-  if (name !== "PRIMARY") throw ddlErrors.badIndexName("PRIMARY");
+function checkPrimaryKey({ parts, invisible }: Index): void {
   if (invisible) throw ddlErrors.invisiblePrimaryKey();
-  for (const { column, prefixLength } of parts) {
-    if (prefixLength !== undefined) throw notSupported("column prefixes in a primary key; use a unique key instead");
+  for (const { column } of parts) {
     if (column.generated?.stored === false) throw ddlErrors.generatedMisuse("Defining a virtual generated column as primary key");
   }
 }

@@ -72,6 +72,14 @@ export function rowProbes(before: Table, after: Table): Probes {
   ];
 }
 
+/** Queries for rows that a new column would give a zero date. */
+export function zeroDateProbes(before: Table, after: Table): Probes {
+  return after.columns
+    .filter((column) => counterpart(column, before) === undefined && ["date", "datetime"].includes(column.type.name))
+    .filter(({ nullable, defaultSql, generated }) => !nullable && defaultSql === undefined && generated === undefined)
+    .map(({ name }) => probe(after, "TRUE", ddlErrors.zeroDateAdded(name)));
+}
+
 /** Queries for rows that have no parent under a new foreign key. */
 export function orphanProbes(before: Table, after: Table): Probes {
   const parent = quoteIdentifier(after.name.toLowerCase() === "parent" ? "referenced" : "parent");

@@ -25,6 +25,7 @@ export interface Clauses {
 
 const columnsMax = 1017;
 const keysMax = 64;
+const displayWidthMax = 255;
 const definitionCharactersMax = 400_000;
 /** From this version on, MySQL honours REFERENCES on a column. */
 const mysqlVersion = 90_000;
@@ -47,17 +48,18 @@ export function buildDefinition(
     checkCounts(definition);
     if (JSON.stringify(definition).length > definitionCharactersMax) throw ddlErrors.definitionTooLarge();
     for (const index of clauses.indexes) checkIndexClauses(index, definition, draft);
+    checkPrimaryColumns(clauses.columns, definition);
     return definition;
   } catch (error) {
     throw isStructureError(error) ? ddlErrors[error.problem](error.subject, name.name) : error;
   }
 }
 
-export function autoIncrementSteps(options: readonly TableOption[], tableId: number): Step[] {
+export function autoIncrementSteps(options: readonly TableOption[], counterId: number): Step[] {
   const value = optionValue(options, "AUTO_INCREMENT");
   if (value === undefined) return [];
   if (!/^\d{1,20}$/.test(value)) throw notSupported(`AUTO_INCREMENT=${value}`);
-  return BigInt(value) > 1n ? [{ kind: "raiseCounter", tableId, next: BigInt(value) }] : [];
+  return [{ kind: "raiseCounter", counterId, next: BigInt(value) || 1n }];
 }
 
 const optionValue = (options: readonly TableOption[], name: string) => options.findLast((option) => option.name === name)?.value;
@@ -85,6 +87,12 @@ function checkCounts({ columns, indexes }: Clauses | TableDefinition): void {
   if (indexes.length > keysMax) throw ddlErrors.tooManyKeys(keysMax);
 }
 
+function checkPrimaryColumns(written: readonly ColumnSpec[], { indexes }: TableDefinition): void {
+  const parts = indexes.find(({ kind }) => kind === "primary")?.parts ?? [];
+  for (const { name, nullable } of written)
+    if (nullable === true && parts.some(({ column }) => sameName(column ?? "", name))) throw ddlErrors.nullInPrimaryKey(name);
+}
+
 function checkOptions(options: readonly TableOption[], draft: Draft): void {
   chosenCollation({ charset: optionValue(options, "CHARACTER SET"), collation: optionValue(options, "COLLATE") });
   for (const { name, value } of options) {
@@ -97,6 +105,9 @@ function checkOptions(options: readonly TableOption[], draft: Draft): void {
 
 function checkColumnClauses(column: ColumnSpec, draft: Draft): void {
   chosenCollation(column.type);
+  const { name: typeName, length } = column.type;
+  if (typeName === "year" && (length ?? 4) !== 4) throw ddlErrors.yearWidth(column.name);
+  if (typeName.endsWith("int") && (length ?? 0) > displayWidthMax) throw ddlErrors.widthOutOfRange(column.name, displayWidthMax);
   if (column.rowBound !== undefined) throw notSupported("system-versioned tables");
   if (column.nullable === false && column.defaultSql === "NULL" && !column.autoIncrement) throw ddlErrors.invalidDefault(column.name);
   if (column.generated !== undefined && (column.defaultSql ?? column.onUpdateSql ?? column.autoIncrement) !== undefined)

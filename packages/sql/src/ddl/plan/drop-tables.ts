@@ -17,6 +17,7 @@ export function planDrop(
   for (const name of names.map((each) => draft.resolve(each, "DROP"))) {
     const table = draft.find(name);
     const shown = `${name.database}.${name.name}`;
+    if (table !== undefined && found.includes(table)) throw ddlErrors.namedTwice(name.name);
     if (table?.kind === kind) found.push(table);
     else if (table?.kind === "table") draft.refuseUnless(ifExists, ddlErrors.wrongKind(shown, "VIEW"));
     else missing.push(shown);
@@ -43,6 +44,6 @@ export function planTruncate(table: TableName, draft: Draft): JobPlan {
   if (reference !== undefined && draft.context.settings.foreignKeyChecks)
     throw ddlErrors.truncateParent(reference.foreignKey.name, reference.child.name);
   draft.remove(entry.id);
-  draft.put({ ...entry, id: draft.newId });
+  draft.put({ ...entry, id: draft.newId, counterId: undefined });
   return jobPlan(draft, "truncate table", name);
 }

@@ -1,9 +1,13 @@
 /** The expressions in a table's definition: defaults, generated columns and checks. */
+
 import { assigner, compile, type Expression, isDeterministic, SqlError, someNode, type Value, zeroValue } from "@skein/expression";
+import type { Ast } from "@skein/mysql";
 import { parseSqlExpression } from "@skein/mysql";
 import type { Column, Table } from "../../catalog/table.ts";
+import { findColumn } from "../../catalog/table.ts";
 import type { PlanningContext, SessionContext } from "../../context/context.ts";
 import { bindExpression } from "../../plan/bind-expression.ts";
+import { isLiteral, storedTimeZone } from "../../write/literal-defaults.ts";
 import { ddlErrors } from "../errors.ts";
 
 /** A stored expression must mean the same in every session. */
@@ -28,7 +32,12 @@ export function checkExpressions(table: Table, context: SessionContext): void {
     if (column.onUpdateSql !== undefined && !isCurrentTimeOf(column, column.onUpdateSql)) throw ddlErrors.invalidOnUpdate(column.name);
   }
   for (const { name, expression } of table.checks) {
-    if (!isDeterministic(bind(expression, table, context))) throw ddlErrors.checkFunction(name);
+    const resolve = (node: Ast.Expression) => {
+      if (node.kind === "column" && findColumn(table, node.name) === undefined) throw ddlErrors.checkColumnMissing(name, node.name);
+      return undefined;
+    };
+    const condition = bindExpression(parseSqlExpression(expression), withoutVariables(context), [table], { resolve });
+    if (!isDeterministic(condition)) throw ddlErrors.checkFunction(name);
     if (columnsUsedBy(expression, table, context).some((column) => column.autoIncrement)) throw ddlErrors.checkOnAuto(name);
   }
 }
@@ -40,6 +49,7 @@ export function initialValue(column: Column, table: Table, context: SessionConte
   const { noZeroDate, noZeroInDate } = context.evaluation;
   const evaluation = {
     ...context.evaluation,
+    ...(column.type.kind === "timestamp" && { timeZone: storedTimeZone }),
     strict: true,
     noZeroDate: noZeroDate && isStrict,
     noZeroInDate: noZeroInDate && isStrict,
@@ -72,7 +82,7 @@ function checkDefault(column: Column, sql: string, table: Table, context: Sessio
     const isComputedLater = (used: Column) =>
       used.autoIncrement || used.generated || (hasDefaultExpression(used) && used.offset >= column.offset);
     if (columnsUsedBy(sql, table, context).some(isComputedLater)) throw ddlErrors.defaultOrder(column.name);
-  } else if (isCurrentTimeOf(column, sql) || parseSqlExpression(sql).kind === "literal") initialValue(column, table, context);
+  } else if (isCurrentTimeOf(column, sql) || isLiteral(sql)) initialValue(column, table, context);
   else throw ddlErrors.invalidDefault(column.name);
 }
 

@@ -2,10 +2,12 @@
  * The steps of a change that leaves the records where they are. Servers are never more than one step apart, so an index passes through
  * `deleteOnly` and `writeOnly` on its way in and out, and a column through `writeOnly`.
  */
+
 import { columnTypeOf, zeroValue } from "@skein/expression";
 import { tableOf } from "../../catalog/build-schema.ts";
 import type { CatalogChange, StoredIndex, TableEntry } from "../../catalog/entry.ts";
 import type { IndexState } from "../../catalog/table.ts";
+import { counterIdOf } from "../../catalog/table.ts";
 import type { Phases, Step, TableData } from "../job.ts";
 import { publish, publishTable, setGate } from "./steps.ts";
 
@@ -19,7 +21,7 @@ export interface InPlaceChange {
 }
 
 export function inPlacePhases({ before, after, finalSteps, swap }: InPlaceChange): Phases {
-  const [added, dropped] = [indexData(after, before), indexData(before, after)];
+  const [added, dropped] = [dataOnlyIn(after, before), dataOnlyIn(before, after)];
   // Ids stay used even if the job is rolled back.
   const original = { ...before, lastColumnId: after.lastColumnId, lastIndexId: after.lastIndexId };
   const filledTable = added.indexIds.length > 0 ? before.id : undefined;
@@ -65,6 +67,7 @@ function indexesOnlyIn(entry: TableEntry, other: TableEntry): StoredIndex[] {
   return entry.indexes.filter(({ id }) => !other.indexes.some((index) => index.id === id));
 }
 
-function indexData(entry: TableEntry, other: TableEntry): TableData {
-  return { tableId: entry.id, indexIds: indexesOnlyIn(entry, other).map(({ id }) => id), withRows: false };
+function dataOnlyIn(entry: TableEntry, other: TableEntry): TableData {
+  const counterId = entry.counterId === other.counterId ? undefined : counterIdOf(entry);
+  return { tableId: entry.id, indexIds: indexesOnlyIn(entry, other).map(({ id }) => id), withRows: false, counterId };
 }

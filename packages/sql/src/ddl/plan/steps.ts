@@ -1,5 +1,7 @@
 /** The building blocks of job plans. */
+
 import { type CatalogChange, type Gate, primaryKeyId, type TableEntry } from "../../catalog/entry.ts";
+import { counterIdOf } from "../../catalog/table.ts";
 import type { JobPlan, Phases, Step, TableData } from "../job.ts";
 import type { Draft, FullName } from "./draft.ts";
 
@@ -11,7 +13,12 @@ export const publishTable = (entry: TableEntry, filledTable?: number): Step[] =>
 export const setGate = (gate: Gate): Step[] => [{ kind: "gate", gate }, { kind: "sync" }];
 
 export function dataOf(entry: TableEntry): TableData {
-  return { tableId: entry.id, indexIds: entry.indexes.map(({ id }) => id).filter((id) => id !== primaryKeyId), withRows: true };
+  return {
+    tableId: entry.id,
+    indexIds: entry.indexes.map(({ id }) => id).filter((id) => id !== primaryKeyId),
+    withRows: true,
+    counterId: counterIdOf(entry),
+  };
 }
 
 /**
@@ -22,10 +29,10 @@ export function swapPhases(draft: Draft, setUp: readonly Step[] = []): Phases {
   const { change, touchedTables } = draft;
   const created = change.put.flatMap((entry) => (entry.kind === "table" && entry.id === draft.newId ? [dataOf(entry)] : []));
   const dropped = touchedTables.filter(({ id }) => change.remove.includes(id)).map(dataOf);
-  const replacement = dropped.length > 0 ? created[0]?.tableId : undefined;
+  const filledTable = dropped.length > 0 || setUp.some(({ kind }) => kind === "select") ? created[0]?.tableId : undefined;
   return {
     prepare: [{ kind: "allocate", tables: created }, ...setUp, ...(touchedTables.length > 0 ? setGate("closed") : [])],
-    commit: [...publish(change, replacement), { kind: "discard", tables: dropped }],
+    commit: [...publish(change, filledTable), { kind: "discard", tables: dropped }],
     undo: [...setGate("open"), { kind: "discard", tables: created }],
   };
 }

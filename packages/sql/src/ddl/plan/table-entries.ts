@@ -14,7 +14,7 @@ export interface Survivors {
   readonly indexes: ReadonlyMap<string, StoredIndex>;
 }
 
-type Counters = Pick<TableEntry, "id" | "lastColumnId" | "lastIndexId">;
+type Counters = Pick<TableEntry, "id" | "counterId" | "lastColumnId" | "lastIndexId">;
 
 export function newTableEntry(id: number, definition: TableDefinition, context: SessionContext): TableEntry {
   return changedTableEntry(
@@ -54,13 +54,14 @@ function assignIds(before: Counters, definition: TableDefinition, survivors: Sur
   );
   const indexes = definition.indexes.map((written): StoredIndex => {
     const index = storedIndex(written, definition, columns);
-    if (written.kind === "primary") return { ...index, id: primaryKeyId };
+    if (written.kind === "primary" && index.parts.every((part) => part.prefixLength === undefined)) return { ...index, id: primaryKeyId };
     const old = survivors.indexes.get(index.name.toLowerCase());
     return { ...index, id: old?.unique === index.unique && haveSameEntries(old, index) ? old.id : ++lastIndexId };
   });
   return {
     kind: "table",
     id: before.id,
+    counterId: before.counterId,
     definition,
     columns,
     writeOnlyColumns: [],

@@ -1,6 +1,6 @@
 /** The steps of a job that read or write table data. */
 import { handleOfEntry, handleOfRecord, indexSpace, type KeySpace, type Pair, type Row, recordSpace, SqlError } from "@skein/expression";
-import { parseSqlQuery, quoteTable } from "@skein/mysql";
+import { parseSqlQuery, quoteIdentifier, quoteTable } from "@skein/mysql";
 import { nameKey, tableOf } from "../../catalog/build-schema.ts";
 import type { Index, Table } from "../../catalog/table.ts";
 import type { SessionContext } from "../../context/context.ts";
@@ -24,13 +24,27 @@ export function spacesOf({ tableId, indexIds, withRows }: TableData): KeySpace[]
 export async function discard(tables: readonly TableData[], { storage, cluster }: Engine): Promise<void> {
   const spaces = tables.flatMap(spacesOf);
   if (spaces.length > 0) await storage.dropSpaces(spaces);
-  for (const { tableId, withRows } of tables)
-    if (withRows) await Promise.all([cluster.dropCounter(autoIncrementCounter(tableId)), cluster.dropCounter(rowIdCounter(tableId))]);
+  for (const { tableId, withRows, counterId } of tables) {
+    if (withRows) await cluster.dropCounter(rowIdCounter(tableId));
+    if (counterId !== undefined) await cluster.dropCounter(autoIncrementCounter(counterId));
+  }
 }
 
-export async function raiseCounter({ tableId, next }: Extract<Step, { kind: "raiseCounter" }>, { cluster }: Engine): Promise<void> {
-  const first = typeof next === "bigint" ? next : await cluster.allocateIds(autoIncrementCounter(next.tableId), 0);
-  await cluster.allocateIds(autoIncrementCounter(tableId), 0, first - 1n);
+type CounterStep = Extract<Step, { kind: "raiseCounter" }>;
+
+export async function raiseCounter({ counterId, next }: CounterStep, context: SessionContext): Promise<void> {
+  await context.engine.cluster.allocateIds(autoIncrementCounter(counterId), 0, (await nextNumber(next, context)) - 1n);
+}
+
+async function nextNumber(next: CounterStep["next"], context: SessionContext): Promise<bigint> {
+  if (typeof next === "bigint") return next;
+  if (!("definition" in next)) return context.engine.cluster.allocateIds(autoIncrementCounter(next.counterId), 0);
+  const table = tableOf(next);
+  const column = table.columns.find(({ autoIncrement }) => autoIncrement);
+  if (column === undefined) return 1n;
+  const name = quoteIdentifier(column.name);
+  const sql = `SELECT ${name} FROM ${quoteTable(table.database, table.name)} WHERE ${name} > 0 ORDER BY 1 DESC LIMIT 1`;
+  return BigInt((await firstRow(sql, table, context))?.[0] ?? 0) + 1n;
 }
 
 /** Every writer already maintains the indexes, so indexing each row once, under its lock, completes them. */
@@ -68,7 +82,8 @@ export async function copyRows(source: Table, target: Table, session: SessionCon
   const given = target.columns.flatMap((column) => {
     const old = source.columns.find(({ id }) => id === column.id);
     const isComputed = old === undefined ? isComputedPerRow(column) : column.generated !== undefined;
-    return isComputed ? [] : [{ column, old, type: (old ?? column).type }];
+    const { type } = old ?? column;
+    return isComputed ? [] : [{ column, old, type, isStored: JSON.stringify(type) === JSON.stringify(column.type) }];
   });
   // A 0 in a column that is AUTO_INCREMENT already is a value, not a request for one.
   const keepsZero = given.some(({ column, old }) => column.autoIncrement && old?.autoIncrement);

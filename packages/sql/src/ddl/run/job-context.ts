@@ -15,7 +15,7 @@ interface Surroundings {
 }
 
 function needsSession(): never {
-  throw notSupported("filling existing rows with a value that depends on the session");
+  throw notSupported("filling a table with a value that depends on the session");
 }
 
 /** Stands in for the session that submitted a job, which may be on a server that has died. */

@@ -1,4 +1,5 @@
 /** Runs one job on the server that owns it. Every write is fenced: by the owner in the job's entry, or by the deadline of the owner's lease. */
+
 import { assert, causeText, type World } from "@skein/base";
 import { SqlError } from "@skein/expression";
 import type { Bell } from "../../catalog/bell.ts";
@@ -16,6 +17,7 @@ import { moveToHistory, progressKey } from "../job-records.ts";
 import { blockersOf } from "./blockers.ts";
 import { copyRows, discard, fillIndexes, raiseCounter, spacesOf, validate } from "./data-steps.ts";
 import { jobContext } from "./job-context.ts";
+import { storeSelected } from "./store-selected.ts";
 
 export interface JobTools {
   readonly world: World;
@@ -108,11 +110,13 @@ export class JobRun {
       case "discard":
         return discard(step.tables, engine);
       case "raiseCounter":
-        return raiseCounter(step, engine);
+        return raiseCounter(step, context());
       case "fill":
         return fillIndexes(this.#table(step.tableId), step.indexIds, batches);
       case "copy":
         return copyRows(this.#table(step.tableId), tableOf(step.target), context(), batches);
+      case "select":
+        return storeSelected(step, context(), batches);
       case "validate":
         return validate(step, context());
     }
