@@ -16,6 +16,7 @@ afterAll(() => control?.[Symbol.asyncDispose]());
 const cluster = (line: string) => control.tiup(`cluster --wait-timeout=300 -y ${line}`);
 const inDeploy = (script: string) => control.hosts.on(a, `cd ~tidb/deploy; ${script}`);
 const local = (name: string) => join(control.hosts.folder, name);
+const viaJumpHost = () => `--ssh-proxy-host ${b} --ssh-proxy-identity-file ${control.hosts.keyFile}`;
 const prometheusConfig = () => inDeploy("cat prometheus-9090/conf/prometheus.yml");
 
 async function run(program: string, ...args: string[]): Promise<string> {
@@ -72,7 +73,9 @@ test("monitoring starts without the placement driver, with a warning", async () 
 });
 
 test("start --init gives root a password once, and stores it nowhere", async () => {
-  const printed = /The new password is: '(\w{20})'/.exec(await cluster("start db --init"))?.[1] ?? "not printed";
+  const started = await cluster(`start db --init ${viaJumpHost()}`);
+  expect(started).not.toContain("Error");
+  const printed = /The new password is: '(\w{20})'/.exec(started)?.[1] ?? "not printed";
   expect(await sql(a, "SELECT 1")).toContain("ERROR 1045");
   password = printed;
   await expect(cluster("start db --init")).rejects.toThrow("code=80324");
@@ -149,6 +152,7 @@ test("the data survives an upgrade, a new configuration and the switch to TLS", 
   expect(await inDeploy("cat tidb-4000/conf/tidb.toml")).toContain('level = "warn"');
   expect((await prometheusConfig()).match(/\S+\.rules\.yml/g)).toEqual(["tidb.rules.yml"]);
   expect(await control.attempt("cluster tls db enable -y")).toMatchObject({ code: 0, output: expect.not.stringContaining("Warning") });
+  expect(await cluster(`start db ${viaJumpHost()}`)).toMatch(/Register monitoring\n.* Done/);
   expect(await sql(b, "SELECT SUM(id) FROM t")).toBe("6");
 });
 

@@ -92,6 +92,8 @@ export interface Network {
     readonly tls?: TlsFiles;
     /** With `tls`: an open stream to that address, which is secured instead of a new one. */
     readonly over?: Duplex;
+    /** With `tls`: the protocols to ask for, such as `h2`. */
+    readonly alpn?: readonly string[];
   }): Promise<Duplex>;
   listen(
     options: {

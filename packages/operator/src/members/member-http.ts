@@ -84,7 +84,8 @@ async function send(world: World, address: string, asked: MemberRequest, options
   cleanup.defer(() => plain.destroy());
   // The kernel accepts a connection at once, but a busy server is as slow to shake hands as it is to respond.
   const { tls } = options;
-  const socket = tls === undefined || asked.plain ? plain : await world.network.connect({ ...peer, tls, over: plain });
+  const protocol = asked.grpcMessage && { alpn: ["h2"] };
+  const socket = tls === undefined || asked.plain ? plain : await world.network.connect({ ...peer, tls, ...protocol, over: plain });
   cleanup.defer(() => socket.destroy());
   if (asked.grpcMessage !== undefined) return await unlessAborted(callGrpc(socket, address, asked.path, asked.grpcMessage), signal);
   const response = new Promise<IncomingMessage>((resolve, reject) => {
