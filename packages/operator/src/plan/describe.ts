@@ -76,6 +76,12 @@ export function describeStep(step: Step): string {
   }
 }
 
+/** For steps that share a round trip, so that nobody knows which of them is running. */
+export function describeBatch(steps: readonly Step[]): string {
+  const slowest = steps.reduce((most, step) => (costMsOf(step) > costMsOf(most) ? step : most));
+  return `${steps.length > 1 ? `${steps.length} steps, including: ` : ""}${describeStep(slowest)}`;
+}
+
 /** Assumes a local network and a lightly loaded cluster. */
 function costMsOf(step: Step): number {
   if (step.kind === "shell") return step.costMs ?? 20;

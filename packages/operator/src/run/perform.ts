@@ -2,7 +2,7 @@
 import { dirname, join } from "node:path";
 import type { World } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
-import { describeStep } from "../plan/describe.ts";
+import { describeBatch, describeStep } from "../plan/describe.ts";
 import type { Job, ShellStep, Step, Target } from "../plan/plan.ts";
 import type { Host } from "../remote/host.ts";
 import { parseMeta } from "../topology/meta.ts";
@@ -27,13 +27,14 @@ export const patchFileOf = (cluster: Cluster, component: string): string => join
 export async function performJob(tools: Tools, { steps, target }: Job, report: Report): Promise<void> {
   let batch: ShellStep[] = [];
   for (const [index, step] of steps.entries()) {
-    if (batch.length === 0) report(describeStep(step));
     if (step.kind !== "shell") {
+      report(describeStep(step));
       await performStep(tools, step, target, report);
       continue;
     }
     batch.push(step);
     if (steps[index + 1]?.kind === "shell") continue;
+    report(describeBatch(batch));
     await runShellSteps(tools.hostOf(target as Target), batch, {
       sudo: target?.firstLogin === "sudo",
       timeoutMs: tools.waitMs * batch.length,
