@@ -11,6 +11,7 @@ import { openClusterStore } from "../run/cluster-store.ts";
 import { beginJournal } from "../run/journal.ts";
 import { metaOf, on } from "../testing/sample-plans.ts";
 import { parseTopology } from "../topology/parse.ts";
+import type { Kind } from "../topology/types.ts";
 import { commandList } from "./command-list.ts";
 import { parseInvocation } from "./invocation.ts";
 import { createPrompts } from "./prompts.ts";
@@ -30,15 +31,17 @@ beforeAll(async () => {
   for (const name of ["prod", "halfway"]) await clusters.save(name, metaOf(content));
   await beginJournal(world.disk, clusters.folderOf("halfway"), { command: "upgrade", identity: "", metaText: "", plan: [], success: "" });
   await beginJournal(world.disk, clusters.folderOf("fresh"), { command: "deploy", identity: "", metaText: "", plan: [], success: "" });
-  const topology = parseTopology("cluster", "pd_servers: [{host: z.invalid}]", "kv.yaml");
+  const topology = parseTopology("cluster", "pd_servers: [{host: z.invalid}]\ntidb_servers: [{host: z.invalid}]", "kv.yaml");
   await openClusterStore(world, "cluster", storageFolder(env, "cluster")).save("kv", { ...metaOf(content), topology });
 });
 afterAll(() => rmSync(env.TIUP_HOME, { recursive: true }));
 
-async function dm(line: string, input = "") {
+const dm = (line: string, input = "") => tiup("dm", line, input);
+
+async function tiup(kind: Kind, line: string, input = "") {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const argv = line.split(" ").map((word) => (word === "FILE" ? file : word));
-  const code = await runOperator("dm", argv, { world, env, stdin: new PassThrough().end(input), stdout, stderr, signal });
+  const code = await runOperator(kind, argv, { world, env, stdin: new PassThrough().end(input), stdout, stderr, signal });
   return { code, stdout: String(stdout.read() ?? ""), stderr: String(stderr.read() ?? "") };
 }
 
@@ -79,6 +82,10 @@ test.each(["ssh-timeout", "wait-timeout", "status-timeout"])("a huge --%s still 
 test("list mentions an unfinished deployment", async () => {
   const { code, stderr } = await dm("list");
   expect([code, stderr.match(/resume \w+/g)]).toEqual([0, ["resume fresh"]]);
+});
+
+test("a failed start --init says that root has no password", async () => {
+  expect(await tiup("cluster", "start kv --init")).toMatchObject({ code: 1, stderr: expect.stringContaining("has not set a password") });
 });
 
 test("a plain yes does not destroy a cluster", async () => {

@@ -1,4 +1,5 @@
 /** `start --init` */
+import { isCodedError } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { generatePassword, openRootSession } from "../members/root-password.ts";
 import type { Instance } from "../topology/types.ts";
@@ -9,6 +10,14 @@ export async function findSqlServer(context: Context): Promise<Instance> {
   const server = select(context.flags, (await context.cluster()).meta.topology).find(({ role }) => role === "tidb");
   if (server === undefined) throw operationErrors.usage(["--init sets the SQL password of root, but no tidb server would be started"]);
   return server;
+}
+
+/** A start that fails on one host leaves the SQL servers on the others running. */
+export function withOpenRootAdvice(error: unknown): unknown {
+  const advice =
+    "--init has not set a password, so SQL servers that did start may let anyone in as root. " +
+    "Repeat the command, or add -N with one running tidb server to set the password now.";
+  return isCodedError(error) ? error.with({ workaround: `${error.workaround} ${advice}` }) : error;
 }
 
 export async function initializeRoot({ world, flags, output, isDryRun }: Context, server: Instance): Promise<void> {

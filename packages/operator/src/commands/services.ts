@@ -8,7 +8,7 @@ import { instancesOf } from "../topology/instances.ts";
 import type { Instance } from "../topology/types.ts";
 import { apiTimeoutMs, carryOut } from "./carry-out.ts";
 import type { Command, Context } from "./command.ts";
-import { findSqlServer, initializeRoot } from "./initialize-root.ts";
+import { findSqlServer, initializeRoot, withOpenRootAdvice } from "./initialize-root.ts";
 import { describeSelection, select, selectionFlags } from "./selection.ts";
 
 type Planner = (context: Context, cluster: Cluster, selected: readonly Instance[]) => Plan | Promise<Plan>;
@@ -21,9 +21,12 @@ export const startCommand: Command = {
   ...plainStart,
   clusterFlags: [{ name: "init", kind: "bool", about: "Give the SQL user root of a new cluster a random password" }],
   run: async (context) => {
-    const sqlServer = context.flags.bool("init") ? await findSqlServer(context) : undefined;
-    await plainStart.run?.(context);
-    if (sqlServer !== undefined) await initializeRoot(context, sqlServer);
+    if (!context.flags.bool("init")) return plainStart.run?.(context);
+    const sqlServer = await findSqlServer(context);
+    await plainStart.run?.(context).catch((error: unknown) => {
+      throw withOpenRootAdvice(error);
+    });
+    await initializeRoot(context, sqlServer);
   },
 };
 
