@@ -13,7 +13,12 @@ export function hexOfKey(key: Uint8Array): string {
   return text.toUpperCase();
 }
 
+/** V8 keeps arrays of up to this size on its heap. Native code would move one off the heap, which costs far more than a copy. */
+const shortBytes = new Uint8Array(new ArrayBuffer(64));
+
 /** One character per byte, so the text sorts and compares as the key does and can index a map. */
 export function keyText(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  return Buffer.prototype.latin1Slice.call(bytes, start, end);
+  const isShort = bytes.length <= shortBytes.length && end <= bytes.length;
+  if (isShort) shortBytes.set(bytes);
+  return Buffer.prototype.latin1Slice.call(isShort ? shortBytes : bytes, start, end);
 }
