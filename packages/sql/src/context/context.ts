@@ -1,6 +1,6 @@
 /** What a statement is planned with, and what it runs with. */
 import type { World } from "@skein/base";
-import type { ConstantExpression, EvalContext, Expression, SessionFunctions, SqlType } from "@skein/expression";
+import type { ConstantExpression, EvalContext, Expression, Row, SessionFunctions, SqlType } from "@skein/expression";
 import type { Ast, ByteString } from "@skein/mysql";
 import type { Schema } from "../catalog/schema.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -26,7 +26,10 @@ export interface PlanningContext {
 /** A table whose rows are computed when it is read. */
 export interface VirtualTable {
   readonly columns: readonly ResultColumn[];
-  rows(context: StatementContext): Batches;
+  /** The positions of the columns that say what a row describes, such as a database and a table. */
+  readonly subject?: readonly number[];
+  /** `isWanted` takes values of the subject's columns. Rows that it rejects need not be computed. */
+  rows(context: StatementContext, isWanted: (subject: Row) => boolean): Batches;
 }
 
 /** Plain data and closures, so it can be copied with changes. DDL and ADMIN statements, which run their own transactions, get this. */

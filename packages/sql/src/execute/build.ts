@@ -57,7 +57,7 @@ function buildOperator(node: Plan, builder: Builder): Operator {
     case "values":
       return { layout: node.columns, open: () => [node.rows.map((row) => [...row])] };
     case "virtual":
-      return buildVirtual(node);
+      return buildVirtual(node, [], builder);
     case "previousRound":
       return { layout: node.columns, open: (run) => run.previousRound?.() ?? [] };
     case "filter":

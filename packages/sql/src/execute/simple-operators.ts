@@ -1,7 +1,7 @@
 /** The operators that need no more than a few lines each. */
-import { cast, constant, decodeUtf8, doubleType, type Expression, type Value } from "@skein/expression";
+import { cast, constant, decodeUtf8, doubleType, type Expression, isVolatile, type Row, type Value } from "@skein/expression";
 import { planErrors } from "../plan/errors.ts";
-import { type ColumnId, integer } from "../plan/expressions.ts";
+import { type ColumnId, integer, usesAny } from "../plan/expressions.ts";
 import type * as Node from "../plan/nodes.ts";
 import { expressionsOf, idsOf } from "../plan/nodes.ts";
 import type { Plan } from "../plan/plan.ts";
@@ -15,17 +15,22 @@ const unnamed: ColumnId = -1;
 const sleepMsMax = 2 ** 31 - 1;
 const computedBytesMax = 4 * 1024 * 1024;
 
-export function buildVirtual({ table, columns }: Node.VirtualNode): Operator {
+export function buildVirtual({ table, columns }: Node.VirtualNode, conditions: readonly Expression[], builder: Builder): Operator {
+  const subject = (table.subject ?? []).map((position) => columns[position] as ColumnId);
+  const others = new Set(columns.filter((id) => !subject.includes(id)));
+  const early = conditions.filter((condition) => !isVolatile(condition) && !usesAny(condition, others));
+  const matches = builder.expressions.predicate(early, subject);
   return {
     layout: columns,
-    async *open({ context }) {
-      for await (const rows of table.rows(context)) yield* inBatches(rows.map((row) => [...row]));
+    async *open({ context, evaluation }) {
+      const isWanted = (values: Row) => matches(values, evaluation);
+      for await (const rows of table.rows(context, isWanted)) yield* inBatches(rows.map((row) => [...row]));
     },
   };
 }
 
 export function buildFilter(node: Node.FilterNode<Plan>, builder: Builder): Operator {
-  const input = builder.build(node.input);
+  const input = node.input.kind === "virtual" ? buildVirtual(node.input, node.conditions, builder) : builder.build(node.input);
   const matches = builder.expressions.predicate(node.conditions, input.layout);
   return {
     layout: input.layout,

@@ -44,6 +44,6 @@ export function listing<T>(items: readonly T[], fields: Fields<NoInfer<T>>): Lis
 }
 
 /** The columns, separated by white space, of a listing of things that this server does not have. */
-export function emptyFields(names: string): Fields<never> {
+export function emptyFields(names: string): Fields<unknown> {
   return Object.fromEntries(names.split(/\s+/).map((name) => [name, text()]));
 }

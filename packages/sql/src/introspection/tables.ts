@@ -4,7 +4,7 @@ import type { Database } from "../catalog/schema.ts";
 import type { Table, View } from "../catalog/table.ts";
 import type { PlanningContext, SessionContext } from "../context/context.ts";
 import { nextAutoIncrement } from "../write/id-ranges.ts";
-import { type Fields, integer, text, time } from "./fields.ts";
+import { emptyFields, type Fields, integer, text, time } from "./fields.ts";
 
 export const informationSchema: Database = { name: "information_schema", charset: "utf8mb4", collation: defaultCollationName };
 
@@ -109,6 +109,15 @@ export const tableStatusFields: Fields<TableItem> = {
   Checksum: tableFields.CHECKSUM,
   Create_options: tableFields.CREATE_OPTIONS,
   Comment: tableFields.TABLE_COMMENT,
+};
+
+/** A table without partitions has one row, with no partition name. */
+export const partitionFields: Fields<TableItem> = {
+  ...tableNameFields,
+  ...emptyFields(`PARTITION_NAME SUBPARTITION_NAME PARTITION_ORDINAL_POSITION
+    SUBPARTITION_ORDINAL_POSITION PARTITION_METHOD SUBPARTITION_METHOD PARTITION_EXPRESSION SUBPARTITION_EXPRESSION PARTITION_DESCRIPTION
+    TABLE_ROWS AVG_ROW_LENGTH DATA_LENGTH MAX_DATA_LENGTH INDEX_LENGTH DATA_FREE CREATE_TIME UPDATE_TIME CHECK_TIME CHECKSUM
+    PARTITION_COMMENT NODEGROUP TABLESPACE_NAME`),
 };
 
 export const viewFields: Fields<{ readonly table: View; readonly mayShow: boolean }> = {

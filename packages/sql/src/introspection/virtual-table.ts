@@ -1,12 +1,15 @@
 /** information_schema. Each account sees only the objects that it has some privilege on. */
-import { collations, SqlError } from "@skein/expression";
+
+import { collations, encodeUtf8, type Row, SqlError } from "@skein/expression";
+import { reservedWords } from "@skein/mysql";
 import { sameName, type Table } from "../catalog/table.ts";
 import type { SessionContext, VirtualTable } from "../context/context.ts";
+import type { Batches } from "../context/result.ts";
 import type { Engine, EngineRows } from "../engine/engine.ts";
 import { absentTables } from "./absent-objects.ts";
 import { type ColumnItem, columnFields, columnItems } from "./columns.ts";
 import { applicabilityFields, charsetFields, charsets, collationFields, engineFields, engines } from "./features.ts";
-import { columnsOf, type Fields, listing } from "./fields.ts";
+import { columnsOf, type Fields, integer, listing, text } from "./fields.ts";
 import {
   checkFields,
   constraintFields,
@@ -22,6 +25,7 @@ import {
   databaseFields,
   informationSchema,
   type Listed,
+  partitionFields,
   tableFields,
   viewFields,
   visibleDatabases,
@@ -36,7 +40,7 @@ export function virtualTable(database: string, name: string, engine: Engine): Vi
 }
 
 /** Defined by the layers above, which `context.virtualTable` includes. */
-const sessionTables = ["PROCESSLIST", "USER_PRIVILEGES"];
+const sessionTables = ["PROCESSLIST", "SCHEMA_PRIVILEGES", "TABLE_PRIVILEGES", "USER_PRIVILEGES"];
 
 export function listTables(database: string, context: SessionContext): Listed[] {
   if (!sameName(database, informationSchema.name)) return visibleTables(context, database);
@@ -54,28 +58,42 @@ function engineTable(table: EngineRows): VirtualTable {
   };
 }
 
-function listOf<T>(fields: Fields<T>, itemsOf: (context: SessionContext) => readonly T[] | Promise<readonly T[]>): VirtualTable {
+function listOf<T>(fields: Fields<T>, itemsOf: (context: SessionContext) => readonly T[]): VirtualTable {
   return {
     columns: columnsOf(fields),
-    async *rows(context) {
-      yield* listing(await itemsOf(context), fields).batches;
+    rows: (context) => listing(itemsOf(context), fields).batches,
+  };
+}
+
+/** ORMs ask about one table at a time, which must not cost a description of the whole catalog. */
+function aboutTables<T>(fields: Fields<T>, rowsOf: (tables: readonly Listed[], context: SessionContext) => Batches): VirtualTable {
+  const names = Object.keys(fields);
+  const subject = ["TABLE_SCHEMA" in fields ? "TABLE_SCHEMA" : "CONSTRAINT_SCHEMA", "TABLE_NAME"];
+  return {
+    columns: columnsOf(fields),
+    subject: subject.filter((name) => name in fields).map((name) => names.indexOf(name)),
+    rows(context, isWanted) {
+      const tables = visibleDatabases(context).flatMap(({ name }) => listTables(name, context));
+      return rowsOf(
+        tables.filter(({ database, name }) => isWanted([encodeUtf8(database), encodeUtf8(name)])),
+        context,
+      );
     },
   };
 }
 
-const allTables = (context: SessionContext) => visibleDatabases(context).flatMap(({ name }) => listTables(name, context));
+async function* tableRows(tables: readonly Listed[], context: SessionContext): AsyncGenerator<readonly Row[]> {
+  yield* listing(await withNextNumbers(tables, context), tableFields).batches;
+}
 
 /** One batch for each table, so that a large catalog is never in memory as rows. */
 function perTable<T>(fields: Fields<T>, itemsOf: (table: Listed, context: SessionContext) => readonly T[]): VirtualTable {
-  return {
-    columns: columnsOf(fields),
-    *rows(context) {
-      for (const table of allTables(context)) {
-        const items = itemsOf(table, context);
-        if (items.length > 0) yield* listing(items, fields).batches;
-      }
-    },
-  };
+  return aboutTables(fields, function* (tables, context) {
+    for (const table of tables) {
+      const items = itemsOf(table, context);
+      if (items.length > 0) yield* listing(items, fields).batches;
+    }
+  });
 }
 
 function perBaseTable<T>(fields: Fields<T>, itemsOf: (table: Table, context: SessionContext) => readonly T[]): VirtualTable {
@@ -100,11 +118,13 @@ const ownTables: ReadonlyMap<string, VirtualTable> = new Map([
   ["COLLATION_CHARACTER_SET_APPLICABILITY", listOf(applicabilityFields, () => collations)],
   ["COLUMNS", perTable(columnFields, columnsOrWarning)],
   ["ENGINES", listOf(engineFields, () => engines)],
+  ["KEYWORDS", listOf<string>({ WORD: text((word) => word), RESERVED: integer(1) }, () => [...reservedWords])],
   ["KEY_COLUMN_USAGE", perBaseTable(keyColumnFields, keyColumnItems)],
+  ["PARTITIONS", perBaseTable(partitionFields, (table) => [{ table }])],
   ["REFERENTIAL_CONSTRAINTS", perBaseTable(referenceFields, referenceItems)],
   ["SCHEMATA", listOf(databaseFields, visibleDatabases)],
   ["STATISTICS", perBaseTable(statisticsFields, indexPartItems)],
-  ["TABLES", listOf(tableFields, (context) => withNextNumbers(allTables(context), context))],
+  ["TABLES", aboutTables(tableFields, tableRows)],
   ["TABLE_CONSTRAINTS", perBaseTable(constraintFields, constraintsOf)],
   [
     "VIEWS",

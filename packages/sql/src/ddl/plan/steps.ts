@@ -12,7 +12,7 @@ export const publish = (change: CatalogChange, filledTable?: number): Step[] => 
 export const publishTable = (entry: TableEntry, filledTable?: number): Step[] => publish({ put: [entry], remove: [] }, filledTable);
 export const setGate = (gate: Gate): Step[] => [{ kind: "gate", gate }, { kind: "sync" }];
 
-export function dataOf(entry: TableEntry): TableData {
+function dataOf(entry: TableEntry): TableData {
   return {
     tableId: entry.id,
     indexIds: entry.indexes.map(({ id }) => id).filter((id) => id !== primaryKeyId),

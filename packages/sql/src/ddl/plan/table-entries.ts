@@ -43,7 +43,7 @@ export function changedTableEntry(
   return { ...entry, columns };
 }
 
-export function haveSameEntries(left: Pick<StoredIndex, "parts"> | undefined, right: Pick<StoredIndex, "parts"> | undefined): boolean {
+function haveSameEntries(left: Pick<StoredIndex, "parts"> | undefined, right: Pick<StoredIndex, "parts"> | undefined): boolean {
   return JSON.stringify(left?.parts) === JSON.stringify(right?.parts);
 }
 
