@@ -1,7 +1,7 @@
 /** `task-mode: dump`: one consistent snapshot into files of the documented layout. It cannot continue elsewhere; it begins again. */
 
 import { TaskGroup, type World } from "@skein/base";
-import { type Connection, MysqlServerError, quoteIdentifier } from "@skein/mysql";
+import { type Connection, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
@@ -15,6 +15,7 @@ import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts"
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { openSnapshot } from "./snapshot.ts";
 import { endOfLog, listTables, openSource, readDefinition, type SourceTable, sourceTable } from "./source.ts";
+import { sourceWork } from "./source-link.ts";
 
 const fileHead = "/*!40101 SET NAMES binary*/;\n";
 const defaultStatementBytes = 1_000_000;
@@ -44,11 +45,9 @@ class DumpUnit implements Unit {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#ended = promise;
     try {
-      await this.#dump(AbortSignal.any([signal, this.#cut.signal]));
+      await sourceWork(() => this.#dump(AbortSignal.any([signal, this.#cut.signal])), signal);
     } catch (error) {
       if (this.#cut.signal.aborted && !signal.aborted) return;
-      if (error instanceof MysqlServerError || (error instanceof Error && error.name === "MysqlConnectionError"))
-        throw dmErrors.dumpRun([error.message], error);
       throw error;
     } finally {
       resolve();

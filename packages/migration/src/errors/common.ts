@@ -1,0 +1,132 @@
+/** Errors that any part of migration can raise. */
+import { define } from "@skein/base";
+import { errorClass, functional, syncUnit } from "./error-class.ts";
+
+const database = errorClass("database", "high", "not-set");
+const ha = errorClass("ha", "high");
+const validator = errorClass("validator", "medium", "not-set");
+const tracker = errorClass("schema-tracker", "high");
+
+export const commonErrors = {
+  databaseDriver: database(
+    10001,
+    () => "database driver error",
+    "Please check the database connection and the database settings in the configuration file.",
+  ),
+  databaseBadConnection: database(
+    10002,
+    () => "the database connection is broken",
+    "Please check the database connection, then `resume-task`.",
+  ),
+  databaseInvalidConnection: database(
+    10003,
+    () => "the database connection was lost",
+    "The outcome of the last transaction is unknown. Please check the database connection, then `resume-task`.",
+  ),
+  databaseQuery: database(10005, (sql: string) => `query statement failed: ${sql}`),
+  databaseExecute: database(10006, (sql: string) => `execute statement failed: ${sql}`),
+
+  dumpMetadata: functional(
+    11001,
+    (problem: string, text: string) => `cannot parse the dump's metadata: ${problem}, metadata: ${text}`,
+    "Please check the file `metadata` of the dump.",
+  ),
+  shardDropTables: functional(
+    11003,
+    (sql: string) => `cannot drop multiple tables in one statement: ${sql}`,
+    "Drop one table per statement while tables are merged.",
+  ),
+  shardRenameTables: functional(
+    11004,
+    (sql: string) => `cannot rename multiple tables in one statement: ${sql}`,
+    "Rename one table per statement while tables are merged.",
+  ),
+  shardAlterTables: functional(
+    11005,
+    (sql: string) => `cannot alter multiple tables in one statement: ${sql}`,
+    "Alter one table per statement while tables are merged.",
+  ),
+  parseStatement: functional(11006, (sql: string) => `parse statement: ${sql}`, "Please check the statement and its schema names."),
+  relayFileSmaller: functional(
+    11034,
+    (file: string) => `relay log ${file} has shrunk`,
+    "Please check the relay folder: something else writes to it. Then `stop-relay` and `start-relay`.",
+  ),
+  decodePassword: functional(
+    11050,
+    (text: string) => `decode base64 encoded password ${text}`,
+    "Please encrypt it again with `dmctl encrypt`.",
+  ),
+  optimisticLock: functional(
+    11111,
+    (id: string, problem: string) => `cannot synchronize optimistic shard DDL lock ${id}: ${problem}`,
+    "Please use `shard-ddl-lock` to see the lock, and `binlog skip` or `binlog replace` to resolve the conflict.",
+    { level: "medium" },
+  ),
+  invalidOperatorPosition: functional(
+    11118,
+    (text: string) => `invalid --binlog-pos ${text} in handle-error operation: the format should be filename:pos, position string ${text}`,
+    "Please check the arguments.",
+    { level: "low" },
+  ),
+  dumpLocationMissing: functional(
+    11123,
+    (file: string) => `no binlog position found in dump metadata file ${file}`,
+    "Please check the log of the dump, and that the source writes a binlog.",
+    { level: "low", scope: "upstream" },
+  ),
+  emptyMasterStatus: functional(
+    11125,
+    () => "upstream returns an empty result for SHOW MASTER STATUS",
+    "Please make sure the source's binlog is on (`log_bin`).",
+    { level: "medium", scope: "upstream" },
+  ),
+  binlogColumnsMissing: functional(
+    11126,
+    () => "upstream didn't log enough columns in binlog",
+    "Please set `binlog_row_image = FULL` for all sessions of the source, then restart the task from a position where it applies.",
+    { class: "binlog-op", scope: "upstream" },
+  ),
+  optimisticConflict: functional(
+    11127,
+    (id: string, problem: string) =>
+      `conflicting DDL in optimistic shard DDL lock ${id}: ${problem}. The conflict cannot be resolved automatically`,
+    "Please use `shard-ddl-lock` for details.",
+    { level: "medium" },
+  ),
+  optimisticReAdd: functional(
+    11128,
+    (id: string, problem: string) =>
+      `cannot add a column that some shards have not dropped yet, in optimistic shard DDL lock ${id}: ${problem}`,
+    "Please use `binlog skip` to skip this error.",
+    { level: "medium" },
+  ),
+  ddlCancelled: syncUnit(
+    11129,
+    (sql: string) => `DDL ${sql} failed while running in the background`,
+    "Please look up the error in TiDB and fix its cause.",
+  ),
+
+  metastoreTxn: ha(
+    42501,
+    (what: string) => `metadata store transaction failed: ${what}`,
+    "Please check dm-master's node status and the network between this node and dm-master",
+  ),
+  validatorMissingForTask: validator(43006, (task: string, source: string) => `validator not found for task ${task} with source ${source}`),
+  validatorTooMuch: validator(
+    43008,
+    (sizeCurrent: number, sizeMax: number, countCurrent: number, countMax: number) =>
+      `the validator stopped because too much data is pending: row size(curr/max): ${sizeCurrent}/${sizeMax}, row count(curr/max): ${countCurrent}/${countMax}`,
+    "Please raise `max-pending-row-size` or `max-pending-row-count`, then `validation start`.",
+    { scope: "internal" },
+  ),
+  trackerTarget: tracker(
+    44007,
+    (target: string, source: string) =>
+      `cannot fetch downstream table schema of ${target} to initialize upstream schema ${source} in schema tracker`,
+    "Please check that the table exists in the target, or set its structure with `binlog-schema update`.",
+    { level: "medium", scope: "downstream" },
+  ),
+  trackerCreate: tracker(44009, (sql: string) => `${sql} is not a valid \`CREATE TABLE\` statement`, "", { level: "medium" }),
+  notSet: define({ code: 50000, class: "not-set", scope: "not-set", level: "high", message: (problem: string) => problem }),
+} as const;

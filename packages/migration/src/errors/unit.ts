@@ -1,0 +1,234 @@
+/** Errors of the prechecks and of the units that move data: relay, dump, load and sync. */
+import { binlogErrors } from "@skein/mysql";
+import { errorClass, functional, list, syncUnit } from "./error-class.ts";
+
+const binlogOp = errorClass("binlog-op", "high");
+const checkpoint = errorClass("checkpoint", "medium");
+const check = errorClass("task-check", "medium");
+const relayUnit = errorClass("relay-unit", "high");
+const dumpUnit = errorClass("dump-unit", "high");
+const loadUnit = errorClass("load-unit", "high");
+
+export const unitErrors = {
+  invalidPosition: binlogOp(22003, (text: string) => `invalid binlog pos, should be like (mysql-bin.000001, 2345), got ${text}`),
+  checkpointInvalid: checkpoint(
+    24001,
+    (what: string) => `invalid checkpoint: ${what}`,
+    "Please check the checkpoint tables in the meta schema; `start-task --remove-meta` starts over.",
+    { level: "high" },
+  ),
+  checkpointSave: checkpoint(24002, (what: string) => `save checkpoint: ${what}`, "Please check the target, then `resume-task`.", {
+    scope: "downstream",
+    level: "high",
+  }),
+  sameTableNames: check(
+    26001,
+    (names: readonly string[]) => `table names differ only in case: ${list(names)}`,
+    "Please check the tables, or set `case-sensitive: true`.",
+  ),
+  checkDsn: check(
+    26002,
+    (user: string, host: string, port: number) => `failed to open DSN ${user}:***@${host}:${port}`,
+    "Please check the database settings in the configuration file.",
+    { level: "high" },
+  ),
+  checkFailed: check(
+    26005,
+    (what: string, problem: string, detail: string) => `${what}: ${problem}${detail === "" ? "" : `\n    \tdetail: ${detail}`}`,
+  ),
+  gtidMode: check(
+    26007,
+    (source: string, mode: string) => `${source} has GTID_MODE = ${mode} instead of ON`,
+    "Please check the upstream or turn `enable-gtid` off.",
+  ),
+  zoneDependentColumn: check(
+    26101,
+    (column: string) => `generated column ${column} may depend on the session's time zone, and the target computes it in UTC`,
+    "Unless all writers of the source use UTC, please make it a plain column in the target before the table is copied.",
+  ),
+  unprintableMember: check(
+    26102,
+    (column: string) => `a member or the default of ${column} contains "?", which is also how the source prints an emoji`,
+    "Unless it is a real question mark, please create the table in the target first, with the correct definition.",
+  ),
+  counterMayLag: check(
+    26103,
+    (column: string) =>
+      `the AUTO_INCREMENT counter of ${column} may fall behind the source's: the table has another unique key and does not use InnoDB in the target`,
+    "Please compare the counters before you switch over, or create the table with InnoDB if the target is not TiDB.",
+  ),
+  settingDependentColumn: check(
+    26104,
+    (column: string, settings: string) => `generated column ${column} may depend on ${settings}, which the binlog does not record`,
+    "Unless all sessions of both servers use the same value, please make it a plain column in the target before the table is copied.",
+  ),
+  jsonTypesLost: check(
+    26105,
+    (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
+    "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
+  ),
+
+  relayMasterSwitch: relayUnit(30034, () => "the relay can switch to another server only if GTID is enabled", "Please enable GTID."),
+  relayPurging: relayUnit(30036, () => "relay log purge is running", "Please try again later."),
+  relayPurgeForbidden: relayUnit(
+    30037,
+    (why: string) => `relay log purge is forbidden temporarily, because ${why}`,
+    "Please try again later.",
+  ),
+  relayFakeRotate: relayUnit(
+    30044,
+    () => "received a fake rotate event with a different server_id",
+    "Please use `resume-relay` if the source server has changed.",
+  ),
+
+  dumpRun: dumpUnit(
+    32001,
+    (output: string) => `the dump failed: ${output}`,
+    "Please check the source and the `mydumpers` config, then `resume-task`.",
+  ),
+  dumpGlobalLock: dumpUnit(
+    32004,
+    () => "Couldn't acquire global lock",
+    "Please check upstream privileges about `FLUSH TABLES WITH READ LOCK` or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
+  ),
+  loadOtherWorker: functional(
+    34017,
+    (previous: string, current: string) => `different worker in load stage, previous worker: ${previous}, current worker: ${current}`,
+    "Please check if the previous worker is online.",
+  ),
+  loadCheckpointMismatch: functional(
+    34018,
+    () => "inconsistent checkpoints between loader and target database",
+    "To redo the whole task, use `start-task --remove-meta`.",
+  ),
+  loadRun: loadUnit(
+    34019,
+    () => "the full copy failed",
+    "Please check the cause; the copy resumes from its last chunk after `resume-task`.",
+  ),
+
+  syncClosed: syncUnit(36001, (what: string) => `sync unit: ${what}`),
+  shardGroupNewTable: syncUnit(
+    36005,
+    (table: string) => `table ${table} may not join a group in the middle of its DDL`,
+    "Please resolve the lock first; see `shard-ddl-lock`.",
+    { level: "medium" },
+  ),
+  shardGroupDropTable: syncUnit(
+    36006,
+    (table: string) => `table ${table} may not leave a group in the middle of its DDL`,
+    "Please resolve the lock first; see `shard-ddl-lock`.",
+    { level: "medium" },
+  ),
+  shardDdlSequence: syncUnit(
+    36008,
+    (got: string, expected: string) => `inconsistent DDL sequence from source ${got}, expected ${expected}`,
+    "Please use `shard-ddl-lock` for details.",
+  ),
+  safeModeCounter: syncUnit(36012, (value: number) => `the safe mode counter would be ${value}`),
+  statementInBinlog: binlogErrors.statementFormat,
+  eventFilter: syncUnit(
+    36015,
+    (event: string, where: string) => `event ${event} on ${where}`,
+    "Please check the `filters` setting in the task file.",
+  ),
+  operatorNoSchema: syncUnit(
+    36024,
+    (sql: string) => `injected DDL ${sql} has no schema name`,
+    "Please write table names with their schema.",
+    { level: "low" },
+  ),
+  opNotSupported: syncUnit(36025, (op: string) => `op ${op} not supported`, "Please turn `foreign_key_checks` off in the target session.", {
+    level: "medium",
+  }),
+  onlineRenameReal: syncUnit(
+    36044,
+    (sql: string) => `cannot rename the real table to a gh-ost temporary table: ${sql}`,
+    "Please wait until gh-ost or pt-osc is done, or turn `online-ddl` off.",
+  ),
+  onlineRenameOther: syncUnit(
+    36045,
+    (sql: string) => `cannot rename a gh-ost temporary table to another temporary table: ${sql}`,
+    "Please wait until gh-ost or pt-osc is done.",
+  ),
+  onlineMetadata: syncUnit(
+    36046,
+    (schema: string, table: string) => `online ddl metadata for ghost temporary table \`${schema}\`.\`${table}\` not found`,
+    "Please use `binlog replace` to run the change on the real table: the task did not see the start of the tool's run.",
+  ),
+  updateWhileSharding: syncUnit(
+    36058,
+    (tables: string) => `cannot update the configuration while shard DDL is pending for tables ${tables}`,
+    "Please resolve the lock first; see `shard-ddl-lock`.",
+  ),
+  ddlJob: syncUnit(
+    36061,
+    (sql: string) => `cannot replicate the schema change ${sql}`,
+    "Please check the cause; `binlog skip` or `binlog replace` handles a DDL that the target refuses.",
+  ),
+  optimisticShardDdl: syncUnit(
+    36062,
+    (sqls: readonly string[], problem: string) => `shard DDL ${list(sqls)} causes a schema conflict in optimistic mode: ${problem}`,
+    "Please use `shard-ddl-lock` for details.",
+  ),
+  operatorNotDdl: syncUnit(
+    36064,
+    () => "replace and inject accept only DDL statements",
+    "Please use DDL statements with schema-qualified names.",
+  ),
+  operatorMissing: syncUnit(
+    36065,
+    (position: string) => `no error operator is set at position ${position}`,
+    "`binlog list` shows the operators that are set.",
+    { level: "low" },
+  ),
+  statementNotSupported: syncUnit(
+    36068,
+    (sql: string, mode: string) => `\`${sql}\` statement not supported in ${mode} mode`,
+    "Please use `binlog skip` or `binlog replace`.",
+  ),
+  binlogEvent: binlogErrors.getEvent,
+  safeModeNeeded: syncUnit(
+    36071,
+    () => "your `safe-mode-duration` in task.yaml is set to 0s, but the task needs safe mode to resume",
+    "Please stop the task, set `safe-mode-duration` to more than 0s, and start it again.",
+  ),
+  /** Not an upstream code: the fence refused a worker that lost its source. */
+  fenced: syncUnit(
+    36101,
+    (source: string, epoch: number, current: string, owner: string) =>
+      `this worker lost source ${source}: its epoch is ${epoch}, the target's is ${current}, held by ${owner}`,
+    "Nothing was written. No action is needed: another worker has taken over the source.",
+  ),
+  otherSource: syncUnit(
+    36102,
+    (position: string, before: string, now: string) =>
+      `the checkpoint is at ${position} of server ${before}, but the source is now server ${now}, which has different binlog files`,
+    "Please point the source back to the previous server, or start the task from scratch. A task with `enable-gtid: true` resumes on any server that has its transactions.",
+    { scope: "upstream" },
+  ),
+  valueChanged: syncUnit(
+    36104,
+    (column: string, value: string) => `column ${column} of the target would change the value ${value}`,
+    "Please change the target column to the source's type, then `resume-task`.",
+    { scope: "downstream" },
+  ),
+  stricterKey: syncUnit(
+    36105,
+    (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,
+    "Please change the target key to match the source's columns, prefix lengths and collations, then `resume-task`.",
+    { scope: "downstream" },
+  ),
+  charsetUnknown: syncUnit(
+    36106,
+    (column: string) => `cannot determine the character set in which column ${column} was logged`,
+    "Please set the table's structure with `binlog-schema update` (`--from-target` if both sides match), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
+    { scope: "upstream" },
+  ),
+  transactionGone: syncUnit(
+    36103,
+    (what: string) => `the rows of ${what} were in a binlog file that the source has purged`,
+    "Please copy the tables that it changed again, or skip it with `binlog skip` if it changed none that matter.",
+    { scope: "upstream" },
+  ),
+} as const;
