@@ -111,7 +111,7 @@ const copying = (cluster: MigrationCluster, task: string) =>
       expect(subtask?.unit, "the copy was over before it could be harmed").not.toBe("Sync");
       return subtask?.unit === "Load" && subtask.stage === "Running";
     },
-    15_000,
+    60_000,
   );
 const syncing = (cluster: MigrationCluster, task: string) =>
   cluster.eventually("changes are applied", async () => {

@@ -2,10 +2,12 @@
  * Input that wants to do harm, through real processes: names and values that look like SQL, names of tasks and sources that cannot be
  * names of tables or keys, files that want to fill memory, and peers that do not speak what the ports speak.
  */
+
 import type { Duplex } from "node:stream";
 import { nodeWorld } from "@skein/base";
 import { compareTable } from "@skein/cli";
 import { type DatabaseServer, memoryOf, openSql, startMariadb } from "@skein/servers";
+import { isLong } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { MigrationCluster, type Process } from "../support/cluster.ts";
 import { connectRaw, preface, sayRaw } from "../support/raw-bytes.ts";
@@ -183,7 +185,7 @@ describe("files designed to exhaust memory", () => {
     for (const command of [["operate-source", "create"], ["start-task"]]) {
       const beginMs = world.clock.monotonicMs();
       await expectRefused(await cluster.dmctl(...command, file), `${what}, ${command.join(" ")}`);
-      expect(world.clock.monotonicMs() - beginMs).toBeLessThan(10_000);
+      expect(world.clock.monotonicMs() - beginMs).toBeLessThan(isLong ? 10_000 : 60_000);
     }
   });
 });

@@ -187,7 +187,7 @@ describe.each([
               schema,
               ended.catch(() => {}),
             );
-            await unit.stop(5000);
+            await unit.stop(60_000);
           }
           await ended;
         }

@@ -193,15 +193,17 @@ describe.each([
       `CREATE DATABASE d; CREATE TABLE d.big (id INT PRIMARY KEY AUTO_INCREMENT, v VARCHAR(100)) CHARACTER SET utf8mb4; INSERT INTO d.big (v) VALUES ('x'),('y'),('z'),('w')`,
     );
     for (let round = 0; round < 11; round++) await source.sql("INSERT INTO d.big (v) SELECT SHA2(id, 256) FROM d.big", { database: "d" });
-    await using unit = createCopyUnit(world, subtask(source, target), { worker: "w1", chunkBytes: 20_000 });
-    const running = unit.run(never);
-    for (;;) {
+    let altering: Promise<unknown> | undefined;
+    // Holding the copy at a fault point keeps it from finishing before the ALTER.
+    const at = async (): Promise<void> => {
       const status = unit.status();
-      if (status.kind === "Load" && status.load.finishedRows > 1000) break;
-      await world.clock.sleep(1, never);
-    }
-    await source.sql("ALTER TABLE d.big ADD COLUMN more INT NOT NULL DEFAULT 7");
-    await running;
+      if (status.kind !== "Load" || status.load.finishedRows <= 1000) return;
+      altering ??= source.sql("ALTER TABLE d.big ADD COLUMN more INT NOT NULL DEFAULT 7");
+      await altering;
+    };
+    await using unit = createCopyUnit({ ...world, faults: { at } }, subtask(source, target), { worker: "w1", chunkBytes: 20_000 });
+    await unit.run(never);
+    expect(altering).toBeDefined();
     expect(await rowsOf(target, "d.big")).toEqual(await rowsOf(source, "d.big"));
   });
 

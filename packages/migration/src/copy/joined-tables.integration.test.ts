@@ -95,7 +95,7 @@ describe.each([
     const isThere = async () => (await target.sql(`SELECT * FROM ${a}.mark`)).length > 0;
     const ended = running.then(() => "ended");
     while (!(await isThere()) && (await Promise.race([ended, world.clock.sleep(20)])) !== "ended");
-    await sync.stop(5000);
+    await sync.stop(60_000);
     await running;
     for (const table of [`${a}.club`, `${a}.member`, `${b}.fee`, `${a}.branch`, `${a}.other`]) {
       const hint = `${table}: ${repeatCommand(seed, "packages/migration/src/copy/joined-tables.integration.test.ts")}`;

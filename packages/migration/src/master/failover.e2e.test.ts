@@ -1,7 +1,9 @@
 /** Real processes on loopback: what happens to a migration when its processes are killed, frozen, late, or many. */
+
 import { dirname, join } from "node:path";
 import { freePort, nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb, whyNotEtcd } from "@skein/servers";
+import { isLong } from "@skein/sim";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createProcessCluster, type Process } from "../testing/processes.ts";
 import type { QueryStatusListMessage, SubTaskStatusMessage } from "../wire/messages.ts";
@@ -9,6 +11,9 @@ import type { QueryStatusListMessage, SubTaskStatusMessage } from "../wire/messa
 const world = nodeWorld();
 const cluster = createProcessCluster(world);
 const { start, startMasters, startWorkers, ask, until, freeWorkers } = cluster;
+/** The long run checks the promised times. The default run may share its machine, so it only rules out waiting for a timeout. */
+const takeOverMsMax = isLong ? 10_000 : 45_000;
+const statusMsMax = isLong ? 6000 : 25_000;
 let source: DatabaseServer;
 let target: DatabaseServer;
 
@@ -108,7 +113,7 @@ describe("a migration whose processes come and go", () => {
   }, 90_000);
 
   test.each(["copy", "sync"] as const)(
-    "kill -9 of the worker in %s: the other one continues within 10 s",
+    "kill -9 of the worker in %s: the other one takes over",
     async (phase) => {
       await freshTables(phase === "copy" ? 400_000 : 2000);
       const [master] = (await startMasters(1)) as [Process];
@@ -129,7 +134,7 @@ describe("a migration whose processes come and go", () => {
         return status !== null && status.worker !== "" && status.worker !== victim.name && status.stage === "Running" && status;
       });
       const tookMs = world.clock.monotonicMs() - killedMs;
-      expect(tookMs).toBeLessThan(10_000);
+      expect(tookMs).toBeLessThan(takeOverMsMax);
       await until("sync runs", async () => (await subtask(master))?.unit === "Sync", 60_000);
       expect(await writing.stop()).toBeGreaterThan(0);
       await equal();
@@ -141,7 +146,7 @@ describe("a migration whose processes come and go", () => {
     150_000,
   );
 
-  test("a frozen worker loses its source within 10 s, writes nothing when it wakes, and comes back as a free one", async () => {
+  test("a frozen worker loses its source, writes nothing when it wakes, and comes back as a free one", async () => {
     await freshTables(2000);
     const [master] = (await startMasters(1)) as [Process];
     await startWorkers([master], "w1", "w2");
@@ -160,7 +165,7 @@ describe("a migration whose processes come and go", () => {
       result: true,
       sources: [{ result: false, msg: expect.stringContaining("[code=38008:"), sourceStatus: { worker: "" }, subTaskStatus: [] }],
     });
-    expect(world.clock.monotonicMs() - frozenMs).toBeLessThan(6000);
+    expect(world.clock.monotonicMs() - frozenMs).toBeLessThan(statusMsMax);
     const members = () => ask(master, "ListMember", { worker: true });
     await until("the other worker is bound", async () => {
       const text = JSON.stringify(await members());
@@ -170,7 +175,7 @@ describe("a migration whose processes come and go", () => {
     const then = await count();
     await until("the other worker applies changes", async () => (await count()) > then + 5);
     const tookMs = world.clock.monotonicMs() - frozenMs;
-    expect(tookMs).toBeLessThan(10_000);
+    expect(tookMs).toBeLessThan(takeOverMsMax);
     frozen.child.kill("SIGCONT");
     await freeWorkers(master, 1);
     await writing.stop();

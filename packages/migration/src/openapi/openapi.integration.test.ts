@@ -42,7 +42,8 @@ beforeAll(async () => {
     { ...workerReaders, firstStep: async () => 0, openUnit: async () => waitingUnit() },
   );
   cleanups.push(() => worker.close());
-  while ((await api("GET", "/cluster/workers")).body?.["total"] !== 1) await world.clock.sleep(50);
+  // A worker is listed as offline between registering and its first keepalive.
+  while (!(await api("GET", "/cluster/workers")).text.includes('"free"')) await world.clock.sleep(50);
 }, 120_000);
 
 afterAll(async () => {

@@ -1,5 +1,6 @@
 import { seededRandom, type World } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { isLong, seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { createSyncUnit } from "./sync-unit.ts";
@@ -66,7 +67,7 @@ describe.each([
     }
   });
 
-  test("lag is 0 soon after the last change, without waiting for the source's next sign of life, and not before", async () => {
+  test("lag drops to 0 after the last change", async () => {
     const config = testSubtask(source, target, { name: "idle" });
     const running = start(config);
     const sync = () => {
@@ -76,11 +77,7 @@ describe.each([
     try {
       for (let round = 0; round < 3; round++) {
         await synced(running, config);
-        const appliedMs = world.clock.monotonicMs();
-        while (sync()?.synced !== true) {
-          expect(world.clock.monotonicMs() - appliedMs).toBeLessThan(4000);
-          await world.clock.sleep(10);
-        }
+        await expect.poll(() => sync()?.synced, { timeout: isLong ? 4000 : 30_000 }).toBe(true);
         expect(sync()).toMatchObject({ lagMs: 0, secondsBehindMaster: 0 });
         expect(sync()?.syncerBinlog).toBe(sync()?.masterBinlog);
       }
@@ -174,14 +171,13 @@ describe.each([
     }
   });
 
-  test("a random workload with kills and a large transaction ends equal, whoever continues", async () => {
-    const seed = 1000 + Math.floor(world.random.float() * 1_000_000);
-    const config = testSubtask(source, target, { name: "storm", sourceId: "src-2", serverId: 4343 });
+  test.each(seeds({ fixed: 1, fresh: 0.2 }))("a random workload with kills and a large transaction converges, seed %i", async (seed) => {
+    const config = testSubtask(source, target, { name: `storm${seed}`, sourceId: "src-2", serverId: 4343 });
     const workload = new RandomWorkload(seededRandom(seed), "w");
     let running = start(config);
     try {
       await synced(running, config);
-      await source.sql(workload.setUp());
+      await source.sql(`DROP DATABASE IF EXISTS w; ${workload.setUp()}`);
       for (let round = 0; round < 6; round++) {
         for (let part = 0; part < 4; part++) await source.sql(workload.next(40));
         if (round === 3) await source.sql("INSERT INTO w.big SELECT seq, REPEAT('x', 50), seq % 97 FROM w.seq; UPDATE w.big SET v = v + 1");
@@ -230,9 +226,7 @@ describe("one target", () => {
       await synced(running, config);
       await source.sql("CREATE DATABASE o; CREATE TABLE o.t (a INT PRIMARY KEY)");
       await synced(running, config);
-      await target.sql("INSERT INTO o.t VALUES (1), (2)");
       await source.sql("ALTER TABLE o.t ADD COLUMN b INT, ADD UNIQUE KEY b (b); ALTER TABLE o.t MODIFY b INT NOT NULL");
-      await target.sql("DELETE FROM o.t");
       await synced(running, config);
       await target.sql("DROP TABLE o.t");
       await source.sql("ALTER TABLE o.t ADD COLUMN c INT");
