@@ -1,6 +1,6 @@
 /**
- * Real processes and real servers under harm: the network, the disks, the logs, the privileges, the processes. Each test ends with
- * source and target equal row by row; what cannot heal by itself has to say so by a coded error with the next step first.
+ * Injects faults into the network, disks, binlogs, privileges and processes of a real migration. Every test ends with equal rows on both
+ * sides. A fault that cannot heal must first produce a coded error with a next step.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -33,7 +33,7 @@ beforeAll(async () => {
     }),
     MigrationCluster.start({ workers: 1 }),
   ]);
-  // Logs and system tables have their room, as on a server that has run for long: one that cannot write its redo log ends.
+  // Preallocate the logs and system tables, as on a long-running server. A server that cannot write its redo log exits.
   const allocate = 'for file in "$0"/data/ib*; do fallocate --length "$(stat --format=%s "$file")" "$file"; done';
   expect(await world.processes.run("sh", ["-c", allocate, folder])).toMatchObject({ code: 0 });
   await cluster.ready();
@@ -69,7 +69,7 @@ function taskText(name: string, schema: string): string {
   ].join("\n");
 }
 
-/** What the task says of the full disk. */
+/** Waits for the task to report the full disk. */
 async function untilFull(task: string): Promise<SubtaskAnswer> {
   return await cluster.eventually("the task says that the disk is full", async () => {
     const subtask = await cluster.subtask(task);

@@ -1,6 +1,6 @@
 /**
- * Input that wants to do harm, through real processes: names and values that look like SQL, names of tasks and sources that cannot be
- * names of tables or keys, files that want to fill memory, and peers that do not speak what the ports speak.
+ * Hostile input against real processes: names and values that look like SQL, unusual task and source names, files that exhaust memory,
+ * and peers that speak the wrong protocol.
  */
 
 import type { Duplex } from "node:stream";
@@ -125,7 +125,7 @@ describe("names and values that look like SQL", () => {
   });
 });
 
-/** What a refusal looks like in dmctl: a code somewhere, and no success. */
+/** A refusal in dmctl has an error code and does not report success. */
 async function expectRefused(answer: Awaited<ReturnType<MigrationCluster["dmctl"]>>, what: string): Promise<void> {
   const said = `${answer.stdout}${answer.stderr}`;
   const done = answer.json.result === true && answer.json.sources?.every(({ result }) => result) !== false;

@@ -1,4 +1,4 @@
-/** One migration under random work and harm: what the end-to-end tests and the long chaos run share. */
+/** Runs one migration under a random workload and faults. Shared by the end-to-end tests and the long chaos run. */
 
 import { type Random, seededRandom } from "@skein/base";
 import { compareSchemas } from "@skein/cli";
@@ -89,7 +89,7 @@ export async function migrateAndCompare(run: MigrationRun): Promise<void> {
   }
 }
 
-/** Waits until the target has everything that the source has committed. Nobody writes to the source meanwhile. */
+/** Waits until the target has everything that the source has committed. The source must be idle. */
 export async function untilApplied(cluster: MigrationCluster, source: Endpoint, task = "chaos", timeoutMs = 120_000): Promise<void> {
   await using session = await openSql(source);
   const position = async () => {

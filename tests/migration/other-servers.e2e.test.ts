@@ -58,18 +58,18 @@ function* work(schema: string, live: boolean): Generator<string> {
     yield `INSERT INTO ${schema}.${name}${suffix} VALUES (1, ${values}), (2, ${values})`;
     yield `UPDATE ${schema}.${name}${suffix} SET id = 3 WHERE id = 2`;
   }
-  // Unique under its default collation: a target of another one would take both for equal, or not.
+  // Whether these values collide depends on the default collation, which may differ in the target.
   yield `CREATE TABLE ${schema}.words${suffix} (w VARCHAR(20) CHARACTER SET utf8mb4, n INT, UNIQUE KEY (w))`;
   yield `INSERT INTO ${schema}.words${suffix} VALUES ('a', 1), ('s ', 2), ('ß', 3)`;
   yield `DELETE FROM ${schema}.words${suffix} WHERE w = 'A'`;
-  // What a release reads and forgets must not come to life in the target.
+  // Clauses that the source parses and ignores must not take effect in the target.
   yield `CREATE TABLE ${schema}.parents${suffix} (id INT PRIMARY KEY)`;
   yield `CREATE TABLE ${schema}.children${suffix} (id INT PRIMARY KEY, p INT REFERENCES ${schema}.parents${suffix} (id) ON DELETE CASCADE, c INT CHECK (c > 0))`;
   yield `INSERT INTO ${schema}.parents${suffix} VALUES (1)`;
   yield `INSERT INTO ${schema}.children${suffix} VALUES (1, 1, 1)`;
   yield `INSERT INTO ${schema}.children${suffix} VALUES (2, NULL, -1)`; // taken where checks are forgotten
   yield `DELETE FROM ${schema}.parents${suffix}`;
-  // MariaDB: logged as it begins and as it ends, done once.
+  // MariaDB logs both the start and the end; it must run only once.
   yield `SET binlog_alter_two_phase = 1; ALTER TABLE ${schema}.parents${suffix} ADD COLUMN once INT, ADD KEY twice (once)`;
   yield `INSERT INTO ${schema}.parents${suffix} VALUES (2, 2)`;
   yield `ALTER TABLE ${schema}.children${suffix} ADD COLUMN note VARCHAR(10) DEFAULT 'x', ADD KEY (p)`;
@@ -81,7 +81,7 @@ describe.each([
   ["MariaDB 11", "MariaDB"],
   ["MySQL 9", "MySQL 8"],
 ] as const)("a whole task from %s to %s", (from, to) => {
-  test("all types and what the releases take differently, copied and live: equal, with the collations of the source", async () => {
+  test("all types and version-specific syntax are copied and replicated with the source's collations", async () => {
     const [source, target] = [server(from), server(to)];
     const schema = `${from}_${to}`.toLowerCase().replaceAll(" ", "");
     const run = async (statement: string) => {

@@ -83,7 +83,7 @@ const date = (random: Random) => `${pad(random.between(1000, 9999), 4)}-${pad(ra
 const clockTime = (random: Random, digits: number) =>
   `${pad(random.below(24))}:${pad(random.below(60))}:${pad(random.below(60))}${digits === 0 ? "" : `.${pad(random.below(10 ** digits), digits)}`}`;
 
-/** A column type with what may stand in it; `null` where the flavor has no such type. */
+/** A column type and its possible values; `null` if the flavor lacks the type. */
 type TypeMaker = (random: Random, flavor: Flavor) => { sql: string; value: (random: Random) => string } | null;
 
 const types: readonly TypeMaker[] = [

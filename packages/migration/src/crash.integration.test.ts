@@ -15,7 +15,7 @@ import { stepsOf } from "./worker/core/subtask.ts";
 import { firstStep, openUnit } from "./worker/open-unit.ts";
 
 const world = nodeWorld();
-/** Of a machine that is busy with other tests. */
+/** Allows for a machine that is busy with other tests. */
 const secondsPerSeedMax = 20;
 
 /** Statements of the source, some of which it refuses. */
@@ -111,7 +111,7 @@ const died = new DOMException("died here", "AbortError");
 
 describe.each([
   ["MariaDB to MariaDB", startMariadb, startMariadb, { fixed: 15, fresh: 5 }],
-  // A low watermark takes a second there, and each life of the copy takes some.
+  // A low watermark takes a second on MySQL, and every restart of the copy needs several.
   ["MySQL to MariaDB", startMysql, startMariadb, { fixed: 2, fresh: 0.5 }],
 ] as const)("%s", (name, startSource, startTarget, counts) => {
   let source: DatabaseServer;
@@ -206,7 +206,7 @@ describe.each([
     for (let number = 1, isDone = false; !isDone; number++) {
       await source.sql(work.next(random.between(0, 12))).catch(() => {}); // a statement that the source refuses ends the batch
       const writing = source.sql(work.next(random.between(0, 12))).catch(() => {});
-      // Later lives get further; the last one meets no harm.
+      // Each worker gets further; the last one runs without faults.
       const countdown = number > 12 ? -1 : random.between(1, 10 + 6 * number);
       isDone = await live(number, countdown, random.chance(0.3), writing).catch((error: unknown) => {
         if (error === died) return false;

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { asCodedError, dmErrors } from "./errors.ts";
 
 /**
- * What TiDB DM answered when it was run. A master names itself as the class of what it refuses in a configuration or at a
- * database, and the scope of a database's error is that of the connection: here are the table's own.
+ * Codes observed in a running TiDB DM. These are the defaults: a master substitutes its own class for configuration and database errors,
+ * and a database error takes its connection's scope.
  */
 const seen = `
   10001 database not-set high; 10005 database not-set high; 10006 database not-set high; 11006 functional internal high
@@ -26,7 +26,7 @@ const seen = `
   48002 dmctl internal medium; 49001 openapi internal high
 `;
 
-/** What was not seen has the facts of TiDB DM's own list. */
+/** Codes that were not observed, with the attributes from TiDB DM's published list. */
 const listed = `
   11123 functional upstream low; 11125 functional upstream medium; 20039 config internal high; 20040 config internal high
   20041 config internal high; 20042 config internal high; 20043 config internal high; 20047 config internal high
@@ -71,7 +71,7 @@ describe("the error table", () => {
     );
   });
 
-  test("gives 50000 to what has no code, and leaves codes alone", () => {
+  test("assigns 50000 to uncoded errors and keeps existing codes", () => {
     expect(asCodedError(new Error("odd")).code).toBe(50000);
     const known = dmErrors.notLeader([]);
     expect(asCodedError(known)).toBe(known);

@@ -20,7 +20,7 @@ describe("the next step after a server's refusal", () => {
     expect(error("Could not find first log file name in binary log index file").workaround).toContain("--remove-meta");
     expect(error("bogus data in log event").workaround).toContain("mysqlbinlog");
   });
-  test("a server that is away has one code, and the worker's word that it tries again, wherever it was noticed", () => {
+  test("an unreachable server always gets the same code and a note that the worker retries", () => {
     const gone = new MysqlConnectionError("ECONNREFUSED", { host: "h", port: 1 }, "connect ECONNREFUSED h:1");
     const closing = refused(1053, "Server shutdown in progress");
     for (const [error, scope] of [
@@ -36,7 +36,7 @@ describe("the next step after a server's refusal", () => {
         workaround: expect.stringContaining("retries automatically"),
       });
   });
-  test("an unknown refusal still says what to do, and what no server said stays as it is", () => {
+  test("an unknown server error gets a next step, and other errors are unchanged", () => {
     expect(withNextStep(dmErrors.databaseExecute(["x"], refused(1999, "?"))).workaround).toContain("resume-task");
     const own = dmErrors.databaseBadConnection([]);
     expect(withNextStep(own)).toBe(own);

@@ -1,4 +1,4 @@
-/** What the launchers of the two processes share: texts and exit codes. */
+/** Output and exit codes shared by the master's and worker's launchers. */
 import { isCodedError, type RunningServer, runServerProcess, type ServerText, type World } from "@skein/base";
 import type { Launch, LogConfig } from "./config/process-config.ts";
 import { versionText } from "./version.ts";

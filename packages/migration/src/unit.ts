@@ -26,13 +26,13 @@ export type UnitStatus =
   | { readonly kind: "Load"; readonly load: LoadStatus }
   | { readonly kind: "Sync"; readonly sync: SyncStatus };
 
-/** What every unit can report beyond TiDB DM's fields. */
+/** Status fields that Skein adds to TiDB DM's. */
 export interface ProgressStatus {
   readonly rowsPerSecond: number;
   readonly bytesPerSecond: number;
-  /** Null while there is nothing to tell it from. */
+  /** Null until there is enough data for an estimate. */
   readonly etaSeconds: number | null;
-  /** What it waits for and the next command, when it waits: `query-status --why`. */
+  /** The blocker and suggested command shown by `query-status --why`. */
   readonly blocker: Blocker | null;
 }
 
@@ -81,7 +81,7 @@ export interface SyncStatus extends ProgressStatus {
   readonly recentRps: number;
   readonly masterBinlog: string;
   readonly masterBinlogGtid: string;
-  /** What is applied in the target, not what was last flushed. */
+  /** The applied position, which may be ahead of the flushed one. */
   readonly syncerBinlog: string;
   readonly syncerBinlogGtid: string;
   readonly flushedBinlog: string;
@@ -106,7 +106,7 @@ export interface UnresolvedGroup {
   readonly unsynced: readonly string[];
 }
 
-/** What a subtask shows of a failure: the wire's ProcessError. */
+/** A subtask's failure as reported in ProcessError. */
 export interface ProcessResult {
   readonly isCanceled: boolean;
   readonly errors: readonly CodedError[];

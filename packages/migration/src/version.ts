@@ -1,6 +1,6 @@
 import { builtFrom } from "@skein/base";
 
-/** The text of `-V` and of `/status`: six labelled lines and an empty one, as scripts know them. */
+/** The output of `-V` and `/status`. Scripts expect six labelled lines and an empty one. */
 export const releaseVersion = "v8.5.0-skein-0.2.0";
 
 export function versionText(): string {

@@ -1,6 +1,6 @@
 /**
- * Prechecks: can this task run on these sources and this target? Only reads. Every item has the name by which
- * `ignore-checking-items` leaves it out, and says what is wrong and what to do.
+ * Read-only prechecks of a task's sources and target. Each check has a name for `ignore-checking-items`, and reports the problem and its
+ * remedy.
  */
 
 import { isCodedError, type World } from "@skein/base";
@@ -39,7 +39,7 @@ export interface CheckOptions {
   /** Items that are listed at most, each kind. Default 10. */
   readonly errorsMax?: number;
   readonly warningsMax?: number;
-  /** As `--start-time` gives it; wins over `meta`. Default "": none. */
+  /** The `--start-time` flag, which overrides `meta`. Empty if unset. */
   readonly startTime?: string;
   readonly signal?: AbortSignal;
 }

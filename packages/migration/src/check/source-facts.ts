@@ -1,4 +1,4 @@
-/** What the prechecks look at: the tables of a task on each source, their structures, and privileges. */
+/** Inputs of the prechecks: the task's tables on each source, their definitions, and privileges. */
 import { causeText, isCodedError, type World } from "@skein/base";
 import {
   type Connection,

@@ -1,4 +1,4 @@
-/** What a task's file has to pass before it may run: the same for `check-task`, `start-task` and `update-task`. */
+/** Task file validation shared by `check-task`, `start-task` and `update-task`. */
 import { dmErrors } from "../errors.ts";
 import { at, inFile } from "./place.ts";
 import type { SourceConfig } from "./source-config.ts";

@@ -1,4 +1,4 @@
-/** What a task's file has to hold beyond single values: names that lead somewhere, keys that go together. In the documented order. */
+/** Checks that span several keys of a task file, such as references to named blocks. They run in the documented order. */
 import { isDeepStrictEqual } from "node:util";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { dmErrors } from "../errors.ts";
@@ -15,7 +15,7 @@ import { checkTimezone } from "./timezone.ts";
 /** The checkpoint table `<task>_syncer_checkpoint` needs a name, and a server's names have 64 characters. */
 const taskNameLengthMax = 64 - "_syncer_checkpoint".length;
 
-/** What `taskParts` relies on: every name in an instance is that of a block. */
+/** Every name in an instance must refer to a block; `taskParts` relies on this. */
 export function checkTaskFile(shape: TaskShape): void {
   if (shape.name === "") throw dmErrors.taskNameMissing([]);
   const nameLength = Array.from(shape.name).length;
@@ -128,7 +128,7 @@ export function taskWarnings(shape: TaskShape): string[] {
   return warnings;
 }
 
-/** Whether the named rules, and what the dumper is asked for, can be carried out. */
+/** Validates the named rules and the dumper's options. */
 export function checkTaskRules(shape: TaskShape, parts: readonly TaskPart[]): void {
   for (const [index, part] of parts.entries()) at(`mysql-instances[${index}]`, () => parseExtraArguments(part.dumper.extraArgs));
   for (const [name, rule] of Object.entries(shape["expression-filter"]))

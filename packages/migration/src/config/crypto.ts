@@ -57,7 +57,7 @@ export function createPasswordCipher(key: Uint8Array | null, randomBytes: (lengt
 }
 
 function decryptWith(key: Uint8Array, text: string): string | null {
-  // Buffer.from reads anything as base64; only what comes out the same again was base64.
+  // Buffer.from accepts invalid base64, so check that the text survives a round trip.
   const bytes = Buffer.from(text, "base64");
   if (bytes.length <= ivLength || bytes[ivLength] !== separator || bytes.toString("base64") !== text) return null;
   const decipher = createDecipheriv("aes-256-cfb", key, bytes.subarray(0, ivLength));

@@ -3,7 +3,7 @@ import { type DatabaseShape, databaseKeys, type SecurityShape } from "./rule-key
 import { type FileReader, securityOf, tlsOf } from "./security.ts";
 import type { SourceEndpoint } from "./source-config.ts";
 
-/** `readFile` reads TLS paths: only who stands beside the user's files has it. */
+/** `readFile` loads TLS files. Only a process on the user's machine provides it. */
 export function endpointFromShape(shape: DatabaseShape, where: string, readFile?: FileReader): SourceEndpoint {
   const { security, ...endpoint } = databaseKeys.read(shape, where);
   return { ...endpoint, tls: tlsOf(security, readFile) };
@@ -16,7 +16,7 @@ export interface PrintOptions {
 }
 
 export function endpointToShape({ tls, ...endpoint }: SourceEndpoint, { mask = false, encrypt }: PrintOptions = {}): DatabaseShape {
-  // Only contents are printed, not the keys that stand for them; null says that there is no TLS.
+  // Prints the contents only, not their alternative keys. Null means no TLS.
   const shape = databaseKeys.write({ ...endpoint, security: securityOf(tls) as unknown as SecurityShape });
   const password = endpoint.password.reveal();
   return { ...shape, password: mask ? "******" : (encrypt?.(password) ?? password) };

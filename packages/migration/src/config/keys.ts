@@ -11,15 +11,15 @@ export interface Key<Name extends string = string, Raw = unknown, Value = unknow
   readonly name: Name;
   readonly schema: TSchema;
   readonly about: string;
-  /** Of an enumeration. */
+  /** The allowed values of an enumeration. */
   readonly words?: readonly string[];
   /** A former name, which counts when this one is not set. */
   readonly old?: string;
   readonly api?: ApiKey;
-  /** Of a block, or of each of several: its keys. */
+  /** The keys of a block, or of each block in a collection. */
   readonly inner?: Block<Keys>;
   readonly kind?: "nested";
-  /** Throws a coded error, or a RangeError that says what would be right. `where` is the key's path in the file. */
+  /** Throws a coded error, or a RangeError that describes the valid values. `where` is the key's path in the file. */
   read(raw: Raw, where?: string): Value;
   write(value: Value): Raw;
 }
@@ -31,7 +31,7 @@ export interface ApiKey {
   readonly isAlwaysShown?: boolean;
   /** A second place that is read, and never shown. */
   readonly also?: string;
-  /** Where the OpenAPI has another form than the file; `put` gets the value of the file, too. */
+  /** Converts between the OpenAPI form and the file form. `put` also receives the file's value. */
   readonly get?: (raw: unknown) => unknown;
   readonly put?: (given: unknown, raw: unknown) => unknown;
 }
@@ -144,7 +144,7 @@ export function whole<const Name extends string>(
   return { name, schema, about, ...more, ...same };
 }
 
-/** 0 stands for the default. */
+/** 0 selects the default. */
 export function count<const Name extends string>(
   name: Name,
   fallback: number,
@@ -167,7 +167,7 @@ export function duration<const Name extends string>(name: Name, fallback: string
   };
 }
 
-/** One of some words, in any case; "" stands for the first. */
+/** A case-insensitive enumeration. An empty string selects the first value. */
 export function choice<const Name extends string, const Word extends string>(
   name: Name,
   words: readonly [Word, ...Word[]],
@@ -205,7 +205,7 @@ export function choice<const Name extends string, const Word extends string>(
   };
 }
 
-/** A value with a shape of its own, taken as it is. */
+/** A value with a custom shape, accepted unchanged. */
 export function part<const Name extends string, Schema extends TSchema>(
   name: Name,
   schema: Schema,
@@ -215,7 +215,7 @@ export function part<const Name extends string, Schema extends TSchema>(
   return { name, schema, about, ...more, ...same };
 }
 
-/** The same for one that may be left out. */
+/** The optional variant. */
 export function maybe<const Name extends string, Schema extends TSchema>(
   name: Name,
   schema: Schema,

@@ -10,7 +10,7 @@ class KeyPlace {
   }
 }
 
-/** Runs what reads or checks one key. A refusal or a RangeError is what is wrong, in words; coded errors stay what they are. */
+/** Runs the reader or check of one key. A refusal or RangeError supplies the problem's description; coded errors keep their code. */
 export function at<T>(path: string, run: () => T): T {
   try {
     return run();
@@ -22,14 +22,14 @@ export function at<T>(path: string, run: () => T): T {
   }
 }
 
-/** The innermost place is the right one. A cause that the message already includes gives way to it. */
+/** Keep the innermost location. It replaces a cause that the message already includes. */
 function placed(error: CodedError, path: string): CodedError {
   if (error.cause instanceof KeyPlace || !error.detail.includes(error.rawCause)) return error;
   const { code, class: className, scope, level, detail, workaround } = error;
   return new CodedError({ code, class: className, scope, level, detail, rawCause: "", workaround }, new KeyPlace(path));
 }
 
-/** Runs what reads a whole file, whose name is `file` where it is known: refusals then say where their cause stands. */
+/** Runs the reader of a whole file and adds the location to its errors. `file` is the name, if known. */
 export function inFile<T>(yaml: string, file: string | undefined, run: () => T): T {
   try {
     return run();

@@ -42,7 +42,7 @@ const logKeys = {
   "ssl-cert": text(),
   "ssl-key": text(),
   "cert-allowed-cn": Type.Array(Type.String(), { default: [] }),
-  // What `config master` and `config worker` of TiDB DM print may be a file again.
+  // The output of TiDB DM's `config master` and `config worker` must be usable as a configuration file.
   "config-file": Type.Optional(Type.Unknown()),
   "ssl-ca-base64": Type.Optional(Type.Literal("")),
   "ssl-cert-base64": Type.Optional(Type.Literal("")),
@@ -195,7 +195,7 @@ export const workerFlags: readonly FlagDefinition[] = [
   { name: "redact-info-log", kind: "boolean", help: "show row values as ? in logs" },
 ];
 
-/** What a launcher should do: run, or print and leave. */
+/** Whether the launcher should run, or print and exit. */
 export type Launch<T> =
   | { readonly kind: "run"; readonly config: T }
   | { readonly kind: "print"; readonly what: "version" | "sample" | "help" }
@@ -208,7 +208,7 @@ export interface LaunchContext {
   readonly readFile: (path: string) => string;
 }
 
-/** What dm-master is to do. A bad value is a refusal, whose message is the coded error's; nothing is thrown. */
+/** Decides how dm-master starts. Never throws: a bad value yields a refusal with the coded error's message. */
 export function launchMaster(argv: readonly string[], context: LaunchContext): Launch<MasterConfig> {
   return launch(masterFlags, masterShape, argv, context, "master config contained unknown configuration options", (shape, at) => {
     const masterAddr = shape["master-addr"].trim().replace(/^https?:\/\//, "");
@@ -288,7 +288,7 @@ export function launchWorker(argv: readonly string[], context: LaunchContext): L
 interface AtKey {
   /** `dm-master.toml:7: ssl-ca`, or the key alone when it is not the file's. */
   nameOf(key: string): string;
-  /** Puts the place of a key before what is wrong with it. */
+  /** Prefixes a problem with the key's location. */
   refuse(key: string, error: CodedError): CodedError;
 }
 

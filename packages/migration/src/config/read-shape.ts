@@ -2,7 +2,7 @@
 import { ConfigError, readYaml, type Static, type TSchema } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 
-/** Throws 20003 with every problem in the text; `what` says what was read. */
+/** Throws 20003, listing every problem. `what` names the input. */
 export function readShape<T extends TSchema>(schema: T, yaml: string, file: string, what: string): Static<T> {
   try {
     return readYaml(schema, yaml, file);

@@ -18,7 +18,7 @@ import { checkerKeys, dumperKeys, loaderKeys, syncerKeys, validatorKeys } from "
 const word = fc.constantFrom("shop", "订单", "2024", "012", "no", "it's", "a b", "x: y", "~^a_\\d+$", "t_*", "s?", "[a-c]1");
 const texts = fc.array(word, { maxLength: 3 });
 const duration = fc.constantFrom("1s", "90s", "5m", "1h", "1.5s", "300ms");
-/** Where a text has a grammar of its own, or a word is refused in this build. */
+/** Keys with a special syntax, or with values that this build refuses. */
 const special: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   "chunk-filesize": fc.constantFrom("64", "32M", "1GiB"),
   "extra-args": fc.constantFrom("", "--consistency none", "--rows 5 --consistency=flush"),
@@ -173,7 +173,7 @@ test.each(all)("tasks, seed %i", (seed) => {
       const printed = taskToYaml(subtasks);
       same(open(printed));
 
-      // GET, then PUT of the same body; also by a client that drops the fields that it does not know.
+      // GET, then PUT of the same body, including from a client that drops unknown fields.
       const body = sent(shownTask(taskFromYaml(printed)));
       expect(JSON.stringify(body)).not.toContain("a2V5");
       same(open(taskYaml(body, printed)));

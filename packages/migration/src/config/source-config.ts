@@ -12,7 +12,7 @@ export interface SourceConfig {
   readonly relayDir: string;
   /** "" until it is detected from the server. */
   readonly flavor: "" | "mysql" | "mariadb";
-  /** 0 until one is drawn. */
+  /** 0 until an id is assigned. */
   readonly serverId: number;
   readonly from: SourceEndpoint;
   readonly purge: { readonly interval: number; readonly expires: number; readonly remainSpace: number };

@@ -199,7 +199,7 @@ describe("what is stored", () => {
     const [made] = makeSubtasks(parseTask(yaml), new Map([["src-1", own]]));
     if (made === undefined) throw new Error("no subtask");
     expect(subtaskFromToml(subtaskToToml(made, own), own)).toEqual(made);
-    // A filter of the source goes with the source, also when it is taken away later.
+    // A source's filter belongs to the source, so removing it there later takes effect.
     expect(subtaskFromToml(subtaskToToml(made, own), { ...own, filters: [] }).filters).toHaveLength(1);
     const shown = taskToYaml([subtaskFromToml(subtaskToToml(made, own), null)], { mask: true });
     expect(shown).toContain("expr-filter-01");
@@ -237,7 +237,7 @@ describe("passwords", () => {
     expect([cipher.decrypt(a), cipher.decrypt(b)]).toEqual(["pass wörd", "pass wörd"]);
   });
 
-  test("what is not encrypted is taken as it is", () => {
+  test("unencrypted values are accepted unchanged", () => {
     for (const text of ["", "plain", "cGxhaW4=", "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAA==", "%%"]) expect(cipher.decrypt(text)).toBe(text);
     expect(createPasswordCipher(null, () => new Uint8Array(16)).decrypt("x")).toBe("x");
   });
@@ -251,8 +251,8 @@ describe("passwords", () => {
   });
 });
 
-/** `testdata` has files of users, and beside them what version 0.1.0 put into the metastore for them. */
-describe("what version 0.1.0 stored", () => {
+/** `testdata` holds configuration files, each next to the form in which version 0.1.0 stored it. */
+describe("data stored by version 0.1.0", () => {
   const data = (name: string) => readFileSync(new URL(`testdata/${name}`, import.meta.url), "utf8");
   const sources = new Map(["pay-01", "pay-02"].map((id) => [id, sourceFromToml(data(`source-${id}.toml`))]));
 

@@ -58,7 +58,7 @@ const storedSubtask = lenient(
   }),
 );
 
-/** `source`, when given, is where the subtask's source part came from: its filters are left out. */
+/** If `source` is given, the filters inherited from it are omitted. */
 export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): string {
   const own = subtask.own ?? subtask;
   const ofSource = new Set((subtask.own === undefined ? (source?.filters ?? []) : []).map((rule) => JSON.stringify(rule)));
@@ -117,7 +117,7 @@ export function sourceFromToml(toml: string): SourceConfig {
   return sourceOfShape(readToml(lenient(sourceKeys), toml, "stored source"));
 }
 
-/** TOML has no null, and what is not set is left out. */
+/** TOML has no null, so unset values are omitted. */
 function toToml(table: Readonly<Record<string, unknown>>): string {
   const withoutUnset = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(withoutUnset);

@@ -1,8 +1,6 @@
 /**
- * What a worker runs: one task on one source, with every default filled in. Frozen; carries no run-time state.
- *
- * It is made from task.yaml and source.yaml (`makeSubtasks`), kept in the metastore as TOML (`subtaskToToml`), and read back
- * by the worker (`subtaskFromToml`), which takes the source's own fields from the source's present configuration.
+ * One task on one source, with all defaults applied. Frozen and free of run-time state. `makeSubtasks` builds it from task.yaml and
+ * source.yaml, `subtaskToToml` stores it, and the worker's `subtaskFromToml` combines it with the source's current configuration.
  */
 import type { Secret, TlsFiles } from "@skein/base";
 
@@ -63,13 +61,13 @@ export interface ExpressionFilterRule {
 
 export interface DumperConfig {
   readonly threads: number;
-  /** Bytes of one data file. */
+  /** Bytes per data file. */
   readonly chunkFilesizeBytes: number;
   /** As written: `64`, `64M`. */
   readonly chunkFilesize: string;
-  /** Bytes of one INSERT; 0 takes the dumper's default of 1 000 000. */
+  /** Bytes per INSERT; 0 selects the default of 1,000,000. */
   readonly statementSizeBytes: number;
-  /** Rows of one chunk; 0 takes the default of 200 000. */
+  /** Rows per chunk; 0 selects the default of 200,000. */
   readonly rows: number;
   readonly where: string;
   readonly skipTzUtc: boolean;
@@ -173,16 +171,16 @@ export interface SubtaskConfig {
   readonly syncer: SyncerConfig;
   readonly validator: ValidatorConfig;
 
-  /** The task's own share of what its source adds to; left out where nothing was added. */
+  /** The task's own part of the settings that its source extends; omitted if the source added nothing. */
   readonly own?: Pick<SubtaskConfig, "caseSensitive" | "filters">;
 }
 
-/** What a task wants of one source, with nothing of the source itself. */
+/** A task's settings for one source, without the source's own settings. */
 export type TaskPart = Omit<SubtaskConfig, "flavor" | "serverId" | "enableGtid" | "useRelay" | "relayDir" | "checker" | "from" | "own">;
 
 export const emptyTableFilter: TableFilterRules = { doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [] };
 
-/** What a run adds to the configuration: flags of the command that started it. */
+/** Flags of the command that started the run. */
 export interface StartOptions {
   /** `2024-01-02 15:04:05`; "" is none. Only the first start honours it. */
   readonly startTime: string;

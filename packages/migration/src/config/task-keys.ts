@@ -55,7 +55,7 @@ export type InstanceShape = (typeof instanceKeys.schema)["static"];
 
 const itemNames = Object.keys(checkingItems);
 
-/** What every subtask has, and what is stored with each of them under the same names. */
+/** Keys shared by all subtasks, stored with each under the same names. */
 export const commonKeys = {
   shardMode: choice("shard-mode", ["", "pessimistic", "optimistic"], "how DDL of merged tables is coordinated", {
     refuse: (value) => dmErrors.shardMode([value]),

@@ -32,7 +32,7 @@ export interface Task {
   readonly mode: TaskMode;
   readonly shape: TaskShape;
   readonly sourceIds: readonly string[];
-  /** What is allowed and hardly meant: shown to the user. */
+  /** Warnings about settings that are valid but probably unintended. */
   readonly warnings: readonly string[];
 }
 
@@ -97,7 +97,7 @@ export function withSource(task: TaskPart, source: SourceConfig, decrypt: (text:
 /** The file again. */
 export function taskToYaml(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "own">)[], options: PrintOptions = {}): string {
   const shape = taskToShape(subtasks, options);
-  // What an instance does not have is printed, too, without a value.
+  // An instance's unset keys are printed with empty values.
   const instances = shape["mysql-instances"].map((instance) =>
     Object.fromEntries(Object.entries(instance).map(([key, value]) => [key, value ?? null])),
   );
@@ -107,7 +107,7 @@ export function taskToYaml(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "o
   );
 }
 
-/** Blocks get numbered names, equal blocks share one, and no other are there. What belongs to the sources is left out. */
+/** Blocks get numbered names; equal blocks are merged and unused ones dropped. Source settings are omitted. */
 export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "own">)[], options: PrintOptions = {}): TaskShape {
   const parts = subtasks.map(({ own, ...subtask }) => ({ ...subtask, ...own })).sort((a, b) => (a.sourceId < b.sourceId ? -1 : 1));
   const [first] = parts;

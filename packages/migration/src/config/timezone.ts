@@ -3,7 +3,7 @@ import { dmErrors } from "../errors.ts";
 
 const offsetPattern = /^([+-])(\d{1,2}):(\d{2})$/;
 
-/** Letters that the runtime takes for one place, and people for several: in Shanghai, CST is no time of Chicago. */
+/** Ambiguous abbreviations: the runtime reads CST as Chicago, but a user in Shanghai means China. */
 const ambiguous = new Set("ACT AET AGT ART AST BET BST CAT CNT CST CTT EAT ECT IET IST JST MIT NET NST PLT PNT PRT PST SST VST".split(" "));
 
 const advice = "write a place or an offset, such as `Asia/Shanghai` or `+08:00`";

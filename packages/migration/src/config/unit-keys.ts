@@ -13,7 +13,7 @@ const always = { isAlwaysShown: true };
 
 const consistencyFlag = /\s*--consistency(?:\s+|=)("[^"]*"|'[^']*'|\S+)/;
 
-/** The OpenAPI has the consistency of the dump as a field, the file as one of the dumper's arguments. */
+/** The dump's consistency is a field in the OpenAPI, but a dumper argument in the file. */
 const consistency: ApiKey = {
   path: "source_config.full_migrate_conf.consistency",
   get: (raw) => consistencyFlag.exec(String(raw))?.[1]?.replace(/^["']|["']$/g, "") ?? "",

@@ -34,12 +34,12 @@ describe("source.yaml", () => {
     });
   });
 
-  test("what is wrong has its line", () => {
+  test("errors include the line number", () => {
     const read = () => parseSource("source-id: a\nfrom: {host: h}\nrelay-binlog-name: x", { file: "s.yaml" });
     expect(read).toThrow("binlog filename x is invalid, RawCause: s.yaml:3: relay-binlog-name");
   });
 
-  test("0 stands for the default where nothing else makes sense", () => {
+  test("0 selects the default where it has no other meaning", () => {
     const { checker, from: server } = parseSource(
       "source-id: a\nfrom: {host: h, port: 0}\nchecker: {backoff-max: 0, check-interval: 0s, backoff-factor: 0}",
     );
@@ -126,11 +126,11 @@ describe("task.yaml", () => {
     expect(() => admit(task(line))).toThrow(place);
   });
 
-  test("what is missing has no line, and its file has a name", () => {
+  test("a missing key is reported with the file name and no line", () => {
     expect(() => admit("task-mode: all")).toThrow("must specify a unique task name, RawCause: pay.yaml, Workaround");
   });
 
-  test("a block that stands in its instance is named, too", () => {
+  test("errors name inline blocks too", () => {
     expect(() => admit(task("", ", syncer: {safe-mode-duration: 60}"))).toThrow(
       `safe-mode-duration '60' is invalid: "60" has no unit; write "60ms" or "60s", RawCause: pay.yaml:5: mysql-instances[0].syncer.safe-mode-duration`,
     );

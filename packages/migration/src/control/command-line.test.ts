@@ -38,7 +38,7 @@ describe("the command line", () => {
     expect(() => parseLine(rootCommand, argv)).toThrow(expect.objectContaining({ name: "CommandLineError", message: text }));
   });
 
-  test("every command has help, and every command of the documented table is there", () => {
+  test("every documented command exists and has help", () => {
     const names: string[] = [];
     const visit = (path: readonly Command[]) => {
       const command = path.at(-1) as Command;

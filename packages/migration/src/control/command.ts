@@ -21,7 +21,7 @@ export interface Command extends CommandShape {
   readonly run?: (context: CommandContext) => Promise<void>;
 }
 
-/** What is wrong has been printed: the process ends with 1. */
+/** The problem has already been printed; the process exits with 1. */
 export class SoftFailure extends Error {
   override readonly name = "SoftFailure";
   /** Print the usage of the command, too. */

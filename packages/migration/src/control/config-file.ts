@@ -1,4 +1,4 @@
-/** The file of `dmctl --config`: what flags would say. Keys that it does not know are skipped, as ever, with a hint when one is near. */
+/** The `dmctl --config` file, an alternative to flags. Unknown keys are ignored, with a hint if a similar key exists. */
 import {
   ConfigError,
   joinPath,
@@ -21,7 +21,7 @@ export interface ControlFile {
   readonly hints: readonly string[];
 }
 
-/** Throws 20004 with the place of what is wrong. */
+/** Throws 20004 with the location of the problem. */
 export function readControlFile(toml: string, file: string): ControlFile {
   try {
     const document = openToml(toml, file);

@@ -7,7 +7,7 @@ import { connectMaster } from "./connection.ts";
 
 const world = nodeWorld();
 
-test("a master that accepts and says nothing is skipped when another one answers", async () => {
+test("an unresponsive master is skipped if another one answers", async () => {
   const silent = createSilentServer(() => {});
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
   const { port } = silent.address() as { readonly port: number };

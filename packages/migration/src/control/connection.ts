@@ -18,7 +18,7 @@ export async function connectMaster(
   options: { readonly endpoints: readonly string[]; readonly tls: TlsFiles | null; readonly timeoutMs: number },
 ): Promise<MasterConnection> {
   const tls = options.tls === null ? {} : { tls: options.tls };
-  /** A master that is frozen accepts connections all the same: with others to choose from, one that answers comes first. */
+  /** A frozen master still accepts connections, so prefer one that answers. */
   const inOrder = async (): Promise<readonly string[]> => {
     if (options.endpoints.length > 1)
       for (const endpoint of options.endpoints)

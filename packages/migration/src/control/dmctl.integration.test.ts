@@ -108,7 +108,7 @@ describe("dmctl", () => {
     ],
     [["foo"], {}, 'Error: unknown command "foo" for "dmctl"\nRun \'dmctl --help\' for usage.\n'],
     [["start-task", "nofile.yaml"], {}, "Error: error in get file content: open nofile.yaml: no such file or directory\n"],
-  ])("%j with %j ends with 1", async (argv, env, text) => {
+  ])("%j with %j exits with 1", async (argv, env, text) => {
     const { code, stderr } = await dmctl(argv, [], env);
     expect(stderr).toContain(text);
     expect(code).toBe(1);
@@ -124,7 +124,7 @@ describe("dmctl", () => {
     [["stop-task", "-s", "a,b"], "can give only one source-name when task-name/task-conf is not specified\nUsage:"],
     [["start-task", "a", "b"], "Usage:\n  dmctl start-task"],
     [["validation", "start"], "either `task-name` or `all-task` should be set\nUsage:"],
-  ])("%j prints what is wrong and ends with 1", async (argv, text) => {
+  ])("%j prints the problem and exits with 1", async (argv, text) => {
     const { code, stdout, stderr } = await dmctl(argv);
     expect({ code, stderr }).toEqual({ code: 1, stderr: "Error: please check output to see error\n" });
     expect(stdout.startsWith(text)).toBe(true);

@@ -1,6 +1,6 @@
 /**
- * dmctl: one command, or a loop of them. Answers of the master are printed as JSON with exit code 0 whatever they say; a line that
- * cannot be understood, and a master that cannot be asked, are exit code 1.
+ * Runs one dmctl command or the interactive loop. Any response from the master is printed as JSON with exit code 0. An invalid command
+ * line or an unreachable master exits with 1.
  */
 import {
   CommandLineError,

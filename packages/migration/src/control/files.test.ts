@@ -54,7 +54,7 @@ more: [{ssl-ca: /ca.pem, ssl-ca-base64: Q0E=}]
   });
 });
 
-test("dmctl's own file: no host is this machine; what is wrong is named with its place", () => {
+test("dmctl's config file: the host defaults to this machine, and errors include their location", () => {
   const read = (toml: string) => readControlFile(toml, "dmctl.toml");
   expect(read('master-addr = ":8261, http://b:8261"\nrpc-timeout = "1d"\nmastr-addr = "x"\nfree = 1')).toMatchObject({
     values: { "master-addr": "127.0.0.1:8261,b:8261", "rpc-timeout": "86400000ms", "ssl-ca": "", "ssl-cert": "", "ssl-key": "" },

@@ -31,7 +31,7 @@ export function openError(path: string, error: unknown): string {
 
 const nameShape = Type.Object({ name: Type.String({ default: "" }) });
 
-/** A task's name, or the file that has it: what cannot be read is taken as a name. */
+/** Accepts a task name or a task file. An unreadable path is treated as a name. */
 export async function taskName(world: World, argument: string): Promise<string> {
   if (!/\.ya?ml$/i.test(argument)) return argument;
   try {

@@ -50,7 +50,7 @@ function taskStatus(name: string, parts: readonly Part[]): string {
   return first !== undefined && parts.every(({ subtask }) => subtask.stage === first) ? first : "Running";
 }
 
-/** What each subtask does, how fast, what it waits for, and the next command. */
+/** Summarises each subtask: its activity, speed, blocker and suggested next command. */
 export function whyText(status: QueryStatusListMessage): string {
   const lines: string[] = [];
   if (!status.result) lines.push(status.msg, "  next: dmctl query-status, dmctl operate-source show");

@@ -1,6 +1,6 @@
 /**
- * `ssl-ca: /path` in a source's or task's file, as the contents that the masters and workers need: the file is on the machine of the one
- * who types. The text stays as it is otherwise, line by line, so that what is wrong in it is found where it stands.
+ * Replaces `ssl-ca: /path` in a source or task file with the file's contents, since masters and workers cannot read the user's disk. Line
+ * numbers are preserved for error messages.
  */
 import { decodePem, type World } from "@skein/base";
 import { isScalar, LineCounter, type Pair, parseDocument, type Scalar, visit } from "yaml";
@@ -15,9 +15,9 @@ interface Edit {
 
 const fileBytesMax = 4 * 1024 * 1024;
 
-/** Throws 20002 for a file that cannot be read; it names the place that asks for it. */
+/** Throws 20002 for an unreadable file, naming the key that refers to it. */
 export async function withTlsContents(world: World, text: string, path: string): Promise<string> {
-  // most files have none, and what is no configuration at all is refused by who reads it
+  // Most files have none. Invalid files are reported later by their reader.
   if (!/ssl-(?:ca|cert|key)/.test(text)) return text;
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, merge: true });

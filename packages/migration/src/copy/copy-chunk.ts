@@ -1,4 +1,4 @@
-/** One chunk of a table: where it ends, its rows from the source, and one transaction of the target with its progress row. */
+/** Copies one chunk: finds its end, reads its rows, and commits them to the target together with the progress row. */
 import type { RowPacketBatch } from "@skein/mysql";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
@@ -115,7 +115,7 @@ function selectChunk(run: CopyRun, table: CopyTable, { key, place }: TableReadin
   return `SELECT ${place.columns.select} FROM ${sourceTable(table.schema, table.table)} FORCE INDEX (\`${index}\`)${where}`;
 }
 
-/** What fails here is a SourceFailure, also inside of a transaction of the target. */
+/** Errors here are SourceFailures, even inside a target transaction. */
 export async function* readRows(
   source: Pick<SourceReader, "get">,
   sql: string,

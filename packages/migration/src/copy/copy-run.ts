@@ -1,4 +1,4 @@
-/** What the parts of one running copy share: its tables, its target, and how the progress of both is written down. */
+/** Shared state of a running copy: its tables, its target and their recorded progress. */
 import type { World } from "@skein/base";
 import { type ByteString, type Position, quoteByteString } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -15,9 +15,9 @@ import type { SourceDefinition } from "./source.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
 export interface CopyLimits {
-  /** Data of one chunk, and so of one transaction of the target. */
+  /** Size of a chunk, and therefore of a target transaction. */
   readonly chunkBytes: number;
-  /** One statement of the target; a row larger than this makes a larger one. */
+  /** Size of a statement sent to the target. A single large row may exceed it. */
   readonly statementBytes: number;
 }
 
@@ -50,7 +50,7 @@ export interface CopyTable {
   readonly route: Route;
   readonly rowsEstimate: number;
   readonly bytesEstimate: number;
-  /** As it is in the target's meta schema. */
+  /** As stored in the target's meta schema. */
   row: CopyTableRow;
   state: TableState;
   rows: number;
@@ -67,12 +67,12 @@ export interface CopyTable {
 export interface TableReading {
   readonly key: ChunkKey;
   readonly place: TargetTablePlace;
-  /** Of SHOW CREATE TABLE at the low watermark. */
+  /** The SHOW CREATE TABLE text at the low watermark. */
   readonly text: string;
-  /** Few at first; then what the last chunk's rows say. */
+  /** Starts small, then adapts to the row size of the last chunk. */
   chunkRows: number;
   isMeasured: boolean;
-  /** What was seen last of a key of one integer: chunks are cut by counting. */
+  /** The latest observation of a single-integer key, used to compute chunk bounds. */
   isDense: boolean;
   /** Values of columns that a route adds: as literals, and as they are. */
   readonly constants: readonly ByteString[];
@@ -86,7 +86,7 @@ export function move(table: CopyTable, event: TableEvent): void {
   table.state = nextState(table.state, event);
 }
 
-/** Writes down what has changed in the table's row. */
+/** Saves changes to the table's progress row. */
 export async function saveRow(
   run: CopyRun,
   table: CopyTable,

@@ -201,8 +201,8 @@ function tableRow(row: readonly (string | null)[], flavor: "mysql" | "mariadb"):
 }
 
 /**
- * What the full copy of this task and source left in the target; null when there was none. `reader`: a Target, or a connection in
- * "bytes" mode. `flavor`: of the source.
+ * Loads the state of this subtask's full copy from the target; null if there was none. `reader` is a Target or a connection in "bytes"
+ * mode. `flavor` is the source's.
  */
 export async function loadCopyState(
   reader: Reader | Connection,
@@ -216,7 +216,7 @@ export async function loadCopyState(
   );
   if (exists.rows.length === 0) return null;
   const rows = await createCopyStore(reader, config, flavor).tables(signal);
-  // An empty name is the point where the copy began: it counts also when there is no table at all.
+  // The empty name records where the copy started, even if there are no tables.
   const whole = rows.find(({ schema }) => schema === "");
   const begin = whole?.low ?? null;
   if (begin === null) return null;

@@ -127,7 +127,7 @@ describe.each([
     expect(Number(sum?.["n"])).toBe(32768);
   });
 
-  test("merges routed tables, adds their names, and says where replication begins", async () => {
+  test("merges routed tables, adds their names, and records where replication starts", async () => {
     await clean(source, target);
     await source.sql(
       `CREATE DATABASE d CHARACTER SET utf8mb4; CREATE TABLE d.s_1 (id INT PRIMARY KEY, v INT); CREATE TABLE d.s_2 LIKE d.s_1; INSERT INTO d.s_1 VALUES (1,1),(2,2); INSERT INTO d.s_2 VALUES (3,3)`,
@@ -158,7 +158,7 @@ describe.each([
     expect(state?.table("d", "other")).toBeNull();
   });
 
-  test("secondary indexes come at the end, also when the first worker was cut off before", async () => {
+  test("secondary indexes are built last, even after an interruption", async () => {
     await clean(source, target);
     await source.sql(`CREATE DATABASE d CHARACTER SET utf8mb4; CREATE TABLE d.i (id INT PRIMARY KEY, k INT, v VARCHAR(20), UNIQUE KEY u (v), KEY k (k), KEY kv (k, v(5)));
       INSERT INTO d.i VALUES (1,1,'a'),(2,1,'b'); CREATE TABLE d.counted (id INT AUTO_INCREMENT, k INT PRIMARY KEY, KEY (id), KEY k2 (k, id)); INSERT INTO d.counted VALUES (1,1)`);
@@ -168,7 +168,7 @@ describe.each([
       "SELECT TABLE_NAME t, INDEX_NAME i, COLUMN_NAME c FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 'd' ORDER BY 1, 2, 3";
     const complete = await source.sql(indexes);
     expect(await target.sql(indexes)).toEqual(complete);
-    // As a worker leaves it that ends between the last chunk and the indexes.
+    // Simulate a worker that died between the last chunk and the index build.
     await target.sql(
       "ALTER TABLE d.i DROP KEY k; UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 'i'",
     );
@@ -243,7 +243,7 @@ describe.each([
     if (what === "it is there again") return expect(await rowsOf(target, "d.keyless")).toEqual(await rowsOf(source, "d.keyless"));
     await using connection = await openConnection(world, endpoint(target), { mode: "bytes" });
     const state = await loadCopyState(connection, config, source.family);
-    // What replication reads up to there is of no use: the target has no such table.
+    // Replication must skip everything up to here, because the target has no such table.
     expect(state?.table("d", "keyless")?.low.offset).toBeGreaterThanOrEqual(end);
     expect(state?.isComplete).toBe(true);
   });
@@ -266,17 +266,17 @@ describe.each([
     await using unit = createCopyUnit(writing, subtask(source, target), { worker: "w1" });
     await unit.run(never);
     await inserting;
-    // The second row comes after the position, so replication brings it.
+    // The second row is after the snapshot, so it is left to replication.
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ a: "1" }]);
   });
 
-  test("a table that has to begin again leaves the rows of other sources in their common target", async () => {
+  test("restarting a merged table keeps the rows of other sources", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v INT); INSERT INTO d.t VALUES (1, 1)");
     const config = subtask(source, target);
     await copy(config);
     await copy({ ...config, sourceId: "src-2" });
-    // As a worker leaves it that ended while the table was copied; since then it has changed.
+    // Simulate a worker that died during the copy, then change the table.
     await target.sql("UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't' AND id = 'src-1'");
     await source.sql("ALTER TABLE d.t ADD COLUMN w INT");
     await expect(copy(config)).rejects.toMatchObject({

@@ -38,9 +38,9 @@ import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 export interface CopyUnitOptions {
   /** Name of the worker: shown in the fence. */
   readonly worker: string;
-  /** Data of one chunk, and so of one transaction of the target. */
+  /** Size of a chunk, and therefore of a target transaction. */
   readonly chunkBytes?: number;
-  /** One statement of the target; a row larger than this makes a larger one. */
+  /** Size of a statement sent to the target. A single large row may exceed it. */
   readonly statementBytes?: number;
   /** `auto`: prepared statements, with TiDB LOAD DATA, where it is as exact as `insert`, which is text. */
   readonly writer?: "auto" | "load" | "insert";
@@ -289,7 +289,7 @@ class CopyUnit implements Unit {
       await target.transaction(statements, { repeat: () => statements });
     }
     if (fresh.length > 0) known = await store.tables(signal);
-    // Said before any row is written, also for tables that an earlier worker knew.
+    // Reported before any row is written, including for tables started by an earlier worker.
     const routes = new Map(
       known
         .filter(({ schema }) => schema !== "")
@@ -325,8 +325,8 @@ class CopyUnit implements Unit {
   }
 
   /**
-   * One worker: a connection to the source; takes chunks until none is left. A builder only ends tables: their indexes are built by
-   * one core and wait for the disk, rows fill all cores, and together both end earlier than one after the other.
+   * A worker copies chunks over its own source connection until none remain. A builder only finishes tables: index builds use one core
+   * and wait for the disk, so overlapping them with row copies saves time.
    */
   async #work(run: CopyRun, takes: "rows first" | "indexes", signal: AbortSignal): Promise<void> {
     await using link = new SourceLink(this.#world, this.#config.from, signal);
@@ -396,8 +396,8 @@ function argumentsOf(config: SubtaskConfig): DumperArguments {
 }
 
 /**
- * Sequences come first, for defaults name them; MERGE tables come when those are there that they show. A snapshot is to be held as
- * short as possible, so its tables are read before others.
+ * Sequences go first because defaults refer to them; MERGE tables follow their underlying tables. Tables in a snapshot go before the
+ * rest, so that the snapshot is released early.
  */
 function turns(tables: readonly CopyTable[]): (table: CopyTable) => number | null {
   const isOpen = (kind: CopyTable["kind"]) => tables.some((table) => table.kind === kind && table.state.kind !== "finished");

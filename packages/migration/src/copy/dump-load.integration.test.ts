@@ -88,7 +88,7 @@ describe.each([
   });
 });
 
-test("dump files bring sequences before the tables that need them, and what a MERGE table shows once", async () => {
+test("a dump loads sequences before their tables, and the rows of a MERGE table only once", async () => {
   const folder = await mkdtemp("/tmp/skein-dump-");
   await using source = await startMariadb(world, { settings: { ...settings, "log-bin": "mysql-bin" } });
   await using target = await startMariadb(world, { settings });

@@ -54,7 +54,7 @@ class DumpUnit implements Unit {
     }
   }
 
-  /** A dump that is stopped has to begin again, so there is nothing to wait for. */
+  /** A stopped dump starts over, so there is nothing to wait for. */
   async stop(_graceMs: number): Promise<void> {
     this.#cut.abort(new DOMException("the dump is asked to stop", "AbortError"));
     await this.#ended;

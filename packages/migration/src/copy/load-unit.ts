@@ -320,7 +320,7 @@ class LoadUnit implements Unit {
     await commit(file.sizeBytes);
   }
 
-  /** So that Sync begins where the dump was taken. */
+  /** Lets replication start at the dump's position. */
   async #saveWatermarks(
     target: Target,
     metadata: DumpMetadata,
@@ -366,7 +366,7 @@ function statementsOf(bytes: Uint8Array): string[] {
   return [...splitter.feed(bytes), ...splitter.end()].map(({ statement }) => statement.toString("latin1").trim());
 }
 
-/** Session settings of the one who dumped; the sessions here have their own. */
+/** The dump tool's session settings are ignored; the loader uses its own. */
 function isHarmless(statement: string): boolean {
   const bare = statement.replaceAll(/\/\*(?!!)[^]*?\*\//g, "").trim();
   return (

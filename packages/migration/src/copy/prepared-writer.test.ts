@@ -13,7 +13,7 @@ function batch(values: readonly string[]): RowPacketBatch {
   return { bytes: Buffer.concat(parts), count: values.length, starts: [0, ...ends.slice(0, -1)], ends, columns: [] };
 }
 
-/** A server that writes down what it is told: rows of a prepared statement as `3: a,b,c`, text as it is. */
+/** A fake server that records its input: prepared rows as `3: a,b,c`, text verbatim. */
 function recorder(refuse?: MysqlServerError) {
   const log: string[] = [];
   const rowsOf = (sql: string) => sql.split("(?)").length - 1;

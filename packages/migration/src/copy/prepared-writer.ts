@@ -31,7 +31,7 @@ export interface PreparedShape {
 /** More rows save the server next to nothing, and cost it memory for each parameter. */
 const rowsPerStatementMax = 1000;
 const usualStatementBytes = 128 * 1024;
-/** Statements that are sent and not answered: the server finds the next one there when it has done one. */
+/** Statements in flight. Pipelining keeps the server from waiting for the next one. */
 const statementsAheadMax = 2;
 /** Prepared statements that one connection keeps. */
 const statementsMax = 4;

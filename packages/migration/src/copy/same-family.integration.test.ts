@@ -1,7 +1,4 @@
-/**
- * Between servers of one family the target has what the source has: structures to the last word of SHOW CREATE TABLE, rows that the
- * source took against its own rules, the numbers that come next, sequences, and schemas without a table.
- */
+/** Within a family, the copy preserves exact definitions, rows that violate their constraints, counters, sequences and empty schemas. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";

@@ -1,6 +1,6 @@
 /**
- * A snapshot of the source that several workers read tables in, each on a connection of its own. It cannot be opened again: when one
- * connection is lost, all that is not read yet begins again.
+ * A source snapshot shared by several workers, each with its own connection. It cannot be reopened: losing a connection restarts all
+ * unfinished tables.
  */
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";

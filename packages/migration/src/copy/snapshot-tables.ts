@@ -19,15 +19,15 @@ import { sourceWork } from "./source-link.ts";
 import { targetHasStricterKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
 
-/** Of the small groups that share a snapshot. */
+/** Limit for the small groups that share a snapshot. */
 const sharedBytesMax = 256 * 1024 * 1024;
-/** Structures that are asked for before the first has come. */
+/** Definition queries in flight. */
 const askedAhead = 50;
 
 /** Tables that are to be read in one snapshot. */
 export interface SnapshotPlan {
   readonly tables: readonly CopyTable[];
-  /** Their engine knows no snapshots: nobody may write to them while they are read. */
+  /** Their engine has no snapshots, so writes must be blocked while they are read. */
   readonly isLocked: boolean;
 }
 
@@ -67,7 +67,7 @@ export async function planSnapshots(
   if (consistency !== null) {
     const grouped = new Set(groups.flat());
     const open = facts.filter((table) => isOpen(table.of) || grouped.has(table));
-    // Without replication after it, the copy itself has to be of one point.
+    // With no replication to follow, the copy itself must be consistent.
     const all = run.config.mode === "full" && open.length > 0 ? facts : open;
     snapshots = [all.filter(({ isLocked }) => !isLocked)];
     locked = [all.filter(({ isLocked }) => isLocked)];

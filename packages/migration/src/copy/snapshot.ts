@@ -36,7 +36,7 @@ export async function openSnapshot(world: World, config: SubtaskConfig, options:
   for (let tries = 1; ; tries++) {
     const snapshot = await open(world, config, options, signal);
     const [first] = snapshot.connections;
-    // The log has an XA transaction since it was prepared, this snapshot will never show it: there has to be a moment without one.
+    // A prepared XA transaction is already in the binlog but invisible to this snapshot, so wait until there is none.
     const prepared = await preparedByXa(first as Connection, signal);
     if (prepared.size === 0 || !snapshot.isExact) return snapshot;
     await snapshot[Symbol.asyncDispose]();
@@ -48,7 +48,7 @@ export async function openSnapshot(world: World, config: SubtaskConfig, options:
   }
 }
 
-/** For tables whose engine knows no snapshots: they are locked against writes until the snapshot is closed. One connection. */
+/** For engines without snapshots: a single connection blocks writes to the tables until it is closed. */
 export async function openLocked(
   world: World,
   config: SubtaskConfig,
@@ -120,7 +120,7 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
   }
 }
 
-/** MariaDB: all begin at one position, which takes some tries while the source is written to. Null when they do not. */
+/** MariaDB: starts all snapshots at the same position, retrying on a busy source. Null if that fails. */
 async function beginTogether(connections: readonly Connection[], signal: AbortSignal): Promise<Position | null> {
   for (let tries = 1; tries <= togetherTriesMax; tries++) {
     await Promise.all(connections.map((connection) => connection.execute(beginSnapshot, signal)));
@@ -150,7 +150,7 @@ async function lock(
   try {
     if (consistency === "lock") return await lockTables();
     const flush = () => locker.execute("FLUSH TABLES WITH READ LOCK", signal);
-    // One table's lock is in nobody else's way.
+    // Locking a single table does not block the others.
     const [first, second] = tables.length === 1 ? [lockTables, flush] : [flush, lockTables];
     try {
       await (consistency === "flush" ? flush : first)();

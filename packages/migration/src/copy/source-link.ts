@@ -5,13 +5,13 @@ import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { isStructureChange, openSource, SourceFailure } from "./source.ts";
 
-/** Of one read that loses its connection. */
+/** Attempts for a read that loses its connection. */
 const triesMax = 20;
 
-/** What rows of a table are read with: a connection of the worker, or one of a snapshot. */
+/** Supplies the connection for reading a table: the worker's or a snapshot's. */
 export interface SourceReader {
   get(): Promise<Connection>;
-  /** After a read has failed: whether to do it again now, or whether what is read is not there any more. Throws when neither helps. */
+  /** Decides whether a failed read is retried or its table must restart. Throws if neither helps. */
   recover(failure: SourceFailure, tries: number, signal: AbortSignal): Promise<"again" | "broken">;
 }
 
@@ -55,7 +55,7 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   }
 }
 
-/** A read that may be done again. What is not there any more is a SourceFailure. */
+/** Retries a repeatable read. Throws a SourceFailure if the table was changed or dropped. */
 export async function retried<T>(reader: SourceReader, work: (connection: Connection) => Promise<T>, signal: AbortSignal): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {

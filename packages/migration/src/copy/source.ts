@@ -45,17 +45,15 @@ export function sourceTable(schema: string, table: string): string {
   return `${quoteIdentifier(bytesOf(schema))}.${quoteIdentifier(bytesOf(table))}`;
 }
 
-/** Snapshots of a source that is written to before the server has to read its log for the GTIDs of one. */
+/** Snapshot attempts on a busy source before making it scan its binlog for the GTIDs. */
 const quietSnapshotsMax = 5;
 /** Others that write wait behind a lock that waits, so it is given up soon. */
 export const lockWaitSeconds = 20;
 
 /**
- * A position such that every transaction before it is visible to reads that begin now.
- *
- * The end of the log alone is not one: servers write the log before the engine commits, and a replica's acknowledgement may be waited
- * for in between. MariaDB reports the position of a snapshot. MySQL does not: there the log's end is taken, and the reads begin when what
- * was prepared to commit then has committed.
+ * A position such that every earlier transaction is visible to reads that start now. The end of the binlog is not enough: servers write
+ * it before the engine commits, and may wait for a replica in between. MariaDB reports a snapshot's position. For MySQL, take the end of
+ * the binlog and wait for the commits in progress.
  */
 export async function lowWatermark(world: World, connection: Connection, signal: AbortSignal): Promise<Position> {
   const position =
@@ -82,7 +80,7 @@ async function positionOfSnapshot(connection: Connection, signal: AbortSignal): 
   }
 }
 
-/** While nobody can commit: for accounts that may not see what others do. */
+/** Reads the position with commits blocked, for accounts that cannot see other sessions. */
 async function lockedEndOfLog(connection: Connection, signal: AbortSignal): Promise<Position> {
   try {
     await connection.execute(`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, signal);
@@ -153,7 +151,7 @@ export async function listTables(connection: Connection, signal: AbortSignal): P
 
 export interface SourceDefinition {
   readonly definition: TableDefinition;
-  /** Of SHOW CREATE TABLE, without what moves with every row. */
+  /** The SHOW CREATE TABLE text without the AUTO_INCREMENT counter. */
   readonly text: string;
   /** The same whole, as a statement: options that the source's server does not know are no comments in it. */
   readonly create: string;
@@ -196,7 +194,7 @@ export async function readDefinition(
 /** Files that are missing or damaged, an engine that is not there, a MERGE table that does not fit what it shows. */
 const unreadable: ReadonlySet<number> = new Set([1016, 1017, 1030, 1033, 1034, 1035, 1168, 1194, 1195, 1286, 1932]);
 
-/** From 9.6 on MySQL itself carries changes along foreign keys, and logs them as rows, unless it is told to leave it to the engine. */
+/** Since 9.6, MySQL runs cascades itself and logs their rows, unless configured to leave them to InnoDB. */
 export async function logsCascades(connection: Connection, signal: AbortSignal): Promise<boolean> {
   const [, major = "0", minor = "0"] = /^(\d+)\.(\d+)/.exec(connection.serverVersion) ?? [];
   if (connection.flavor !== "mysql" || Number(major) * 100 + Number(minor) < 906) return false;
@@ -222,7 +220,7 @@ export async function referenceSystems(
 export interface SourceSchema {
   readonly charset: string;
   readonly collation: string;
-  /** Of SHOW CREATE DATABASE. */
+  /** The SHOW CREATE DATABASE text. */
   readonly create: string;
 }
 
@@ -243,7 +241,7 @@ export function isStructureChange(error: unknown): boolean {
   return error instanceof MysqlServerError && [1054, 1146, 1176, 1412, 1072].includes(error.errno);
 }
 
-/** Something about the source, told apart from what the target says: a read inside a transaction of the target failed. */
+/** Distinguishes a failed source read from the errors of the target transaction around it. */
 export class SourceFailure extends Error {
   constructor(cause: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause });

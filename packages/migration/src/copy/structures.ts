@@ -1,6 +1,6 @@
 /**
- * A source table's place in the target: made when it is missing, taken as it is when its columns fit. Between servers of one family
- * the source's own text makes it; else, and where the target's server does not know all of that, it is printed from the structure.
+ * Creates a missing target table, or accepts an existing one whose columns fit. Within a family the source's own CREATE statement is
+ * used. Otherwise, or if the target rejects it, one is generated from the definition.
  */
 
 import {
@@ -32,7 +32,7 @@ import { nextNumberOf, type SourceDefinition, type SourceSchema } from "./source
 export interface TargetTablePlace {
   /** Quoted, with its schema. */
   readonly name: string;
-  /** It was made by this call. */
+  /** This call created it. */
   readonly isNew: boolean;
   readonly definition: TableDefinition;
   readonly columns: CopyColumns;
@@ -42,7 +42,7 @@ export interface TargetTablePlace {
   readonly session: ByteString;
 }
 
-/** What the structures come from. */
+/** The source's family and the task's routes. */
 export interface StructureSource {
   readonly flavor: "mysql" | "mariadb";
   readonly router: Router;
@@ -116,7 +116,7 @@ export async function prepareTargetTable(
       const { sql } = targetCreateTable(withExtracted({ ...definition, schema: route.schema, name: route.table }, route), {
         dialect: dialectOf(target),
       });
-      // MySQL wants a schema to tell which function it does not take into a generated column (MD5).
+      // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
       await target.ddl(bytesOf(sql), { signal, schema: route.schema });
     }
     found = await readTargetTable(target, route, signal);
@@ -139,7 +139,7 @@ export async function prepareTargetTable(
   const mayLackMembers = definition.columns.some(({ type }) => type.members?.some((member) => member.includes("?")));
   const isLenient =
     !mayLackMembers && takesSameValues(definition, found.definition, new Set(constants.map((column) => column.toLowerCase())));
-  // With INSERT the server says which two rows its key takes for the same.
+  // INSERT makes the server report rows that collide on its key.
   const isStricter = hasStricterKey(definition, found.definition, dialectOf(target));
   const onlyInserts = takesOnlyInserts(found.definition) || isStricter;
   const session =
@@ -148,7 +148,7 @@ export async function prepareTargetTable(
   return { name, isNew, definition: found.definition, columns, takesOnlyInserts: onlyInserts, session };
 }
 
-/** False when the target's server has to be told in other words. */
+/** False if the statement must be translated for the target. */
 async function createByText(
   target: Target,
   { definition, create }: Pick<SourceDefinition, "definition" | "create">,
@@ -181,7 +181,7 @@ async function createByText(
     });
   };
   return await isKnownThere(async () => {
-    // One that is gone in the source, or not migrated, has to be there for as long as the table is made.
+    // A dropped or excluded sequence must exist while the table is created.
     const made: string[] = [];
     for (const sequence of sequences) {
       const name = `${quoteIdentifier(bytesOf(sequence.schema))}.${quoteIdentifier(bytesOf(sequence.name))}`;
@@ -207,7 +207,7 @@ async function isKnownThere(run: () => Promise<boolean>): Promise<boolean> {
   }
 }
 
-/** What a table gets when its rows are there: the indexes that were left out, and numbers that continue where the source's do. */
+/** After the rows are copied, adds the deferred indexes and advances the AUTO_INCREMENT counter to the source's. */
 export async function finishTargetTable(
   target: Target,
   source: TableDefinition,

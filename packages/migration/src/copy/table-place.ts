@@ -19,7 +19,7 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   move(table, { kind: "finish" });
 }
 
-/** The table's place in the target, made when it is missing. */
+/** The target table, created if missing. */
 export async function makePlace(
   run: CopyRun,
   table: CopyTable,
@@ -38,14 +38,14 @@ export async function makePlace(
     router: run.router,
     isJsonExact: run.isJsonExact,
     referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
-    // Whoever shares the target table would wait for the index, and may be finished when it comes.
+    // Other writers to the target table would wait for the index, or finish before it exists.
     lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced,
-    // Said before it is done: whoever finds the table after a crash must know that it may be dropped when the source's has changed since.
+    // Recorded first, so that after a crash the next worker knows it may drop the table if the source's has changed.
     beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
   });
 }
 
-/** Takes a table's rows out of the target, so that it can begin again. */
+/** Removes a table's rows from the target so that its copy can restart. */
 export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   const { target, store } = run;
   const { schema, table: name, route } = table;
@@ -79,7 +79,7 @@ export async function markGone(run: CopyRun, table: CopyTable, low: Position, si
   move(table, { kind: "finish" });
 }
 
-/** Those without a table: the others come with theirs. A table may be made in them later, in a log that says no character set. */
+/** Only empty schemas; the others are created with their tables. A table replicated later may rely on their default charset. */
 export async function createEmptySchemas(
   run: CopyRun,
   tables: readonly { readonly schema: string }[],

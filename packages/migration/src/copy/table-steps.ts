@@ -1,4 +1,4 @@
-/** The first and the last step of a table: what has to be known before its rows are read, and what makes the copy complete. */
+/** The steps before and after a table's rows are copied. */
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { type CopyRun, type CopyTable, move, saveRow } from "./copy-run.ts";
@@ -69,7 +69,7 @@ async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Conn
   }
 }
 
-/** A sequence has one row, which only an INSERT changes. What a MERGE table shows is in others. */
+/** A sequence has one row, which only INSERT can change. A MERGE table has no rows of its own. */
 async function copyOther(
   run: CopyRun,
   table: CopyTable,

@@ -1,4 +1,4 @@
-/** What is in the log before a watermark is visible to all reads that begin after it, whatever a commit waits for. */
+/** Everything logged before a watermark is visible to later reads, even when commits are delayed. */
 import { type Connection, openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -49,12 +49,12 @@ describe.each([
     await committing;
   });
 
-  test("a transaction that XA has prepared is visible before reads begin, also in a snapshot", async () => {
+  test("reads and snapshots wait for a prepared XA transaction", async () => {
     await using application = await openConnection(world, endpoint(server), { mode: "text" });
     const prepare = async (id: number) => {
       for (const sql of ["XA START 'x'", `INSERT INTO d.t VALUES (${id})`, "XA END 'x'", "XA PREPARE 'x'"]) await application.execute(sql);
     };
-    /** What begins while the transaction is prepared ends only when it has committed. */
+    /** Work started while the transaction is prepared must not finish before it commits. */
     const waits = async <T>(begun: Promise<T>): Promise<T> => {
       let isDone = false;
       const ended = begun.finally(() => {

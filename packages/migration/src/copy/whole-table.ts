@@ -1,4 +1,4 @@
-/** A table without a key, in one go. Its rows are committed in pieces; when it cannot be read to its end, it begins again. */
+/** Copies a table without a key in one pass, committing in pieces. An interrupted read starts over. */
 
 import { readRows } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, constantsOf, move } from "./copy-run.ts";

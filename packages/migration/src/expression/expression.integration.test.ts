@@ -10,7 +10,7 @@ const create = `CREATE TABLE d.t (
   word VARCHAR(20) CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci, exact VARCHAR(20) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin,
   born DATE, seen DATETIME(3), kind ENUM('low','high') CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci)`;
 const latin = (text: string) => Buffer.from(text).toString("latin1");
-/** As SQL, and as the binlog gives them. */
+/** Each value as SQL and as decoded from the binlog. */
 const rows: readonly { readonly sql: string; readonly row: Row }[] = [
   {
     sql: "7, 3, 18446744073709551615, -12.50, 0.5, 'Größe_1', 'Abc ', '2024-02-29', '2024-01-02 03:04:05.500', 'high'",

@@ -33,7 +33,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 }, 60_000);
 
-/** What the units of a worker did, in order. */
+/** The units' actions, in order. */
 const journal: string[] = [];
 
 /** Thrown by the units that run next. */
@@ -209,7 +209,7 @@ describe("one master, two workers", () => {
       msg: "task t9 has no source or not exist, please check the task name and status",
     });
 
-    // A worker that ends in good order gives its source to the other one at once.
+    // A worker that shuts down cleanly hands over its source immediately.
     await openWorkerProcess("w2", port);
     await until("w2 free", async () =>
       new RegExp(`"name":"w2","addr":"[^"]*","stage":"free"`).test(JSON.stringify(await service.ListMember({ worker: true }))),
@@ -222,7 +222,7 @@ describe("one master, two workers", () => {
     });
     expect(world.clock.monotonicMs() - leftMs).toBeLessThan(isLong ? 3000 : 30_000);
 
-    // By command it moves to a free worker and continues there; to a bound one it does not move.
+    // A source can be transferred to a free worker only, and resumes there.
     await openWorkerProcess("w3", port);
     await until("w3 free", async () =>
       new RegExp(`"name":"w3","addr":"[^"]*","stage":"free"`).test(JSON.stringify(await service.ListMember({ worker: true }))),
@@ -263,7 +263,7 @@ describe("one master, two workers", () => {
     expect(journal.slice(0, 2)).toEqual(["w1 runs Load", "w1 runs Sync"]);
   });
 
-  test("T2: an error pauses and is tried again by itself, a hopeless one waits; W1: a deleted keepalive key kills the units", async () => {
+  test("T2: transient errors resume automatically, permanent ones stay paused; W1: deleting the keepalive key kills the units", async () => {
     const port = await freePort(world);
     const master = await startTestMaster(world, { name: "m2", folder, address: `127.0.0.1:${port}` });
     cleanups.push(() => master.close());
@@ -323,7 +323,7 @@ describe("one master, two workers", () => {
     expect(await service.OperateSource({ op: "UpdateSource", sourceID: ["src-1"], enabled: "true" })).toMatchObject({ result: true });
     expect((await subtask())?.stage).toBe("Running");
 
-    // What has finished neither runs again nor pauses, and the commands say so.
+    // A finished task can be neither resumed nor paused, and the commands report that.
     await service.StartTask({ task: taskYaml().replace("name: t1", "name: t3").replace("task-mode: all", "task-mode: full") });
     await until("the full copy has finished", async () =>
       JSON.stringify(await service.QueryStatus({ name: "t3" })).includes('"stage":"Finished"'),
@@ -334,7 +334,7 @@ describe("one master, two workers", () => {
     expect(await service.OperateTask({ op: "Pause", name: "t3" })).toMatchObject({
       sources: [{ result: true, msg: expect.stringContaining("has finished") }],
     });
-    // Nor does it keep its source where it is, or come back as a paused one.
+    // It does not block a transfer, and is still finished afterwards.
     await openWorkerProcess("x2", port);
     await until("x2 free", async () => JSON.stringify(await service.ListMember({ worker: true })).includes('"stage":"free"'));
     expect(await service.TransferSource({ source: "src-1", worker: "x2" })).toEqual({ result: true, msg: "" });

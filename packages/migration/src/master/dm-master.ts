@@ -57,13 +57,13 @@ export interface Master {
 
 /** The session of a campaigner; a dead leader is replaced after at most this. */
 const leaderTtlSeconds = 10;
-/** How long the lead may take to end in good order when the process stops. */
+/** Time allowed for resigning cleanly at shutdown. */
 const endMs = 1000;
 /** How long an eviction waits for the leader's end. */
 const evictMs = 1000;
 /** How long a request waits for a leader that is starting: it probes its workers first. */
 const leaderStartMs = 5000;
-/** How long a request waits for another leader when there is none, or the last one's process is gone. */
+/** How long a request waits for a new leader. */
 const newLeaderMs = 10_000;
 const newLeaderPauseMs = 100;
 
@@ -92,7 +92,7 @@ class MasterProcess implements Master {
   #leader: Leader | null = null;
   #v1Import: V1Import | null = null;
   #isEvicted = false;
-  /** A campaign, or what came of it, has not ended yet. */
+  /** A campaign or the resulting term is still running. */
   #isInRound = false;
   #leaderStarts = 0;
   /** Ends the present campaign or lead. */
@@ -224,7 +224,7 @@ class MasterProcess implements Master {
     patience.abort();
     await this.#server?.close(500);
     this.#workers?.[Symbol.dispose]();
-    // A store whose other members are gone answers nothing more: its end ends those who wait for it.
+    // A store without a quorum never answers. Closing it releases its callers.
     await this.#store?.close();
     await ended;
     if (this.#server !== null) this.#log.info("master stopped");
@@ -339,7 +339,7 @@ class MasterProcess implements Master {
         try {
           return await client.call(masterWire, method, request, { deadlineMs: 600_000, ...(signal === undefined ? {} : { signal }) });
         } catch (error) {
-          // A leader whose process is gone: another one leads soon.
+          // The leader has died; a successor will be elected shortly.
           if (!isRpcError(error) || !neverReached(error) || this.#world.clock.monotonicMs() >= endMs) throw error;
           await this.#world.clock.sleep(newLeaderPauseMs, signal);
         }

@@ -146,7 +146,7 @@ describe("a migration whose processes come and go", () => {
     150_000,
   );
 
-  test("a frozen worker loses its source, writes nothing when it wakes, and comes back as a free one", async () => {
+  test("a frozen worker loses its source, writes nothing after waking, and rejoins as free", async () => {
     await freshTables(2000);
     const [master] = (await startMasters(1)) as [Process];
     await startWorkers([master], "w1", "w2");
@@ -197,7 +197,7 @@ describe("a migration whose processes come and go", () => {
     await master.child.exited;
     await source.sql("INSERT INTO shop.ord (v) VALUES ('without a master')");
     await equal();
-    // What an error has ended is tried again, also when nobody can be asked for its configuration.
+    // Automatic resume must work even when no master can supply the configuration.
     await target.restart();
     await source.sql("INSERT INTO shop.ord (v) VALUES ('after the target was away')");
     await equal(60_000);

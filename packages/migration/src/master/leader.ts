@@ -35,7 +35,7 @@ export interface LeaderOptions {
 
 export interface Leader extends AsyncDisposable {
   readonly state: SchedulerState;
-  /** Carries out one event. Throws what the scheduler refuses; 42501 when the store does not take it. */
+  /** Applies one event. Throws the scheduler's errors, or 42501 if the store rejects the write. */
   apply(event: SchedulerEvent): Promise<SchedulerState>;
   /** The last probe of the worker came back without an answer. */
   isDoubted(worker: string): boolean;
@@ -195,7 +195,7 @@ class LeaderWork implements Leader {
     });
   }
 
-  /** Until the worker's keepalive key is gone, or has been deleted here because the worker does not answer. */
+  /** Runs until the worker's keepalive key disappears, deleting it if the worker stops answering. */
   async #probeOn(worker: string, signal: AbortSignal): Promise<void> {
     const { world, tls } = this.#options;
     let liveness: Liveness = aliveAt(world.clock.monotonicMs());

@@ -1,6 +1,6 @@
 /**
- * `pb.Master`, one method a call: what dmctl, the JSON gateway, the OpenAPI and workers ask. Requests that are understood are answered
- * with `result` and `msg`, also when they fail; only a cluster without a leader throws.
+ * Implements `pb.Master` for dmctl, the JSON gateway, the OpenAPI and workers. Valid requests get `result` and `msg` even if they fail;
+ * only a cluster without a leader throws.
  */
 import { configurationCommands } from "./commands/configurations.ts";
 import { memberCommands } from "./commands/members.ts";

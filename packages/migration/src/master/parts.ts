@@ -1,4 +1,4 @@
-/** What a real master checks and cleans in sources and targets. */
+/** The master's checks and cleanups in real sources and targets. */
 import type { World } from "@skein/base";
 import { checkTask } from "../check/check-task.ts";
 import { endpointOf } from "../endpoint.ts";

@@ -1,4 +1,4 @@
-/** Whether a worker answers: a connection of its own for each probe, so that no state of an older one can hide a death. */
+/** Checks whether a worker answers. Each probe opens a new connection, since a stale one could hide a crash. */
 import type { TlsFiles, World } from "@skein/base";
 
 export type ProbeResult = "alive" | "refused" | "silent";

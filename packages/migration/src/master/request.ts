@@ -39,7 +39,7 @@ export function checkedStartTime(request: Message): string {
   return startTime;
 }
 
-/** What a task's file or its databases made fail is the master's failure in these answers; the code stays. */
+/** These responses report task file and database errors under the master's class, with the same code. */
 export function taskError(error: unknown): CodedError {
   const coded = asCodedError(error);
   return coded.class === "config" || coded.class === "database" ? coded.with({ class: "dm-master" }) : coded;

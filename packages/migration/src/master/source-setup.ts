@@ -1,4 +1,4 @@
-/** What a master asks of a source before it takes it: that it can be reached, its flavor, its GTID mode, a free server id. */
+/** Checks a new source: reachability, flavor, GTID mode and a free server id. */
 
 import { type World } from "@skein/base";
 import { listReplicas, openConnection } from "@skein/mysql";

@@ -23,7 +23,7 @@ export function subtasksOf(
   });
 }
 
-/** Of the instances that a request names; a source that the task does not have is the second list. */
+/** Selects the instances named in a request. The second list holds sources that are not in the task. */
 export function chosen(all: readonly SubtaskConfig[], sources: readonly string[]) {
   return {
     subtasks: sources.length === 0 ? all : all.filter((each) => sources.includes(each.sourceId)),

@@ -1,4 +1,4 @@
-/** Real processes that speak TLS with each other: who is let in by its certificate, and who is not. */
+/** TLS between real processes: which certificates are accepted and which are refused. */
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -74,7 +74,7 @@ async function until<T>(what: string, look: () => Promise<T | null | false>, lim
   }
 }
 
-/** `ListMember` over one connection of its own. */
+/** Calls `ListMember` on a new connection. */
 async function listMembers(address: string, name: string | null): Promise<string> {
   const read = async (path: string) => await readFile(file(path));
   const identity = name === null ? {} : { cert: await read(`${name}.pem`), key: await read(`${name}.key`) };

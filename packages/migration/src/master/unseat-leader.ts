@@ -1,7 +1,6 @@
 /**
- * What a master does while it waits to lead: a leader whose process is gone loses its key at once, not when its lease ends. A refused
- * connection says that nobody listens there. It is safe to be wrong: a leader writes only while its key is there, and campaigns again.
- * One that is silent keeps its lease, for the silence may be the network's between the two.
+ * A standby master deletes a dead leader's key without waiting for its lease. A refused connection counts as dead. A mistake is harmless:
+ * a leader writes only while its key exists, and campaigns again. A silent leader keeps its lease, since the network may be at fault.
  */
 import { type Logger, type TlsFiles, unlessAborted, type World } from "@skein/base";
 import { electionLeader, type KeyValue, type Metastore, textOf } from "@skein/metastore";
@@ -22,7 +21,7 @@ export async function unseatLostLeaders(
   let leader = null as KeyValue | null;
   for (;;) {
     try {
-      // Asked again only when the one that is known does not answer.
+      // Looked up again only when the known leader stops answering.
       if (refusedCount > 0 || leader === null) {
         const present = await unlessAborted(electionLeader(store, prefixes.leader), signal);
         if (present?.key !== leader?.key) refusedCount = 0;

@@ -1,4 +1,4 @@
-/** What a leader asks of workers: the status of their subtasks, and whether they have followed a command yet. */
+/** The leader's queries to workers: subtask status, and whether a command has taken effect. */
 import { isCodedError } from "@skein/base";
 import type { Message } from "@skein/rpc";
 import { dmErrors } from "../errors.ts";
@@ -46,7 +46,7 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
     }
   };
 
-  /** As `queryOne`; a worker that does not answer the leader's probes either gets a short time, one that is only slow the whole. */
+  /** Like `queryOne`, with a shorter timeout for a worker that also fails the leader's probes. */
   const queryUnlessDoubted = async (leader: Leader, source: string, task: string, signal: AbortSignal): Promise<QueryStatusMessage> => {
     const worker = workerOf(leader.state, source);
     if (worker === null) return queryOne(leader.state, source, task, signal);
@@ -108,13 +108,13 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
       if (op === "Stop") return stage === "Stopped" ? done(true) : null;
       if (stage === "Finished" && op === "Resume") return done(true, finishedText);
       if (stage === "Finished" && op === "Pause") {
-        // Its next worker must not take it for a paused one.
+        // The next worker must not treat it as paused.
         await leader.apply({ kind: "setStage", task, sources: [source], stage: "Running" });
         return done(true, "the subtask has finished, so there is nothing to pause");
       }
       if (op === "Start" || op === "Resume" || op === "Update") {
         if (stage === "Running" || stage === "Finished") return done(true);
-        // What an earlier run left must not be taken for this one's: the worker gets a moment to follow.
+        // Give the worker a moment, so that the previous run's result is not mistaken for this one's.
         if (stage === "Paused" && errors.length > 0 && tryCount >= 5) return done(false, workerErrorText(errors));
       }
       return null;

@@ -1,7 +1,7 @@
 import { isCodedError } from "@skein/base";
 import { RpcError } from "@skein/rpc";
 
-/** An answer of 400 with a body of one of the documented forms, or of 404 without one. */
+/** A 400 response with one of the documented bodies, or an empty 404. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly kind: "coded" | "request" | "missing";

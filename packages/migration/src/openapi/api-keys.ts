@@ -1,6 +1,6 @@
 /**
- * Keys of files ⇄ fields of the OpenAPI, by the tables of keys. A change is what differs from what was shown: so a client that
- * sends back what it got changes nothing, also where the OpenAPI shows less than the file has.
+ * Maps file keys to OpenAPI fields and back. Only differences from the returned value count as changes, so sending a response back
+ * changes nothing, even where the OpenAPI omits part of the file.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type ApiKey, isIdle, type Key, type Keys } from "../config/keys.ts";
@@ -16,8 +16,8 @@ export function showKeys(keys: Keys, shape: object, target: Record<string, unkno
 }
 
 /**
- * The shape with what `given` has otherwise than `seen`, which is what was shown: a field that was left out of it gets its default.
- * With `seen` null, whatever is given counts.
+ * Applies the differences between `given` and `seen`, the value that was returned. Omitted fields revert to their defaults. If `seen` is
+ * null, every given field applies.
  */
 export function changeKeys<T extends object>(keys: Keys, shape: T, given: object, seen: object | null): T {
   const changes: Record<string, unknown> = {};
@@ -36,7 +36,7 @@ function keysWithApi(keys: Keys): { readonly key: Key; readonly api: ApiKey }[] 
   return Object.values(keys).flatMap((key) => (isIdle(key) || key.api === undefined ? [] : [{ key, api: key.api }]));
 }
 
-/** Blocks that are there once, such as `purge`; lists and named blocks have fields of their own. */
+/** Single blocks such as `purge`. Lists and named blocks have their own fields. */
 function nestedKeys(keys: Keys, shape: object): { readonly key: Key; readonly inner: Keys }[] {
   return Object.values(keys).flatMap((key) =>
     isIdle(key) || key.inner === undefined || key.kind !== "nested" || fieldOf(shape, key.name) === undefined

@@ -1,4 +1,4 @@
-/** What handlers of the OpenAPI work with: the request, the master's service, and the short ways to both. */
+/** The context of OpenAPI handlers: the request, the master's service and helpers for both. */
 import type { World } from "@skein/base";
 import type { Metastore } from "@skein/metastore";
 import type { Message } from "@skein/rpc";
@@ -27,7 +27,7 @@ export interface ApiRequest {
 /** The body of the answer; undefined for none. */
 export type ApiHandler = (request: ApiRequest, context: ApiContext) => Promise<unknown>;
 
-/** Asks the master; what it refuses, as a whole or for one source, is thrown. */
+/** Calls the master and throws if it refuses the request or any of its sources. */
 export async function ask(context: ApiContext, method: MasterMethod, request: Message, signal: AbortSignal): Promise<Message> {
   const answer = await context.service[method](request, signal);
   if (answer["result"] === false) throw failure(textField(answer, "checkResult") || textField(answer, "msg"));

@@ -59,7 +59,7 @@ export async function answerGateway(
   return isPathKnown ? failure(501, 12, "Method Not Allowed") : failure(501, 12, "Not Implemented");
 }
 
-/** Body, query and path make one request; the path wins. Throws what cannot be read. */
+/** Merges body, query and path into one request; the path takes precedence. Throws on invalid input. */
 function requestOf(type: string, params: Readonly<Record<string, string>>, query: URLSearchParams, body: Uint8Array): Message {
   const fields: Record<string, unknown> = {};
   if (body.length > 0) {

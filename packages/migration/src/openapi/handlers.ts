@@ -1,4 +1,4 @@
-/** What each operation of the OpenAPI does, by its id. */
+/** OpenAPI handlers by operation id. */
 import type { ApiHandler } from "./ask-master.ts";
 import { clusterHandlers } from "./cluster-handlers.ts";
 import { sourceHandlers } from "./source-handlers.ts";

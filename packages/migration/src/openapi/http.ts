@@ -20,7 +20,7 @@ export interface MasterHttpOptions extends ApiContext {
 
 const bodyBytesMax = 8 * 1024 * 1024;
 
-/** Answers every request; what it throws inside is an answer too. */
+/** Answers every request, turning exceptions into error responses. */
 export function createMasterHttp(options: MasterHttpOptions): RequestListener {
   const document = `${JSON.stringify(openApiDocument(options.version), null, 4)}\n`;
   return (request, response) => {
@@ -160,7 +160,7 @@ function send(response: ServerResponse, status: number, type: string | null, bod
   response.end(body);
 }
 
-/** A page of its own, without anything from outside: it lists what `dm.json` has. */
+/** A self-contained page that lists the contents of `dm.json`. */
 const docsPage = `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>DM API</title>
 <style>body{font:15px/1.5 system-ui,sans-serif;max-width:60rem;margin:2rem auto;padding:0 1rem}code{font-size:14px}

@@ -1,11 +1,11 @@
-/** Shapes of requests, as OpenAPI 3 says them; those of sources and tasks come from the tables of keys. */
+/** OpenAPI 3 request schemas. Those of sources and tasks are derived from the key tables. */
 import { isIdle, type Key, type Keys } from "../config/keys.ts";
 
 export interface Shape {
   readonly type: "object" | "array" | "string" | "integer" | "boolean" | "number";
   readonly properties?: Readonly<Record<string, Shape>>;
   readonly required?: readonly string[];
-  /** Of a map: its values. */
+  /** The shape of a map's values. */
   readonly additionalProperties?: Shape;
   readonly items?: Shape;
   readonly enum?: readonly string[];
@@ -25,7 +25,7 @@ export const object = (properties: Readonly<Record<string, Shape>>, required: re
 export const nullable = (shape: Shape): Shape => ({ ...shape, nullable: true });
 export const choice = (...values: readonly string[]): Shape => ({ type: "string", enum: values });
 
-/** An object with a field for each key that the OpenAPI has, and with `more`; what is not required may be null. */
+/** An object with a field for each exposed key, plus `more`. Optional fields are nullable. */
 export function objectOfKeys(tables: readonly Keys[], more: Readonly<Record<string, Shape>>, required: readonly string[] = []): Shape {
   const fields = tables.flatMap(fieldsOf);
   return nest(fields, more, required);

@@ -225,7 +225,7 @@ describe("a master's HTTP", () => {
     expect((await api("GET", "/sources")).body).toEqual({ data: [], total: 0 });
   });
 
-  test("changes nothing of a source when what it gave comes back", async () => {
+  test("GET followed by PUT leaves a source unchanged", async () => {
     const stored = async () => (JSON.parse((await dmctl("config", "source", "oa-3")).stdout) as { cfg: string }).cfg;
     const own = { ...source(), source_name: "oa-3" };
     const filters = "filters: [{schema-pattern: tmp, events: [drop table], action: Error}]";

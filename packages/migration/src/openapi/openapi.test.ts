@@ -132,7 +132,7 @@ block-allow-list: {b: {ignore-dbs: [tmp]}}
 filters: {f: {schema-pattern: shop, events: [insert], action: Do}}
 expression-filter: {e: {schema: shop, table: t, insert-value-expr: a = 1}}
 `;
-  /** What the master is asked to store; `change` is the client's. */
+  /** The configuration sent to the master after the client applies `change`. */
   async function sentBack(change: (task: ApiTask) => object = (task) => task) {
     const asked: { task?: string } = {};
     const service = {
@@ -161,7 +161,7 @@ expression-filter: {e: {schema: shop, table: t, insert-value-expr: a = 1}}
     expect(Object.values(shape.syncers)).toMatchObject([{ compact: true, batch: 7 }]);
   });
 
-  test("with one change changes that", async () => {
+  test("changing one field changes only that field", async () => {
     const shape = await sentBack((task) => ({
       ...task,
       timezone: "+08:00",

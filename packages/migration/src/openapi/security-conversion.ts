@@ -44,7 +44,7 @@ export function withoutSecrets<T extends WithSecrets>(server: T): T {
   return { ...server, password: hidden, security: security && { ...security, ssl_key_content: security.ssl_key_content && hidden } };
 }
 
-/** What a client sends back, with the secrets that it was not shown. A `security` that is left out stays; null takes it away. */
+/** Restores the hidden secrets in a client's update. Omitting `security` keeps it; null removes it. */
 export function withKeptSecrets<T extends WithSecrets>(given: T, present: WithSecrets): T {
   const { password, security = present.security } = given;
   const key = security?.ssl_key_content === hidden ? present.security?.ssl_key_content : security?.ssl_key_content;

@@ -20,7 +20,7 @@ export interface ApiSource {
   readonly relay_config?: Readonly<Record<string, unknown>>;
 }
 
-/** source.yaml from what a client sends; `stored`, the present one, gives the secrets that were not sent, and what is not shown. */
+/** Builds source.yaml from a request. `stored` supplies omitted secrets and the keys that the OpenAPI does not expose. */
 export function sourceYaml(source: ApiSource, stored?: string): string {
   const shape = stored === undefined ? checkShape(sourceKeys.schema, { from: {} }, "source") : sourceToShape(parseSource(stored));
   const seen = stored === undefined ? null : shownSource(shape);

@@ -37,7 +37,7 @@ export const sourceHandlers: Readonly<Record<string, ApiHandler>> = {
     if (source.source_name !== name)
       throw dmErrors.openapiCommon([`the source's name is ${name} and cannot be changed to ${source.source_name}`]);
     const changed = sourceYaml(source, before);
-    // Refused while it has tasks (46010); if the changed one is refused, the source comes back as it was.
+    // Refused while the source has tasks (46010). If the update fails, the old source is restored.
     await ask(context, "OperateSource", { op: "StopSource", sourceID: [name] }, request.signal);
     try {
       await ask(context, "OperateSource", { op: "StartSource", config: [changed] }, request.signal);

@@ -1,6 +1,6 @@
 /**
- * A source's tables, routes and filters as the OpenAPI has them: one rule for each entry of its allow list, with the route and the
- * filters of the same patterns. Named blocks of task.yaml can say more; what no rule shows stays as it is when rules are changed.
+ * The OpenAPI form of a source's tables, routes and filters: one rule per allow-list entry, with the route and filters that share its
+ * patterns. Settings that rules cannot express survive an update.
  */
 import { isDeepStrictEqual } from "node:util";
 import { checkShape } from "@skein/base";

@@ -1,6 +1,6 @@
 /**
- * A task as the OpenAPI has it ⇄ task.yaml. The OpenAPI shows less than a file can say: what it cannot show comes along as
- * `task_config_file`, and is the ground that changes are made on.
+ * Converts between OpenAPI tasks and task.yaml. Settings that the OpenAPI cannot express travel in `task_config_file`, which is the base
+ * for changes.
  */
 
 import { checkShape } from "@skein/base";
@@ -17,10 +17,7 @@ import type { ApiTask } from "./api-task.ts";
 import { hidden, shownSecurity, withKeptSecrets, withoutSecrets, withSecurity } from "./security-conversion.ts";
 import { apiFilterOf, changeRules, rulesOf } from "./table-rules.ts";
 
-/**
- * task.yaml from what a client sends. `stored`, the present task.yaml, gives what is not sent: secrets that come back as stars, and
- * all that the OpenAPI does not show.
- */
+/** Builds task.yaml from a request. `stored` supplies masked secrets and everything that the OpenAPI does not expose. */
 export function taskYaml(task: ApiTask, stored?: string): string {
   const present = stored === undefined ? null : normalShape(stored);
   const ground = task.task_config_file === undefined ? present : normalShape(task.task_config_file);
@@ -28,11 +25,11 @@ export function taskYaml(task: ApiTask, stored?: string): string {
   return taskToYaml(taskParts(changed(ground, { ...task, target_config })));
 }
 
-/** What task.yaml says, as the OpenAPI has it, with its secrets. Throws 20003 on a text that is no task. */
+/** Converts task.yaml to the OpenAPI form, including secrets. Throws 20003 if the text is not a task. */
 export function taskFromYaml(yaml: string): ApiTask {
   const shape = normalShape(yaml);
   const task = fieldsOf(shape);
-  // What comes back from these fields alone; secrets are no matter here.
+  // The task that these fields alone would produce, ignoring secrets.
   const open = (each: TaskShape) => {
     const target = { ...(each["target-database"] as DatabaseShape), password: hidden, security: undefined };
     return taskToYaml(taskParts({ ...each, "target-database": target }));
@@ -41,12 +38,12 @@ export function taskFromYaml(yaml: string): ApiTask {
   return whole === open(changed(null, task)) ? task : { ...task, task_config_file: whole };
 }
 
-/** Blocks have numbered names, each instance names one of each kind, and no other blocks are there. */
+/** Blocks have numbered names, each instance refers to one of each kind, and none is unused. */
 function normalShape(yaml: string): TaskShape {
   const parts = taskParts(readShape(taskKeys.schema, yaml, "task.yaml", "decode task config failed"));
   const shape = taskToShape(parts);
   const mode = taskKeys.keys.mode.read(shape["task-mode"]);
-  // A folder that follows from another one is not kept: it would not follow any more.
+  // A derived folder is not stored, or it would stop tracking the one it derives from.
   const loaders = Object.entries(shape.loaders).map(([name, block]) => {
     const unset = { ...block, "sorting-dir-physical": "" };
     const isUsual = loaderOf(unset, shape.name, mode, "").physical.sortingDir === block["sorting-dir-physical"];
@@ -83,7 +80,7 @@ function fieldsOf(shape: TaskShape): ApiTask {
   };
 }
 
-/** `ground` with what differs from how it is shown; a task of its own when there is none. */
+/** Applies the client's changes to `ground`, or builds a new task if there is none. */
 function changed(ground: TaskShape | null, task: ApiTask): TaskShape {
   const seen = ground === null ? null : fieldsOf(ground);
   const shape =
@@ -118,7 +115,7 @@ function changed(ground: TaskShape | null, task: ApiTask): TaskShape {
 
 const noMeta = checkShape(metaKeys.schema, {}, "meta");
 
-/** A source that comes to a task works like the task's first one. */
+/** An added source inherits the settings of the task's first source. */
 function newInstance(source: string, first: InstanceShape | undefined): InstanceShape {
   return checkShape(
     instanceKeys.schema,
@@ -133,5 +130,5 @@ function newInstance(source: string, first: InstanceShape | undefined): Instance
   );
 }
 
-/** For a client's eyes. */
+/** The form returned to clients. */
 export const shownTask = (task: ApiTask): ApiTask => ({ ...task, target_config: withoutSecrets(task.target_config) });

@@ -6,7 +6,7 @@ import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 /** The log says as little of columns as it does by default, and packets have the usual size. */
 const settings = { "binlog-row-metadata": "MINIMAL", "max-allowed-packet": "16M" };
 
-describe("what the source took, the target takes", () => {
+describe("the target accepts the rows that the source accepted", () => {
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {
@@ -67,7 +67,7 @@ describe("what the source took, the target takes", () => {
     expect(await target.sql(numbers)).toEqual(await source.sql(numbers));
   });
 
-  test("values as large as a packet, also two in one statement", async () => {
+  test("packet-sized values, including two in one statement", async () => {
     const size = 9_000_000;
     await follow(
       "large",
@@ -113,7 +113,7 @@ describe("what the source took, the target takes", () => {
     }
   });
 
-  test("safe mode: a row that the target's key takes for another one stops the task, and takes none away", async () => {
+  test("safe mode: a collision on the target's key stops the task and deletes nothing", async () => {
     const make = (collation: string) =>
       `CREATE DATABASE ci; CREATE TABLE ci.t (k VARCHAR(9) COLLATE ${collation} PRIMARY KEY, v INT) CHARACTER SET utf8mb4; INSERT INTO ci.t VALUES ('a', 1), ('b', 1)`;
     await source.sql(make("utf8mb4_bin"));
@@ -144,7 +144,7 @@ describe("what the source took, the target takes", () => {
     }
   });
 
-  test("texts of a table whose target was made with another charset, when a statement comes first", async () => {
+  test("text in a target table with a different charset, when DDL precedes the rows", async () => {
     const make = (charset: string) =>
       `CREATE DATABASE old CHARACTER SET utf8mb4; CREATE TABLE old.t (id INT PRIMARY KEY, v VARCHAR(20)) CHARACTER SET ${charset}`;
     await source.sql(make("latin1"));

@@ -38,15 +38,15 @@ export interface ApplierOptions {
   readonly start: Position;
   /** Statements that belong into the next checkpoint: structures of tables. */
   readonly extraStatements: () => readonly string[];
-  /** The statement that makes a table's row of the checkpoint say that it is as far as this. */
+  /** The statement that advances a table's checkpoint row to this position. */
   readonly placeStatement: (table: SourceTable, place: TablePlace) => string;
   readonly signal: AbortSignal;
 }
 
-/** After an event that has been taken in. */
+/** The position after an accepted event. */
 export interface BatchPlace {
   readonly end: Position;
-  /** Of the transaction that continues after it; null at a transaction's end. */
+  /** The transaction still open at this position; null at a boundary. */
   readonly gtid: string | null;
   /** Number of the rows event in its transaction. */
   readonly rowsEvent: number;
@@ -96,7 +96,7 @@ export class Applier {
   get applied(): Position {
     return this.#applied;
   }
-  /** What a restart would begin from. */
+  /** The position from which a restart would resume. */
   get flushed(): Position | null {
     return this.#flushed;
   }
@@ -152,7 +152,7 @@ export class Applier {
     }
   }
 
-  /** An event has been taken in; `isBoundary`: a transaction is complete with it. */
+  /** Records an accepted event. `isBoundary` means that it completes a transaction. */
   advance(place: BatchPlace, isBoundary: boolean): void {
     this.#place = place;
     if (!isBoundary) return;
@@ -165,7 +165,7 @@ export class Applier {
     } else this.#boundary = end;
   }
 
-  /** Hands the batch over once the one before is done; returns when it is under way. */
+  /** Waits for the previous batch, then starts this one without waiting for it. */
   async dispatch(): Promise<void> {
     await this.#finishInFlight();
     if (this.#changes.isEmpty) {
@@ -231,8 +231,8 @@ export class Applier {
   async #save(statements: readonly string[], wanted: Position | null): Promise<void> {
     const { store, order, guard, extraStatements, signal, world } = this.#options;
     const position = this.#applied;
-    // What an earlier run may have applied stays under safe mode until it is passed, also over another restart.
-    // So do the applied parts of a transaction that is not complete.
+    // Changes that an earlier run may have applied stay in safe mode, even across another restart. So do the applied parts of an
+    // incomplete transaction.
     const partial = this.#partialEnd === null ? null : guard.nextHorizon(this.#partialEnd);
     const horizon = order.further(order.further(wanted, guard.pendingSafeUntil), partial);
     await store.save({ position, horizon }, [...extraStatements(), ...statements], signal);
@@ -256,8 +256,8 @@ export class Applier {
   async #applyLanes(batch: Batch, lanes: readonly Lane[]): Promise<void> {
     const { guard, target, signal, world } = this.#options;
     const [only] = lanes;
-    // One lane: the checkpoint goes into its transaction, so that it is applied once, whatever happens (SPEC.md S6);
-    // also when the batch completes a transaction of which parts were applied before.
+    // With one lane, the checkpoint commits with the rows, so they are applied exactly once (SPEC.md S6). This includes a batch that
+    // completes a partly applied transaction.
     if (lanes.length === 1 && only !== undefined && batch.boundary !== null && !batch.isPartial) {
       return await this.#applyWithCheckpoint(only, batch.boundary);
     }
@@ -312,7 +312,7 @@ export class Applier {
 
 const duplicateEntry = 1062;
 
-/** The server names the value that two rows share; why they can, and what to do, it cannot know. */
+/** The server reports only the duplicate value. Add the reason and the remedy. */
 function explained(error: unknown, lanes: readonly Lane[]): unknown {
   const cause = error instanceof Error ? error.cause : undefined;
   if (!(cause instanceof MysqlServerError) || cause.errno !== duplicateEntry) return error;

@@ -17,7 +17,7 @@ import type { CopyWatermarks } from "./tables.ts";
 import { contents, expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
 interface History {
-  /** Tables that the user has made in the target. */
+  /** Tables that the user created in the target. */
   readonly prepared?: string;
   readonly copied: string;
   readonly logged: string;

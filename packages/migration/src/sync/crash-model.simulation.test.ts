@@ -22,7 +22,7 @@ import type { TableState } from "./tables.ts";
 import { type MemoryLog, type MemoryRowsEvent, MemorySource } from "./testing/memory-source.ts";
 import { type BrokenRule, MemoryServer, MemoryTarget } from "./testing/memory-target.ts";
 
-/** What is left out, to prove that the runs would notice. */
+/** A safeguard to disable, to prove that the simulation notices. */
 type Rule = BrokenRule | "safeMode" | "tablePlaces" | "gtids" | "changesCounted" | "rollbacks" | "preparedWait";
 
 const definitionOf = (sql: string) => parseCreateTable(sql, { flavor: "mariadb", schema: "s" });
@@ -43,7 +43,7 @@ interface Worker {
   outcome: "running" | "done" | { readonly error: unknown };
 }
 
-/** What readers of before took a log for. */
+/** Deliberate misreadings of the binlog. */
 function misread(event: BinlogEvent, rule: Rule): BinlogEvent {
   if (rule === "rollbacks" && event.kind === "query") {
     if (event.role === "rollback") return { ...event, role: "commit" };

@@ -1,4 +1,4 @@
-/** What those who carry DDL out share. */
+/** Options and results shared by the DDL handlers. */
 
 import type { Logger } from "@skein/base";
 import type { Connection, SchemaTracker, TrackedChange } from "@skein/mysql";
@@ -28,18 +28,18 @@ export interface DdlHandlerOptions {
   readonly operators: Operators;
   /** `collation_compatible: strict`, or a target whose defaults are others than the source's. */
   readonly spellOut: boolean;
-  /** Of the source, as in versioned comments. */
+  /** The source's version, as in versioned comments. */
   readonly sourceVersion: number;
-  /** Of the source; with 1 it stores names in lower case, whatever a statement says. */
+  /** The source's setting. With 1 it stores all names in lower case. */
   readonly lowerCaseTableNames: 0 | 1 | 2;
   /** The source's collations by number. */
   readonly collationNames: ReadonlyMap<number, string>;
-  /** Zone of the task, for statements whose session does not say one. */
+  /** The task's time zone, for statements logged without one. */
   readonly timezone: string;
   readonly log: Logger;
   /** Makes a saved or forgotten record of an online tool durable. */
   readonly saveOnline: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
-  /** Everything before the statement is in the target when it returns, and the checkpoint says that it may be under way. */
+  /** Applies everything before the statement and records in the checkpoint that it may have started. */
   readonly beforeExecute: () => Promise<void>;
 }
 

@@ -22,17 +22,17 @@ interface StepRecord {
 export interface Step {
   /** In the target: all whose structure or name changes. */
   readonly tables: readonly PlaceName[];
-  /** Its rows are exchanged with those of a partition: its structure does not tell. */
+  /** Its rows are exchanged with a partition's, which its definition does not reveal. */
   readonly exchanged?: PlaceName;
-  /** A second run does no harm: DROP, TRUNCATE, statements about schemas. */
+  /** Safe to repeat: DROP, TRUNCATE and statements about schemas. */
   readonly isRepeatable: boolean;
-  /** `hasRun` answers for a statement whose connection was lost. False: the target says that the change is there already. */
+  /** `hasRun` is consulted if the connection is lost. Returns false if the target already has the change. */
   readonly execute: (hasRun: (signal: AbortSignal) => Promise<boolean>) => Promise<boolean>;
 }
 
 /**
- * Answers of a target that has the change already: another source of the same table made it. Partitions are not among them: a name
- * that is not there may stand for one that has another name, and keeps its rows. 1066 is a table like another one of the same target.
+ * Errors meaning that the target already has the change, from another source of the same table. Partition errors are excluded: a missing
+ * partition may exist under another name and still hold rows. 1066 occurs when both tables of a LIKE route to the same target.
  */
 export const wasThereErrors: readonly number[] = [1007, 1008, 1050, 1051, 1054, 1060, 1061, 1066, 1068, 1091, 1176, 1517];
 
@@ -41,7 +41,7 @@ export type StepOutcome = "ran" | "ranBefore" | "wasThere";
 export class DdlSteps {
   readonly #target: Target;
   readonly #table: string;
-  /** Of the run before this one; undefined: not read yet. */
+  /** The previous run's record; undefined until it is read. */
   #record: StepRecord | null | undefined;
   #place = "";
   #next = 0;
@@ -51,7 +51,7 @@ export class DdlSteps {
     this.#table = target.metaTable("ddl_step");
   }
 
-  /** A run before this one began the statement at hand. */
+  /** A previous run started the current statement. */
   get isRepeat(): boolean {
     return this.#record?.place === this.#place;
   }
@@ -126,7 +126,7 @@ export class DdlSteps {
       return value === null || value === undefined ? null : textOf(value);
     } catch (error) {
       const cause = error instanceof Error ? error.cause : undefined;
-      // Also a table that is there and cannot be opened, as a MERGE table without its parts, looks like something: its error.
+      // A table that cannot be opened, such as a MERGE table without its parts, is represented by its error.
       if (cause instanceof MysqlServerError) return cause.errno === 1146 || cause.errno === 1049 ? null : `error ${cause.errno}`;
       throw error;
     }

@@ -7,7 +7,7 @@ import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
 
-/** What a source does in its schema `s`, and how many rows both sides have in the end. */
+/** Statements to run in the source's schema `s`, and the expected row count on both sides. */
 type Case = readonly [name: string, rows: number, sql: string];
 
 const both: readonly Case[] = [
@@ -117,7 +117,7 @@ const mysql: readonly Case[] = [
 describe.each([
   ["MariaDB", startMariadb, [...both, ...mariadb]],
   ["MySQL", startMysql, [...both, ...mysql]],
-] as const)("%s to its like: a statement goes over as it was written", (family, startServer, cases) => {
+] as const)("%s to the same family: statements run verbatim", (family, startServer, cases) => {
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {
@@ -186,7 +186,7 @@ describe.each([
     }
   });
 
-  test("a table that leaves what is migrated goes in the target; one that comes back, or in with rows, stops the task", async () => {
+  test("a table renamed out of the task is dropped; one renamed into it with rows stops the task", async () => {
     const config = testSubtask(source, target, { name: "border", blockAllowList: { ...emptyTableFilter, doDbs: ["s", "skein_mark"] } });
     let running = start(config);
     try {
@@ -223,7 +223,7 @@ describe.each([
     }
   });
 
-  test("a table that names no engine has the source's, whatever the target would take", async () => {
+  test("a table without ENGINE gets the source's default, not the target's", async () => {
     const [{ engine = "" } = {}] = await target.sql("SELECT @@global.default_storage_engine engine");
     await target.sql("SET GLOBAL default_storage_engine = MyISAM");
     const config = testSubtask(source, target, { name: "engine" });
@@ -285,7 +285,7 @@ describe.each([
     }
   });
 
-  test("a schema that was dropped and made again while it was copied keeps what was copied after that", async () => {
+  test("recreating a schema during the copy keeps the tables copied afterwards", async () => {
     const config = testSubtask(source, target, { name: "dropped" });
     await source.sql("DROP DATABASE IF EXISTS s; CREATE DATABASE s; CREATE TABLE s.gone (id INT PRIMARY KEY)");
     await using session = await openConnection(world, endpointOf(config.from), { mode: "text" });
@@ -316,7 +316,7 @@ describe.each([
     }
   });
 
-  test("several tables into one: each change is made once, and a part that is there already is no error", async () => {
+  test("merged tables: each change is applied once, and existing parts are not an error", async () => {
     const route = { schemaPattern: "s", tablePattern: "t_*", targetSchema: "s", targetTable: "t" };
     const config = testSubtask(source, target, {
       name: "merge",
@@ -339,7 +339,7 @@ describe.each([
     }
   });
 
-  test("a table is not renamed to one that the target has of its own", async () => {
+  test("a rename does not overwrite a table that exists only in the target", async () => {
     const config = testSubtask(source, target, { name: "stranger" });
     const running = start(config);
     try {
@@ -356,7 +356,7 @@ describe.each([
 
   // MySQL itself refuses such a statement.
   if (family === "MariaDB")
-    test("a column whose old rows get values that only the source knows stops the task; an empty table takes it", async () => {
+    test("adding a column with unrepeatable values stops the task unless the table is empty", async () => {
       const config = testSubtask(source, target, { name: "own" });
       const running = start(config);
       try {

@@ -1,7 +1,7 @@
 /**
- * DDL from the source. Between servers of one family a statement goes over as it was written, whole, with the routes' names in its
- * text and under the session that the log records; what the target's dialect, a filter, an online schema change or an operator needs
- * otherwise is taken apart and printed again (`rebuilt-ddl.ts`). Either runs when everything before it is applied.
+ * Replicates DDL, after all earlier changes are applied. Within a family a statement runs verbatim, with routed names and the logged
+ * session settings. It is rewritten (`rebuilt-ddl.ts`) only for another dialect, a filter, an online schema change or an operator's
+ * instruction.
  */
 
 import {
@@ -54,7 +54,7 @@ export class DdlHandler {
   #sessionDefaults: SessionDefaults | null = null;
 
   constructor(given: DdlHandlerOptions) {
-    // Once for a statement, also when it has many steps: nothing else is applied between them.
+    // Once per statement is enough, since nothing else is applied between its steps.
     const beforeExecute = async () => {
       if (!this.#isReady) await given.beforeExecute();
       this.#isReady = true;
@@ -152,7 +152,7 @@ export class DdlHandler {
       return this.#parse(event.sql, sqlMode);
     } catch (error) {
       if (isSystemSchema(event.schema)) return [];
-      // A filter that asks for no name but for a text may skip what cannot be read.
+      // A filter on the SQL text alone can skip a statement that does not parse.
       const { eventFilter } = this.#options;
       if (eventFilter.decide({ schema: "", table: "", eventType: "", sql: event.sql }) === "ignore") return [];
       throw error;
@@ -203,7 +203,7 @@ export class DdlHandler {
       case "asWritten":
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
           return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
-        // What is there before the statement: new names are not.
+        // Track only the tables that exist before the statement.
         if (!outline.what.startsWith("create table")) {
           for (const place of existing(outline, event.schema)) {
             await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
@@ -319,7 +319,7 @@ export class DdlHandler {
           try {
             return await target.ddl(bytes, { signal, schema: written.schema, assignments: session, hasRun, expects: wasThereErrors });
           } catch (error) {
-            // What the source logged with an error did a part of its work there, and the same here.
+            // A statement logged with an error was partly applied in the source. The same error here means the same result.
             const cause = error instanceof Error ? error.cause : undefined;
             if (event.errorCode !== 0 && cause instanceof MysqlServerError && cause.errno === event.errorCode) return true;
             throw error;
@@ -330,7 +330,7 @@ export class DdlHandler {
     );
     tables.forget();
     if (outcome === "wasThere" && !outline.what.startsWith("drop ")) {
-      // Other sources write to the same table, or it was made before: what is missing of the change is done part by part.
+      // The table is shared with other sources or was created in advance, so apply the missing parts one by one.
       log.info("the target already has part of the change", { sql });
       const parts = await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
       const missing = await this.#readBack.missingColumns(names, signal);
@@ -397,7 +397,7 @@ function nameAfter(place: PlaceName, renames: readonly Rename[]): PlaceName | nu
   return now;
 }
 
-/** As the server stores them: the log has the rows under these names. */
+/** Row events use the names as the server stores them. */
 function inLowerCase(outline: StatementOutline): StatementOutline {
   const names = outline.names.map((each) => ({
     ...each,

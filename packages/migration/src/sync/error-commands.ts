@@ -1,4 +1,4 @@
-/** `binlog skip | replace | inject | revert | list`: what an operator tells of the statement that stopped a unit. */
+/** `binlog skip | replace | inject | revert | list`: instructions for the statement that stopped a unit. */
 import { isCodedError, type World } from "@skein/base";
 import { formatPosition, type Position, parseStatements, type QueryEvent, statementSchema, statementTables } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -19,7 +19,7 @@ export interface StatementAtHand {
   readonly start: Position;
 }
 
-/** Operators' instructions live as long as the process: a unit ends with its error, the next one must know. */
+/** Instructions are kept for the life of the process, because the unit that follows a failed one needs them. */
 const operatorsOfWorld = new WeakMap<World, Map<string, Operators>>();
 
 export function operatorsOf(world: World, config: SubtaskConfig): Operators {
@@ -37,7 +37,7 @@ export function operatorsOf(world: World, config: SubtaskConfig): Operators {
   return operators;
 }
 
-/** Answers what is to be shown. */
+/** Returns the text to display. */
 export function runOperatorCommand(
   operators: Operators,
   { op, binlogPos, sqls }: OperatorCommand,

@@ -33,7 +33,7 @@ async function positionOf(server: DatabaseServer): Promise<Position> {
   return await currentPosition(connection);
 }
 
-/** The replica has all that the first server has, follows it no more, and takes its place. */
+/** Waits for the replica to catch up, then promotes it. */
 async function promote({ first, second }: { readonly first: DatabaseServer; readonly second: DatabaseServer }): Promise<void> {
   const { gtidSet } = await positionOf(first);
   const wait = first.family === "mariadb" ? "MASTER_GTID_WAIT" : "WAIT_FOR_EXECUTED_GTID_SET";
@@ -44,14 +44,14 @@ async function promote({ first, second }: { readonly first: DatabaseServer; read
 }
 
 describe.each(families)("%s: the source fails over to a replica with other file names", (_family, startServer) => {
-  test("changes of copied tables continue, and synced is said when they are there", async () => {
+  test("copied tables keep replicating, and synced is reported once the changes arrive", async () => {
     const pair = await startPair(startServer);
     await using _first = pair.first;
     await using _second = pair.second;
     await using target = await startMariadb(world);
     const table = "CREATE TABLE f.t (id INT PRIMARY KEY, v INT)";
     await pair.first.sql(`CREATE DATABASE f; ${table}; CREATE TABLE f.k (a INT, b INT); INSERT INTO f.t VALUES (1, 1), (2, 2)`);
-    // What the copy leaves: both tables as they were here.
+    // Simulate a copy of both tables at this position.
     await target.sql(`CREATE DATABASE f; ${table}; CREATE TABLE f.k (a INT, b INT); INSERT INTO f.t VALUES (1, 1), (2, 2)`);
     const low = await positionOf(pair.first);
     const definitionOf = (name: string) =>

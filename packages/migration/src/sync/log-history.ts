@@ -1,6 +1,6 @@
 /**
- * Looks into the source's log beside the stream that is followed: how a transaction ends that is too large to be held until then,
- * and what a transaction held that was prepared long ago, or before this run.
+ * Reads the binlog outside the main stream, to find the outcome of a transaction too large to buffer, or the rows of one that was
+ * prepared long ago or before this run.
  */
 import type { World } from "@skein/base";
 import {
@@ -34,7 +34,7 @@ export class LogHistory {
     this.#source = source;
   }
 
-  /** Of the transaction that begins at `start` and is in the log as a whole. */
+  /** For the fully logged transaction that begins at `start`. */
   async endOf(start: Position, signal: AbortSignal): Promise<TransactionEnd> {
     const outline = new TransactionOutline();
     for await (const event of this.#transaction(start, signal)) {
@@ -73,7 +73,7 @@ export class LogHistory {
     return null;
   }
 
-  /** What the log has from there to its present end. */
+  /** Reads the binlog from there to its current end. */
   since(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
     return this.#read(start, signal);
   }

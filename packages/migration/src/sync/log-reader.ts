@@ -42,16 +42,16 @@ export interface LogReaderOptions {
 }
 
 export interface HoldLimits {
-  /** Bytes of the rows events of one transaction that wait for its end. */
+  /** Bytes of row events buffered until their transaction ends. */
   readonly heldBytesMax: number;
-  /** Of all prepared transactions together. */
+  /** Total for all prepared transactions. */
   readonly preparedBytesMax: number;
 }
 
 const usualLimits: HoldLimits = { heldBytesMax: 4 * 1024 * 1024, preparedBytesMax: 16 * 1024 * 1024 };
 
 const preparedBytesEach = 1024;
-/** Of rows events that are decoded without letting others have their turn. */
+/** Limit on decoding row events before yielding to the event loop. */
 const turnBytesMax = 256 * 1024;
 
 interface Transaction {
@@ -60,7 +60,7 @@ interface Transaction {
   readonly outline: TransactionOutline;
   held: RowsEvent[];
   heldBytes: number;
-  /** Known before it has come: the transaction was too large to be held. */
+  /** Looked up in advance, because the transaction was too large to buffer. */
   knownEnd: TransactionEnd | null;
   /** Changes so far of tables that no key finds, by `keyOf`. */
   changes: ReadonlyMap<string, number>;
@@ -114,7 +114,7 @@ export class LogReader {
           next = iterator.next();
           next.catch(() => {});
         }
-        // What has come is handed over as soon as nothing is under way: small batches when there is little, large ones when there is much.
+        // Flush as soon as the applier is idle, so that batches grow with the load.
         if (applier.isIdle && (!applier.isPartial || applier.isOverfull)) await applier.dispatch();
         if (applier.isIdle && applier.isFlushDue) await applier.flush();
         progress.notePending();
@@ -134,7 +134,7 @@ export class LogReader {
     this.#wakeUp = () => called.resolve(null);
     if (this.#isStopAsked && this.#transaction === null) return null;
     const waits: Promise<T | null>[] = [next, called.promise];
-    // Also when nothing follows: the checkpoint and the lag must not wait for the next event.
+    // The checkpoint and the lag must be updated even if no further event arrives.
     if (!applier.isIdle) waits.push(applier.settled.then(() => null));
     try {
       return await Promise.race(waits);
@@ -143,7 +143,7 @@ export class LogReader {
     }
   }
 
-  /** True when it was asked to stop and a transaction's end is reached. */
+  /** True once a requested stop has reached a transaction boundary. */
   async #handle(events: readonly BinlogEvent[], signal: AbortSignal): Promise<boolean> {
     const { applier, progress } = this.#options;
     for (const event of events) {
@@ -225,7 +225,7 @@ export class LogReader {
 
   // ── transactions ──
 
-  /** The transaction that is under way; the event begins it when there is none. */
+  /** The current transaction, started by this event if there is none. */
   #begin(event: BinlogEvent, gtid: string | null = null): Transaction {
     this.#transaction ??= {
       gtid,
@@ -399,7 +399,7 @@ export class LogReader {
   }
 }
 
-/** What came from the socket is a view into far more bytes, which must not live as long as the event. */
+/** The event is a view into a much larger socket buffer, which it must not keep alive. */
 function ownBytes(event: RowsEvent): RowsEvent {
   return {
     ...event,

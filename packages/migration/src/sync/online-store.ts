@@ -1,4 +1,4 @@
-/** What gh-ost and pt-osc have done so far, in the target's `onlineddl` table: a restart in the middle of their work continues with it. */
+/** Stores the progress of gh-ost and pt-osc in the target's `onlineddl` table, so that it survives a restart. */
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
@@ -21,7 +21,7 @@ export async function saveOnline(target: Target, record: OnlineDdlRecord, isForg
   await target.transaction([statement], { signal, repeat: () => [statement] });
 }
 
-/** For a transaction that does more. */
+/** For use inside a larger transaction. */
 export function onlineStatement(target: Target, record: OnlineDdlRecord, isForgotten: boolean): string {
   const table = target.metaTable("onlineddl");
   const id = textLiteral(target.sourceId);

@@ -1,6 +1,6 @@
 /**
- * The ALTERs, RENAMEs and DROPs that the source has run and replication has not finished yet. A task that is behind needs them to
- * know what the source's present structures say about the past. The binlog is read ahead once, on demand.
+ * The ALTERs, RENAMEs and DROPs that replication has yet to finish. A lagging task needs them to infer past definitions from the source's
+ * current ones. The binlog is read ahead once, on demand.
  */
 import { isCodedError } from "@skein/base";
 import {

@@ -1,4 +1,4 @@
-/** What `query-status` shows of replication: how much was read and applied, how far behind it is, and what it waits for. */
+/** Replication figures for `query-status`: throughput, lag and blockers. */
 import type { Logger, World } from "@skein/base";
 import { currentPosition, formatPosition, type Position } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
@@ -32,7 +32,7 @@ export class Progress {
   rows = 0;
   transactions = 0;
   bytes = 0;
-  /** What is known to hold it up; null when nothing is. */
+  /** The known blocker, or null. */
   blocker: Blocker | null = null;
   /** The DDL that is running in the target. */
   executingDdl: string | null = null;
@@ -61,7 +61,7 @@ export class Progress {
     if (this.#applier !== null) this.#lag.setPending(this.#applier.oldestPendingMs);
   }
 
-  /** Asks the source now and then where it stands: the only way to know that nothing is left. */
+  /** Polls the source's position, the only way to know that replication has caught up. */
   async poll(signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -90,9 +90,9 @@ export class Progress {
     const applied = this.#applier?.applied ?? this.#last.applied;
     const flushed = this.#applier?.flushed ?? this.#last.flushed;
     const asked = this.#master;
-    // What was applied since proves that the source is at least there.
+    // The source must be at least as far as the applied position.
     const master = asked !== null && applied !== null && this.#order.reaches(applied, asked) ? applied : asked;
-    // What was applied since the last look at the source counts at once, and so does what was read.
+    // Include changes read or applied since the source was last polled.
     this.notePending();
     if (applied !== null && asked !== null && this.#masterAtMs !== null && this.#order.reaches(applied, asked))
       this.#lag.observeSource(this.#masterAtMs, false);

@@ -1,4 +1,4 @@
-/** Random tables and transactions, with the reader near the source's end and far behind it: both sides end equal. */
+/** Random tables and transactions converge, whether the reader keeps up or lags far behind. */
 import { seededRandom } from "@skein/base";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { repeatCommand, seeds } from "@skein/sim";
@@ -23,7 +23,7 @@ describe.each([
     await target?.[Symbol.asyncDispose]();
   });
 
-  /** What the source refuses is part of the work. */
+  /** The workload deliberately includes statements that fail. */
   async function run(schema: string, statements: readonly string[]): Promise<void> {
     await using session = await openSql(source);
     await session.query("SET SESSION sql_mode = '', innodb_lock_wait_timeout = 1");

@@ -1,6 +1,6 @@
 /**
- * What is known of tables after a statement comes from the server that ran it: the target's structure, under the source's names.
- * Where the two differ on purpose (a filter left a column out, the table was there before), the tracker follows the statement.
+ * After DDL, definitions are read back from the target and stored under the source's names. If the two differ on purpose (a filtered
+ * column, a table created in advance), the tracker interprets the statement instead.
  */
 import {
   type ColumnDefinition,
@@ -27,10 +27,10 @@ export interface ReadBackOptions {
   readonly router: Router;
 }
 
-/** By `keyOf`: as the tracker and as the target had each table before the statement. */
+/** Each table's tracked and target definitions before the statement, by `keyOf`. */
 export type Before = ReadonlyMap<string, { readonly tracked: TableDefinition | undefined; readonly target: TableDefinition | null }>;
 
-/** For the tracker, when it has to follow the statement itself. */
+/** Input for the tracker when it must interpret the statement itself. */
 export interface Followed {
   /** Throws when the text cannot be read. */
   readonly statements: () => readonly DdlStatement[];
@@ -44,12 +44,12 @@ export class ReadBack {
     this.#options = options;
   }
 
-  /** Has the tracker know a table as it is before the statement. */
+  /** Loads a table's definition into the tracker before the statement runs. */
   async track({ schema, name }: PlaceName, renamed: PlaceName | null, signal: AbortSignal): Promise<void> {
     await this.#options.tables.track(schema, name, signal, renamed).catch(nullWhenClosed);
   }
 
-  /** Also a table that cannot be opened. */
+  /** True even for a table that cannot be opened. */
   async isThere({ schema, name }: PlaceName, signal: AbortSignal): Promise<boolean> {
     const route = this.#options.router.route(schema, name);
     const target = this.#options.tables.targetDefinition(route.schema, route.table, signal);
@@ -93,7 +93,7 @@ export class ReadBack {
     return changes;
   }
 
-  /** That rows of the source would need. */
+  /** Source columns that the target lacks. */
   async missingColumns(names: readonly PlaceName[], signal: AbortSignal): Promise<string[]> {
     const { tracker, tables } = this.#options;
     tables.forget();

@@ -112,7 +112,7 @@ export class RebuiltDdl {
             for (const single of splitStatement(real)) outcomes.push(await this.#real(single, event, signal));
           }
         }
-        // With the checkpoint: a restart before it has to know the record still.
+        // Deleted together with the checkpoint, since an earlier restart still needs the record.
         this.#options.online?.forget(online.record);
         return merge([...outcomes, { ...nothingDone, statements: [onlineStatement(this.#options.target, online.record, true)] }]);
       }
@@ -177,14 +177,14 @@ export class RebuiltDdl {
       return await this.#real({ kind: "dropTables", tables: [rename.from], ifExists: true }, event, signal);
     }
 
-    // What the copy took is what the table was after this statement.
+    // The copy already includes this statement's effect.
     if (names.length > 0 && names.every(({ schema, name }) => tables.isCopied(schema, name, event.end))) return nothingDone;
 
     if (rename !== undefined) {
       const isCopied = ({ schema, name }: { readonly schema?: string; readonly name: string }) =>
         tables.isCopied(schema ?? event.schema, name, event.end);
       if (isCopied(rename.to) && !isCopied(rename.from)) {
-        // The copy took the table under its new name already: what is left to do is to take the old one away.
+        // The table was already copied under its new name, so just drop the old one.
         return await this.#real({ kind: "dropTables", tables: [rename.from], ifExists: true }, event, signal);
       }
       if (isCopied(rename.from) && !isCopied(rename.to)) {
@@ -205,7 +205,7 @@ export class RebuiltDdl {
 
     let before: TableDefinition | undefined;
     if (statement.kind === "createTableLike") {
-      // The new one is not there yet, whatever the source or the target has by now.
+      // The new table does not exist at this position, even if either server has it by now.
       await tables.track(statement.like.schema ?? event.schema, statement.like.name, signal);
     } else if (statement.kind !== "createTable" && statement.kind !== "dropTables") {
       const renamed = rename === undefined ? null : { schema: rename.to.schema ?? event.schema, name: rename.to.name };
@@ -247,7 +247,7 @@ export class RebuiltDdl {
         timezone: await zones.of(event, signal),
         defaults: await this.#options.defaults(signal),
       });
-      // MySQL wants a schema to tell which function it does not take into a generated column (MD5).
+      // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
       const schema = /^(?:createTable|alterTable|createIndex)$/.test(statement.kind) ? (statementTables(routed)[0]?.schema ?? "") : "";
       outcome = await steps.run(
         {
@@ -282,7 +282,7 @@ export class RebuiltDdl {
     return target === null ? routed : alterForMysql(routed, { before, after: tracker.table(before.schema, before.name) ?? before, target });
   }
 
-  /** Has the tracker know what a table gets that says no character set. True: the target's schema would give it another one. */
+  /** Gives the tracker the schema's default charset. Returns true if the target's schema has a different one. */
   async #learnCharset(table: TableName, routed: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<boolean> {
     const { tracker, charsets } = this.#options;
     const name = table.schema ?? event.schema;
@@ -340,8 +340,8 @@ export class RebuiltDdl {
   }
 
   /**
-   * For the target. Where its defaults may be others than the source's, what the source left unsaid is spelled out: a unique key
-   * under another collation takes other values for equal, and rows would be lost.
+   * Prints the statement for the target, spelling out defaults that may differ. A unique key with another collation treats other values
+   * as equal, which would lose rows.
    */
   #print(statement: DdlStatement, routed: DdlStatement, event: QueryEvent, isSpelledOut: boolean): string {
     const { tracker, log, flavor, spellOut } = this.#options;
@@ -381,7 +381,7 @@ export class RebuiltDdl {
   }
 }
 
-/** Each family has its own hash for texts, so partitions of one name hold different rows. */
+/** The families hash strings differently, so partitions with the same name hold different rows. */
 function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinition | undefined, event: QueryEvent): void {
   const [, key] = /^\s*(?:PARTITION BY )?(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(table?.partitioning ?? "") ?? [];
   const movesRows = changes.some(

@@ -33,7 +33,7 @@ const listRowsMin = 4;
 const rewriteCostRows = 50;
 /** Saving fewer rewrites than this is not worth scanning a table that has an index. */
 const scanSurplusMin = 1_000;
-/** Of the rows that are inserted again in one round trip. */
+/** Size of the rows reinserted per round trip. */
 const restoreBytesMax = 256 * 1024;
 
 export async function removeRows(session: RowSession, list: RemovalList): Promise<void> {

@@ -31,8 +31,8 @@ function hasKey(before: TableDefinition): boolean {
 const comparedRowsMax = 1_000_000;
 
 /**
- * Throws 36061 when a row that the target has under one number has another one in the source, or when that cannot be known. Rows that the
- * source has changed since are no sign of it: what they were is nowhere else.
+ * Throws 36061 if a row was numbered differently in the target, or if that cannot be determined. Rows changed in the source since then
+ * are not evidence, because their old values are gone.
  */
 export async function checkNumbers(
   source: Connection,

@@ -22,14 +22,14 @@ const columns = "SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM 
 
 export class SchemaCharsets {
   readonly #options: SchemaCharsetsOptions;
-  /** Of source schemas, as the statements that were followed left them. */
+  /** Defaults of source schemas as of the replicated position. */
   readonly #followed = new Map<string, Charset>();
 
   constructor(options: SchemaCharsetsOptions) {
     this.#options = options;
   }
 
-  /** Of a schema of the source; null when it has none of that name any more. */
+  /** A source schema's defaults; null if it no longer exists. */
   async source(schema: string, signal: AbortSignal): Promise<Charset | null> {
     const followed = this.#followed.get(schema);
     if (followed !== undefined) return followed;
@@ -37,7 +37,7 @@ export class SchemaCharsets {
     const present = await this.#ofSource(schema, signal);
     const there = await this.#ofTarget(router.routeSchema(schema), signal);
     if (present === null || there === null || present.collation === there.collation) return present;
-    // Until a later ALTER DATABASE is replicated, the target's schema has what the source's had.
+    // Until a pending ALTER DATABASE is replicated, the target still has the source's old defaults.
     const isAlteredLater = (await pending.list(signal)).some(
       (later) =>
         later.kind === "alterDatabase" && later.name === schema && (later.options.charset ?? later.options.collation) !== undefined,
@@ -45,7 +45,7 @@ export class SchemaCharsets {
     return isAlteredLater ? there : present;
   }
 
-  /** What has to be spelled out for a table of `schema` that is made in `to`; null when both schemas mean the same. */
+  /** The charset to spell out when a table of `schema` is created in `to`; null if their defaults match. */
   async difference(schema: string, to: string, signal: AbortSignal): Promise<Charset | null> {
     const source = await this.source(schema, signal);
     if (source === null) return null;

@@ -32,7 +32,7 @@ export interface SchemaCommandContext {
   readonly router: Router;
 }
 
-/** Answers what is to be shown. */
+/** Returns the text to display. */
 export async function runSchemaCommand(context: SchemaCommandContext, command: SchemaCommand, signal: AbortSignal): Promise<string> {
   const { flavor, target, router } = context;
   const { database: schema, table } = command;

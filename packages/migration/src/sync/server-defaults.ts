@@ -1,4 +1,4 @@
-/** What a server takes where a DDL says nothing: charsets, collations, and what its version makes of the text. */
+/** The server defaults that affect DDL: charsets, collations and version. */
 import { type Connection, MysqlServerError } from "@skein/mysql";
 import type { Target } from "../target/target.ts";
 import type { SessionDefaults } from "./core/ddl-session.ts";
@@ -45,7 +45,7 @@ export async function readSessionDefaults(
   };
 }
 
-/** The source's engine for tables that name none, where the target has another one, and that one too. */
+/** The source's default engine, if the target supports it but defaults to another. */
 async function otherEngine(
   source: Pick<Connection, "query">,
   target: Pick<Target, "query">,
@@ -81,7 +81,7 @@ async function defaultCollations(server: Queries, signal: AbortSignal): Promise<
 
 /** Collations of a server by the numbers that its binlog has for them. */
 export async function readCollationNames(server: Queries, signal: AbortSignal): Promise<ReadonlyMap<number, string>> {
-  // From MariaDB 10.10 on one name may go with several charsets, and has no number of its own.
+  // Since MariaDB 10.10, a collation name may apply to several charsets and have no id itself.
   const full = "SELECT id, full_collation_name FROM information_schema.collation_character_set_applicability";
   const plain = "SELECT id, collation_name FROM information_schema.collations";
   const { rows } = await server.query(server.flavor === "mariadb" ? full : plain, signal).catch((error: unknown) => {
@@ -102,7 +102,7 @@ export function differInDefaults(a: ServerDefaults, b: ServerDefaults): boolean 
   return series(a) !== series(b) || a.charset !== b.charset || a.collation !== b.collation || collations(a) !== collations(b);
 }
 
-/** Whether the server has what it takes to read and write JSON documents exactly. */
+/** Whether the server can read and write JSON documents exactly. */
 export function hasJsonTable(server: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">): boolean {
   return server.flavor === "mysql" && !server.isTiDB && commentVersion(server.serverVersion) >= 80_017;
 }

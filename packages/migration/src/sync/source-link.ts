@@ -1,4 +1,4 @@
-/** The connection that asks the source for structures and for where it stands; the binlog comes over one of its own. */
+/** The connection for querying the source's definitions and position. The binlog stream uses a separate one. */
 import type { World } from "@skein/base";
 import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";

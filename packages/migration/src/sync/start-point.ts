@@ -18,9 +18,9 @@ export interface StartPointFacts {
   readonly source: Connection;
   readonly options: StartOptions;
   readonly copy: CopyWatermarks | null;
-  /** Of an earlier run. */
+  /** Left by an earlier run. */
   readonly stored: GlobalCheckpoint | null;
-  /** The source's end now. */
+  /** The current end of the source's binlog. */
   readonly master: Position;
   /** The server that the source is now. */
   readonly server: string;

@@ -13,7 +13,7 @@ export interface StartTimeSource {
   readonly connection: Connection;
   readonly endpoint: MysqlEndpoint;
   readonly serverId: number;
-  /** Of connections to read the binlog that fail; the stream's own unless said. */
+  /** Retry limit for binlog connections; defaults to the stream's. */
   readonly retryCountMax?: number;
 }
 

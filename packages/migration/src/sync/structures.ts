@@ -1,4 +1,4 @@
-/** What the checkpoint keeps of single tables: their structures at the present position, and how far they are ahead of it. */
+/** Per-table checkpoint data: the current definition, and how far the table is ahead of the global position. */
 import type { Position, TableDefinition } from "@skein/mysql";
 import type { Checkpoint, CheckpointStore } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
@@ -34,7 +34,7 @@ export class Structures {
     return this.#store.removeTableStatement(schema, table);
   }
 
-  /** Makes the table's row of the checkpoint say that it is as far as this. */
+  /** Advances the table's checkpoint row to this position. */
   placeStatement(schema: string, table: string, place: TablePlace, definition: TableDefinition | undefined): string {
     this.places.note(keyOf(schema, table), place);
     return this.#store.tableStatement({ schema, table, ...place, tableInfo: definition === undefined ? null : JSON.stringify(definition) });

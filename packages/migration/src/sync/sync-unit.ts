@@ -57,16 +57,16 @@ export interface SyncUnitOptions {
   readonly start: StartOptions;
   readonly worker: string;
   readonly signal: AbortSignal;
-  /** Of the full copy before; null in incremental mode. */
+  /** Watermarks of the preceding full copy; null in incremental mode. */
   readonly copy: CopyWatermarks | null;
-  /** The start time has become a checkpoint, safe mode has begun: another run must not do so again. */
+  /** Called once the start time is checkpointed and safe mode has begun, so that later runs do not repeat either. */
   readonly flagsUsed?: () => Promise<void>;
 }
 
 export interface SyncUnit extends Unit {
-  /** `binlog skip | replace | inject | revert | list`; answers what is to be shown. Also for a unit that has ended. */
+  /** Runs `binlog skip | replace | inject | revert | list` and returns the text to display. Works after the unit has stopped. */
   handleError(command: OperatorCommand): Promise<string>;
-  /** `binlog-schema`; answers what is to be shown. Also for a unit that has ended. */
+  /** Runs `binlog-schema` and returns the text to display. Works after the unit has stopped. */
   operateSchema(command: SchemaCommand): Promise<string>;
 }
 
@@ -78,10 +78,10 @@ export function createSyncUnit(options: SyncUnitOptions): SyncUnit {
   return new Syncer(options);
 }
 
-/** Ends the group when the reader has stopped at a transaction's end. */
+/** Ends the group once the reader stops at a transaction boundary. */
 const endOfWork = new DOMException("replication has come to its end", "AbortError");
 
-/** What the source's server says of itself. */
+/** Properties reported by the source server. */
 interface SourceFacts {
   readonly defaults: ServerDefaults;
   readonly collationNames: ReadonlyMap<number, string>;
@@ -121,7 +121,7 @@ class Syncer implements SyncUnit {
     this.#progress = new Progress(world, this.#log, this.#source, this.#order);
   }
 
-  /** Of the fence; 0 before the source was taken over. */
+  /** The fence's epoch; 0 before the take-over. */
   get epoch(): number {
     return this.#epoch;
   }
@@ -361,7 +361,7 @@ class Syncer implements SyncUnit {
       sourceId: this.#config.sourceId,
       metaSchema: this.#config.metaSchema,
       connectionsMax: Math.max(2, connections),
-      // What the source accepted is right; tables whose target is narrower are written under strict rules of their own.
+      // Accept whatever the source accepted. Tables that are narrower in the target use strict mode separately.
       session: { sql_mode: lenientMode, ...this.#config.to.session },
     };
   }

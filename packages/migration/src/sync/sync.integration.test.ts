@@ -87,7 +87,7 @@ describe.each([
     expect(sync()?.synced).toBe(false);
   });
 
-  test("types that one family has alone, and keys of odd types", async () => {
+  test("family-specific types and unusual key types", async () => {
     const config = testSubtask(source, target, { name: "own", sourceId: "src-9", serverId: 4848 });
     const running = start(config);
     try {
@@ -109,7 +109,7 @@ describe.each([
     }
   });
 
-  test("what foreign keys carry on inside the source's engine happens in the target, too", async () => {
+  test("foreign key cascades are repeated in the target", async () => {
     const config = testSubtask(source, target, { name: "fk", sourceId: "src-8", serverId: 4849 });
     let running = start(config);
     try {
@@ -260,7 +260,7 @@ describe("one target", () => {
     }
   });
 
-  test("gh-ost's and pt's tables are left out, and what they did happens to the real table", async () => {
+  test("gh-ost and pt tables are skipped, and their changes are applied to the real table", async () => {
     const config = testSubtask(source, target, { name: "online", sourceId: "src-4", serverId: 4246 });
     const running = start(config);
     try {
@@ -276,7 +276,7 @@ describe("one target", () => {
     }
   });
 
-  test("a start time: events before it are left out, one after the last event is refused with 20057", async () => {
+  test("a start time skips earlier events, and is refused with 20057 if it is after the last one", async () => {
     const config = testSubtask(source, target, { name: "time", sourceId: "src-6", serverId: 4250 });
     const filtered = { ...config, blockAllowList: { ...config.blockAllowList, doDbs: ["st"] } };
     await target.sql("CREATE DATABASE st; CREATE TABLE st.t (a INT PRIMARY KEY)");
@@ -306,7 +306,7 @@ describe("one target", () => {
     await ended;
     expect(await contents(target, "st.t")).toEqual(['{"a":"3"}', '{"a":"4"}']);
 
-    // It also wins over the checkpoint that is there by now, says so once, and meets rows again that are there already.
+    // It overrides the existing checkpoint, is reported as used once, and replays rows that already exist.
     const checkpoint = () => target.sql("SELECT binlog_name, binlog_pos FROM dm_meta.time_syncer_checkpoint WHERE is_global = 1");
     const before = await checkpoint();
     await expect(run(at(now + 4000)).ended).rejects.toMatchObject({ code: 20057 });

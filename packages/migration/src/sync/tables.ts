@@ -1,7 +1,4 @@
-/**
- * What is known of every table that the binlog names: its structure at the present position, its place in the target, how its
- * rows are decoded and written, and what of it is filtered.
- */
+/** Resolves each table in the binlog: its current definition, target table, row decoder, write plan and filters. */
 
 import {
   type Connection,
@@ -40,9 +37,9 @@ import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
 import { hasJsonTable } from "./server-defaults.ts";
 
-/** Of the full copy: what was copied when. */
+/** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
-  /** Where replication has to begin. */
+  /** Where replication must start. */
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
@@ -66,7 +63,7 @@ export interface TableState {
   readonly rows: {
     readonly plan: TablePlan;
     readonly decoder: RowDecoder;
-    /** Of a system-versioned table: the number of the column that says when a row ended. */
+    /** The index of a system-versioned table's row-end column. */
     readonly periodEnd: number | null;
     /** Null: no expression is for this table. */
     readonly filter: RowFilter | null;
@@ -107,14 +104,14 @@ export class Tables {
   /** Structures that were read and are not in the checkpoint yet. */
   readonly #unsaved = new Map<string, TableDefinition>();
 
-  /** Of the target's tables, by `keyOf`; null: not asked since the last DDL. */
+  /** For the target's tables, by `keyOf`; null until queried after the last DDL. */
   #roles: ReadonlyMap<string, ForeignKeyRole> | null = null;
 
   constructor(options: TablesOptions) {
     this.#options = options;
   }
 
-  /** Of the last resolve of this table, when its map is still the same and the change that ends there did not come with the full copy. */
+  /** The cached resolution, if the table map is unchanged and the full copy does not include this change. */
   cached(map: TableMap, at: EventPlace): TableState | undefined {
     const state = this.#states.get(keyOf(map.schema, map.table));
     if (state === undefined || (state.map !== map && state.map.fingerprint !== map.fingerprint)) return undefined;
@@ -129,7 +126,7 @@ export class Tables {
     return state;
   }
 
-  /** By the block-allow-list; gh-ost's and pt's tables never are. */
+  /** According to the block-allow list. Always false for gh-ost and pt tables. */
   isWanted(schema: string, table: string): boolean {
     const { filter, online } = this.#options;
     if (isSystemSchema(schema)) return false;
@@ -137,11 +134,11 @@ export class Tables {
     return filter.tableAllowed(schema, table);
   }
 
-  /** A change that ends there, in this transaction, came with the full copy, or does not matter to it. */
+  /** Whether the change ending there is included in the full copy or irrelevant to it. */
   isCopied(schema: string, table: string, end: Position, gtid: string | null = null): boolean {
     const { copy, order } = this.#options;
     if (copy === null) return false;
-    // A table that came and went while others were copied: all that it held is in those that the copy knows, or is gone.
+    // The table was created and removed during the copy. Its rows are either gone or in a copied table.
     return order.isCovered({ start: end, end, gtid }, copy.table(schema, table)?.low ?? copy.end);
   }
 
@@ -287,7 +284,7 @@ export class Tables {
     const { tracker } = this.#options;
     if (tracker.table(definition.schema, definition.name) !== undefined) return;
     if (tracker.schema(definition.schema) === undefined) {
-      // What a table has says nothing of others that will be made there.
+      // One table's settings imply nothing about future tables in the schema.
       const source = await this.#options.source();
       const { rows } = await source.query(
         `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteText(definition.schema)}`,
@@ -317,7 +314,7 @@ export class Tables {
       signal,
     );
     const [seconds] = rows[0] ?? [];
-    // Within one second only the binlog knows which came first.
+    // Within the same second, only the binlog shows the order.
     if (Number(seconds) === loggedSeconds && isReplaced(schema, table, await this.#options.pending.list(signal))) return loggedSeconds + 1;
     return seconds === null || seconds === undefined ? Number.POSITIVE_INFINITY : Number(seconds);
   }
@@ -344,7 +341,7 @@ function skipped(map: TableMap): TableState {
   return { schema: map.schema, table: map.table, map, rows: null, copiedUntil: null, safeUntil: null };
 }
 
-/** Null: a view has the name. */
+/** Null if the name belongs to a view. */
 function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
   return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
 }

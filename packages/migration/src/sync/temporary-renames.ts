@@ -1,4 +1,4 @@
-/** Tells the renames of temporary tables from those of real ones, where a real table of the old name is at the source. */
+/** Detects renames of temporary tables that shadow a real table in the source. */
 import { outlineStatement, type QueryEvent, quoteText, type StatementOutline, sqlModeNames } from "@skein/mysql";
 import {
   keyOfPlace,
@@ -14,7 +14,7 @@ import type { DdlHandlerOptions } from "./ddl-options.ts";
 
 type Options = Pick<DdlHandlerOptions, "flavor" | "source" | "sourceVersion" | "history">;
 
-/** What is left of the statement for real tables; null: all of it. */
+/** The renames that concern real tables; null if all do. */
 export async function realRenames(
   options: Options,
   outline: StatementOutline,
@@ -23,7 +23,7 @@ export async function realRenames(
 ): Promise<readonly Rename[] | null> {
   if (options.flavor !== "mariadb" || outline.what !== "rename table") return null;
   const renames = renamesOf(outline, event.schema);
-  // Asked before the log is read: what changes after that is in the log.
+  // Queried before reading the binlog, so that any later change appears there.
   const present = await atSource(options, renames, signal);
   const temporary = temporaryByAge(renames, present, event.timestamp);
   const real: Rename[] = [];

@@ -7,7 +7,7 @@ import type { Target } from "../target/target.ts";
 export interface TimeZonesOptions {
   readonly source: () => Promise<Connection>;
   readonly target: Target;
-  /** Of the task, for statements whose session does not say one. */
+  /** The task's time zone, for statements logged without one. */
   readonly timezone: string;
 }
 

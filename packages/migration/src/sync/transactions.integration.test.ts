@@ -17,7 +17,7 @@ describe.each([
     await target?.[Symbol.asyncDispose]();
   });
 
-  test("what was rolled back, as a whole or to a savepoint, stays away although the log has it", async () => {
+  test("logged rows are not applied if they were rolled back, fully or to a savepoint", async () => {
     const config = testSubtask(source, target, { name: "rolled_back" });
     const running = start(config);
     try {
@@ -29,7 +29,7 @@ describe.each([
         START TRANSACTION; CREATE TEMPORARY TABLE r.picked (id INT); UPDATE r.stock SET qty = 0; INSERT INTO r.seen VALUES (1); ROLLBACK;
         START TRANSACTION; UPDATE r.stock SET qty = 11 WHERE id = 1; SAVEPOINT a; CREATE TEMPORARY TABLE r.more (id INT);
         UPDATE r.stock SET qty = 0; INSERT INTO r.seen VALUES (2); ROLLBACK TO a; UPDATE r.stock SET qty = 21 WHERE id = 2; INSERT INTO r.seen VALUES (3); COMMIT`);
-      // The same where the transaction is too large to wait for its end.
+      // Repeat with transactions too large to buffer.
       const many =
         "INSERT INTO r.big SELECT a.n * 1000 + b.n * 100 + c.n * 10 + d.n, REPEAT('x', 900) FROM r.ten a, r.ten b, r.ten c, r.ten d";
       await source.sql(`
@@ -44,7 +44,7 @@ describe.each([
     }
   });
 
-  test("rows of a prepared transaction wait for its end, also in another run", async () => {
+  test("rows of a prepared transaction wait for its outcome, even across a restart", async () => {
     const config = testSubtask(source, target, { name: `xa_${family}` });
     let running = start(config);
     try {

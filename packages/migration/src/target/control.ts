@@ -30,7 +30,7 @@ export class Control {
     return result;
   }
 
-  /** Ends these sessions of the server, and waits until none of them is left: what they did is done or rolled back then. */
+  /** Kills these sessions and waits until they are gone, by which time their work is committed or rolled back. */
   async endSessions(ids: readonly number[], signal: AbortSignal): Promise<void> {
     if (ids.length === 0) return;
     const startedMs = this.#world.clock.monotonicMs();

@@ -10,13 +10,13 @@ const never = new AbortController().signal;
 
 interface Loss {
   readonly statement: string;
-  /** The server has the statement and continues with it, or has answered. */
+  /** Whether the server is still running the statement or has already answered. */
   readonly when: "under way" | "answered";
   /** Connections that are refused afterwards. */
   refusals: number;
 }
 
-/** A network that loses the connection on which a statement is sent, once it is told which. */
+/** A network that drops the connection when a chosen statement is sent. */
 function lossyWorld(): World & { next: Loss | null } {
   let past: Loss | null = null;
   const own: World & { next: Loss | null } = {
@@ -68,7 +68,7 @@ describe.each([
     (await connection.query(`SELECT 1 FROM d.log WHERE n = ${n}`)).rows.length > 0;
   const indexes = async () => (await server.sql("SHOW INDEX FROM d.t")).map((row) => row["Key_name"]).filter((name) => name !== "PRIMARY");
 
-  test("whether a COMMIT took effect is asked until the server is there again", async () => {
+  test("the outcome of a COMMIT is checked until the server is back", async () => {
     const own = lossyWorld();
     await using target = await open(own);
     await target.transaction(["INSERT INTO d.log VALUES (0)"]); // a new connection's first statement is about COMMITTED reads
@@ -84,7 +84,7 @@ describe.each([
     expect(await server.sql("SELECT * FROM d.log WHERE n = 1")).toHaveLength(1);
   });
 
-  test("when it does not come back the error says that the outcome is not known", async () => {
+  test("if the server stays down, the error reports an unknown outcome", async () => {
     const own = lossyWorld();
     await using target = await open(own, { retryCountMax: 3 });
     await target.transaction(["INSERT INTO d.log VALUES (0)"]); // a new connection's first statement is about COMMITTED reads

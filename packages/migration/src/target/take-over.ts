@@ -1,6 +1,6 @@
 /**
- * How a worker takes a source over: it ends the sessions of the one before, then raises the epoch while it holds the fence's row alone.
- * Who was frozen in here and wakes up after the next owner does not take the source back.
+ * A worker takes over a source by killing its predecessor's sessions, then raising the epoch under an exclusive lock on the fence row. A
+ * worker that freezes here and wakes after the next take-over does not reclaim the source.
  */
 import { Backoff, type World } from "@skein/base";
 import { type Connection, MysqlConnectionError, MysqlServerError } from "@skein/mysql";
@@ -8,7 +8,7 @@ import { dmErrors } from "../errors.ts";
 import { type Control, ignoreServerRefusal, sessionsTooLong, takeOverWaitMaxMs } from "./control.ts";
 import { textLiteral, textOf } from "./core/meta-tables.ts";
 
-/** ER_CONNECTION_KILLED: MariaDB says so before it ends the connection. */
+/** ER_CONNECTION_KILLED, which MariaDB sends before closing the connection. */
 const connectionKilled = 1927;
 
 export interface Claim {
@@ -18,7 +18,7 @@ export interface Claim {
   readonly sourceId: string;
   readonly worker: string;
   readonly role: string;
-  /** That this worker has by now; 0 for none. */
+  /** This worker's current epoch; 0 if it has none. */
   readonly epoch: number;
   readonly ownSessions: () => ReadonlySet<number>;
   readonly mayRetry: (error: unknown) => boolean;
@@ -69,7 +69,7 @@ async function raiseEpoch(
   const id = textLiteral(sourceId);
   const owner = `${worker} (${role})`;
   await connection.execute("SET SESSION innodb_lock_wait_timeout = 3", signal).catch(ignoreServerRefusal);
-  // Listed like those that write: who freezes in here holds the fence's row, and the next owner has to end that.
+  // Registered like a writer: a worker that freezes here holds the fence row, and the next owner must be able to kill it.
   await connection.execute(`REPLACE INTO ${connections} (id, connection_id, epoch) VALUES (${id}, CONNECTION_ID(), ${epoch})`, signal);
   await connection.execute("BEGIN", signal);
   try {
@@ -91,7 +91,7 @@ async function raiseEpoch(
   }
 }
 
-/** Ends the connections of all earlier epochs, and waits until the server has none of them left. */
+/** Kills the connections of all earlier epochs and waits until they are gone. */
 async function endFormerSessions(control: Control, { connections, sourceId, ownSessions }: Claim, signal: AbortSignal): Promise<void> {
   const { rows } = await control.run(
     (connection) => connection.query(`SELECT connection_id FROM ${connections} WHERE id = ${textLiteral(sourceId)}`, signal),

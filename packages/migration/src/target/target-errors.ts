@@ -1,4 +1,4 @@
-/** What may go wrong in a transaction of the target, told apart while it is tried again. */
+/** Failures of a target transaction that the retry loop must distinguish. */
 
 /** The outcome of a COMMIT is not known. */
 export class UnknownOutcome extends Error {

@@ -27,7 +27,7 @@ describe.each([
   });
   afterAll(() => server[Symbol.asyncDispose]());
 
-  test("after a take-over the old owner writes nothing, also what it had begun", async () => {
+  test("after a take-over the old owner writes nothing, not even its open transaction", async () => {
     await using old = await openTarget(world, config, { role: "sync", worker: "w1", signal: never });
     expect(await old.takeOver()).toBe(1);
     await old.transaction(["INSERT INTO d.t VALUES (1, 'old')"]);
@@ -57,7 +57,7 @@ describe.each([
     expect(await server.sql("SHOW TABLES FROM d")).toHaveLength(1);
   });
 
-  test("who freezes while it takes over does not hold up the next one, nor takes the source back when it wakes", async () => {
+  test("a worker frozen during a take-over neither blocks its successor nor reclaims the source", async () => {
     const held = Promise.withResolvers<void>();
     const goOn = Promise.withResolvers<void>();
     let isFirst = true;
@@ -83,7 +83,7 @@ describe.each([
     await server.sql("DELETE FROM d.t WHERE a = 10; DROP DATABASE frozen");
   });
 
-  test("a statement that is refused leaves nothing, and says which one; a lost connection is repeated", async () => {
+  test("a failed statement is rolled back and named; a lost connection is retried", async () => {
     await using target = await openTarget(world, config, { role: "sync", worker: "w3", signal: never });
     await target.takeOver();
     await expect(target.transaction(["INSERT INTO d.t VALUES (10, 'x')", "INSERT INTO d.t VALUES (10, 'y')"])).rejects.toMatchObject({

@@ -32,18 +32,18 @@ export interface TargetConfig {
   readonly task: string;
   readonly sourceId: string;
   readonly metaSchema: string;
-  /** For work; two more serve control and the fence of a DDL. */
+  /** Worker connections. Two more are used for control and for fencing DDL. */
   readonly connectionsMax: number;
   /** Session variables of the user, over those that the target needs for exactness. */
   readonly session?: Readonly<Record<string, string>>;
-  /** Tries of one transaction that meets lock waits, deadlocks and lost connections. Default 100. */
+  /** Attempts per transaction on lock timeouts, deadlocks and lost connections. Default 100. */
   readonly retryCountMax?: number;
   /** Longest wait between two tries. Default 3 s. */
   readonly retryWaitMaxMs?: number;
 }
 
 export interface TargetOptions {
-  /** What the connections are for; shown beside the epoch: `copy`, `sync`. */
+  /** The connections' purpose, shown next to the epoch: `copy`, `sync`. */
   readonly role: string;
   readonly worker: string;
   readonly signal: AbortSignal;
@@ -64,11 +64,11 @@ export interface DdlOptions {
   /** Session settings for this statement: SQL assignments without SET, such as `TIMESTAMP = 1700000000`. */
   readonly assignments?: readonly string[];
   /**
-   * Asked before the statement is run again after its connection was lost; by then the server has ended the old one. True: it has run.
-   * Without it the statement is repeated, and says itself that its change is there already.
+   * Reports whether the statement took effect after its connection was lost and its session ended. If omitted, the statement is repeated
+   * and its error shows whether the change already exists.
    */
   readonly hasRun?: (signal: AbortSignal) => Promise<boolean>;
-  /** Only these error numbers mean that the change is there already. Without it: all that a repeated DDL may meet. */
+  /** The error numbers meaning that the change already exists. Defaults to all errors of a repeated DDL. */
   readonly expects?: readonly number[];
 }
 
@@ -85,7 +85,7 @@ export interface Target extends AsyncDisposable {
   readonly retries: { readonly count: number; readonly last: string };
   /** `` `meta`.`task_suffix` ``, quoted. */
   metaTable(suffix: string): string;
-  /** From now on nobody who took this source over before can write. Returns the new epoch. */
+  /** Fences off all previous owners of this source. Returns the new epoch. */
   takeOver(signal?: AbortSignal): Promise<number>;
   /** Reads, outside of transactions. */
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
@@ -95,7 +95,7 @@ export interface Target extends AsyncDisposable {
   transactionWith<T>(body: (connection: Connection) => Promise<T>, options?: TransactionOptions): Promise<T>;
   /** Returns false when the target answered that the change is there already. */
   ddl(sql: string, options?: DdlOptions): Promise<boolean>;
-  /** Without a fence: creating what exists already harms nobody (`CREATE TABLE IF NOT EXISTS` in the meta schema). */
+  /** Not fenced, since `CREATE TABLE IF NOT EXISTS` in the meta schema is harmless. */
   ensure(statements: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
@@ -302,7 +302,7 @@ class FencedTarget implements Target {
       }
       const runner = await this.#connect("ddl", signal);
       try {
-        // Members, defaults and comments are characters, not bytes: the server has to know their charset.
+        // Members, defaults and comments are text, so the server needs their charset.
         await runner.execute("SET NAMES utf8mb4", signal);
         // A key that MySQL adds on its own would collide with the source's later ones. Older servers lack the setting.
         if (this.flavor === "mysql")
@@ -365,8 +365,8 @@ class FencedTarget implements Target {
   }
 
   /**
-   * Asks until the server answers: one that died during COMMIT knows only when it is back. On a new connection, for the old one's
-   * transaction has ended, or its locks make this read wait in the fence.
+   * Retries until the server answers, since it may have crashed during COMMIT. Uses a new connection: the old transaction has either
+   * ended or blocks this read at the fence.
    */
   async #isApplied(wasApplied: (connection: Connection) => Promise<boolean>, lost: UnknownOutcome, signal: AbortSignal): Promise<boolean> {
     const backoff = this.#newBackoff();
@@ -452,12 +452,12 @@ class FencedTarget implements Target {
         foreign_key_checks: "0",
         unique_checks: "1",
         ...(this.isTiDB ? { tidb_txn_mode: "pessimistic" } : {}),
-        // What the source holds may be older than its checks.
+        // The source's rows may predate its constraints.
         ...(this.flavor === "mariadb" ? { check_constraint_checks: "0" } : {}),
         ...this.#config.session,
         sql_mode: `${this.#config.session?.["sql_mode"] ?? strictMode},NO_AUTO_VALUE_ON_ZERO`.replace(/^,/, ""),
         time_zone: "+00:00",
-        // Statements are sent ahead of their answers. After a deadlock has ended the transaction, the rest must not commit one by one.
+        // Statements are pipelined. If a deadlock aborts the transaction, the remaining ones must not autocommit.
         autocommit: purpose === "ddl" ? "1" : "0",
       },
     });

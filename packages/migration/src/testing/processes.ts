@@ -23,7 +23,7 @@ export function createProcessCluster(world: World) {
   let folder = "";
   let processes: Process[] = [];
 
-  /** Of the processes that are started from now on. */
+  /** Creates the folder for processes started from now on. */
   async function makeFolder(): Promise<string> {
     folder = await mkdtemp(join(tmpdir(), "skein-cluster-"));
     return folder;
@@ -81,7 +81,7 @@ export function createProcessCluster(world: World) {
     return await client.call(masterWire, method, request, { deadlineMs: 40_000 });
   }
 
-  /** Asks until it comes about; a failure shows the last answer and the logs. */
+  /** Polls until the condition holds. A timeout reports the last error and the logs. */
   async function until<T>(what: string, look: () => Promise<T | null | false | undefined>, limitMs = 30_000): Promise<T> {
     const end = world.clock.monotonicMs() + limitMs;
     let last: unknown = "nothing";

@@ -23,7 +23,7 @@ interface Row {
   readonly where: string;
   readonly isGlobal: boolean;
   readonly position: Position;
-  /** Positions are comparable only within one relay directory: each stands for another source server. */
+  /** Positions are comparable only within one relay directory, since each represents a different source server. */
   readonly relayDirectory: string | undefined;
 }
 

@@ -26,7 +26,7 @@ const sourceBytesMax = 1024 * 1024;
 export class V1Import {
   readonly #context: Context;
   readonly #folder: string;
-  /** By what they are about. */
+  /** Keyed by subject. */
   readonly #problems = new Map<string, string>();
 
   constructor(context: Context, folder: string) {
@@ -34,7 +34,7 @@ export class V1Import {
     this.#folder = folder;
   }
 
-  /** What is delayed or was left out, for `query-status`. */
+  /** Delayed and skipped items, for `query-status`. */
   get notice(): string {
     return this.#problems.size === 0 ? "" : dmErrors.v1Sources([[...this.#problems.values()].join("; ")]).message;
   }

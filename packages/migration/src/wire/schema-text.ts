@@ -78,7 +78,7 @@ message StartTaskRequest {
   string task = 1; repeated string sources = 2; bool removeMeta = 3; string startTime = 4;
   // Stores the task in stage Stopped instead of letting it run: what the OpenAPI's "create" means.
   bool createOnly = 1000;
-  // Of safe mode after the start, such as 60s; "" is what the configuration says.
+  // Duration of safe mode after the start, such as 60s. Empty uses the configured value.
   string safeModeDuration = 1001;
   // The name of the user's file, for messages.
   string file = 1002;
@@ -96,7 +96,7 @@ message QueryStatusListResponse { bool result = 1; string msg = 2; repeated Quer
 message QueryStatusRequest { string name = 1; }
 message QueryStatusResponse {
   bool result = 1; string msg = 2; SourceStatus sourceStatus = 3; repeated SubTaskStatus subTaskStatus = 4;
-  // What keeps the source from running, when it is not a matter of one subtask: no worker, a dead worker.
+  // Problems that block the whole source, such as a missing or dead worker.
   repeated Blocker blockers = 1000;
 }
 message SourceStatus { string source = 1; string worker = 2; ProcessResult result = 3; RelayStatus relayStatus = 4; }

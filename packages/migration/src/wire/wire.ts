@@ -3,7 +3,7 @@ import { wireSchemaText } from "./schema-text.ts";
 
 /** The parsed schema of package `pb`. */
 export const wireSchema: Schema = loadSchema(wireSchemaText);
-/** `pb.Master`: what dmctl, the gateway and workers ask a master. */
+/** `pb.Master`: calls from dmctl, the gateway and workers. */
 export const masterWire: ServiceCodec = wireSchema.service("pb.Master");
-/** `pb.Worker`: what a master asks a worker. */
+/** `pb.Worker`: calls from a master to a worker. */
 export const workerWire: ServiceCodec = wireSchema.service("pb.Worker");

@@ -29,7 +29,7 @@ export interface WorkerOptions {
   /** Where it listens. */
   readonly host: string;
   readonly port: number;
-  /** What others dial; `host:port`. */
+  /** The `host:port` that other processes connect to. */
   readonly advertiseAddr: string;
   /** `host:port` of masters. */
   readonly join: readonly string[];
@@ -42,7 +42,7 @@ export interface WorkerOptions {
   readonly versionText: string;
 }
 
-/** What turns texts of the metadata store into configurations. */
+/** Parsers for the configurations in the metadata store. */
 export interface WorkerReaders {
   readonly readSource: (toml: string) => SourceConfig;
   readonly readSubtask: (toml: string, source: SourceConfig, decrypt: (text: string) => string) => SubtaskConfig;
@@ -53,7 +53,7 @@ export interface Worker {
   readonly port: number;
   /** Rejects when the worker cannot continue: its name is taken by another address. */
   readonly ended: Promise<void>;
-  /** Graceful: transactions end, checkpoints are flushed, then the keepalive key is removed, so that another takes over at once. */
+  /** Finishes transactions, flushes checkpoints, then removes the keepalive key so that another worker takes over immediately. */
   close(): Promise<void>;
 }
 
@@ -198,7 +198,7 @@ class WorkerProcess implements Worker {
     const { name, keepaliveTtlSeconds } = this.#options;
     const session = await openSession(this.#world, store, { ttlSeconds: keepaliveTtlSeconds, log: this.#log, signal });
     const group = new TaskGroup(AbortSignal.any([signal, session.lost]));
-    // W1: at once, even when the bound key's follower is in the middle of a graceful stop.
+    // W1: kill immediately, even during a graceful stop.
     const onEnd = () => {
       if (!signal.aborted) void this.#source?.kill(session.lost.reason ?? group.signal.reason);
     };
@@ -221,7 +221,7 @@ class WorkerProcess implements Worker {
     }
   }
 
-  /** Returns never; throws when the key is gone or is not ours any more. */
+  /** Never returns. Throws once the key is deleted or has another owner. */
   async #watchOwnKey(store: Metastore, key: string, revision: number, signal: AbortSignal): Promise<void> {
     const lost = (): never => {
       throw dmErrors.boundUnknown(["its keepalive key was deleted: a leader considered this worker dead"]);

@@ -1,4 +1,4 @@
-/** Real processes on loopback: many tasks of one source, and a source that shuts down in good order and comes back. */
+/** Several tasks on one source, with real processes and a clean restart of the source. */
 import { nodeWorld } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterEach, expect, test } from "vitest";
@@ -22,7 +22,7 @@ test.each([
   ["MariaDB", startMariadb, "SHOW SLAVE HOSTS", "Server_id"],
   ["MySQL", startMysql, "SHOW REPLICAS", "Server_Id"],
 ] as const)(
-  "%s: each task has a stream of its own, and all continue when the source has shut down and is back",
+  "%s: each task has its own stream, and all resume after the source restarts",
   async (_family, startSource, listReplicas, idColumn) => {
     const [source, target] = await Promise.all([startSource(world), startMariadb(world)]);
     servers.push(source, target);

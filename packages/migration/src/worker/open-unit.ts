@@ -44,7 +44,7 @@ async function hasCheckpoint({ world, config, signal }: UnitContext): Promise<bo
   }
 }
 
-/** What the full copy left in the target; null for a task that replicates only. */
+/** The full copy's state in the target; null for an incremental task. */
 async function watermarks({ world, config, signal }: UnitContext) {
   if (config.mode === "incremental") return null;
   try {

@@ -4,7 +4,7 @@ import { sourceFromToml, subtaskFromToml } from "../config/stored.ts";
 import type { StartOptions } from "../config/subtask-config.ts";
 import type { WorkerReaders } from "./dm-worker.ts";
 
-/** How long a pause or stop waits for the end of a transaction, when nobody says. */
+/** How long a pause or stop waits for the current transaction by default. */
 const waitOnStopMs = 10_000;
 
 export const workerReaders: WorkerReaders = {

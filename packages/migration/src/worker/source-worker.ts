@@ -34,9 +34,9 @@ interface Entry {
   /** Commands that are not carried out yet end with this. */
   queue: Promise<void>;
   resume: ResumeState;
-  /** Its stage key is gone: it stops, and leaves the list when it has stopped. */
+  /** Its stage key was deleted. It stays listed until it has stopped. */
   isDropped: boolean;
-  /** What its last run was told to do. */
+  /** The configuration of its last run. */
   known: RunConfig | null;
 }
 
@@ -80,7 +80,7 @@ export class SourceWorker implements AsyncDisposable {
     return this.#entries.get(name)?.subtask ?? null;
   }
 
-  /** One entry a subtask, or the named one; an unknown name has an entry that says so. */
+  /** One entry per subtask, or only the named one. An unknown name yields an error entry. */
   status(name: string): readonly SubTaskStatusMessage[] {
     if (name === "") return this.subtasks.map((subtask) => subtask.status());
     const subtask = this.subtask(name);
@@ -123,7 +123,7 @@ export class SourceWorker implements AsyncDisposable {
     await this.kill(new DOMException("the source worker was left", "AbortError"));
   }
 
-  /** As a resume by command: for operators' changes to an error-paused subtask. */
+  /** Acts like `resume-task`, after an operator has changed a failed subtask. */
   resume(name: string): void {
     this.#command(name, "Running");
   }
@@ -156,7 +156,7 @@ export class SourceWorker implements AsyncDisposable {
     try {
       stage = stageOf((JSON.parse(text) as StageValue).expect);
     } catch (error) {
-      // One task's value that nobody can read must not stop the others'.
+      // An unreadable value of one task must not stop the others.
       this.#log.error("the expected stage cannot be read", { task, text, error });
       return;
     }

@@ -9,11 +9,11 @@ import { prefixes } from "../wire/keys.ts";
 import { chooseStreamId } from "./core/stream-id.ts";
 
 export interface StreamIds {
-  /** What the store has of this source's ids. */
+  /** The stored ids of this source. */
   learn(items: readonly KeyValue[]): void;
   /** The task's id, checked against the source's replicas. Throws 10001 when the source cannot be asked. Needs no metadata store. */
   take(config: SubtaskConfig, signal: AbortSignal): Promise<number>;
-  /** Another replica has come with the task's id: the next `take` gives a new one. */
+  /** Another replica is using the task's id, so the next `take` picks a new one. */
   lose(task: string): void;
 }
 
@@ -46,7 +46,7 @@ export function createStreamIds(world: World, save: (task: string, id: number) =
     },
     take: async (config, signal) => {
       const facts = await askSource(world, config, signal);
-      // From here to the end without a pause: two tasks that begin at once see each other's choice.
+      // No awaits from here on, so tasks that start together see each other's choice.
       const task = config.name;
       const id = choose(config, facts);
       if (id !== kept.get(task)) {

@@ -22,7 +22,7 @@ export interface SubtaskOptions {
   readonly source: string;
   readonly worker: string;
   readonly units: Units;
-  /** Read at each run, so that a resume takes what was changed meanwhile. */
+  /** Read on every run, so that a resume picks up changes. */
   readonly loadConfig: () => Promise<{ readonly config: SubtaskConfig; readonly start: StartOptions }>;
   /** Whose files a load reads: taken before it starts (throws 34017 when another worker holds them), left when all is loaded. */
   readonly loadFiles: { take(): Promise<void>; leave(): Promise<void> };
@@ -87,7 +87,7 @@ export class Subtask {
     this.#run = run;
   }
 
-  /** Resolves when the unit has come to a stop. */
+  /** Resolves when the unit has stopped. */
   async pause(): Promise<void> {
     this.#apply({ kind: "pause" });
     await this.#endRun();

@@ -1,4 +1,4 @@
-/** What the worker gives to a unit, and how it opens one. */
+/** The interface between the worker and its units. */
 import type { World } from "@skein/base";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import type { Unit } from "../unit.ts";
@@ -12,7 +12,7 @@ export interface UnitContext {
   readonly worker: string;
   /** Aborts when the subtask is killed, also while the unit is being opened. */
   readonly signal: AbortSignal;
-  /** To be called when the start time has become a checkpoint and safe mode has begun: no later run does so again. */
+  /** Call once the start time is checkpointed and safe mode has begun, so that later runs do not repeat either. */
   readonly flagsUsed: () => Promise<void>;
   /** The server id of this task's stream from the source, no other's. Throws when the source does not answer. */
   readonly streamId: () => Promise<number>;
@@ -39,10 +39,10 @@ export interface SchemaRequest {
   readonly fromTarget: boolean;
 }
 
-/** Makes the unit of a step. What it throws pauses the subtask. */
+/** Creates the unit for a step. An exception pauses the subtask. */
 export type OpenUnit = (step: StepKind, context: UnitContext) => Promise<Unit>;
 
-/** The index of the step to begin with: the last one that has left something to resume from. */
+/** The index of the step to start with: the last one that saved progress. */
 export type FirstStep = (steps: readonly StepKind[], context: UnitContext) => Promise<number>;
 
 export interface Units {

@@ -9,9 +9,9 @@ const namesMax = 20;
 
 interface CopyFacts {
   readonly flavor: ServerFlavor;
-  /** Null: not asked for. */
+  /** Null if not requested. */
   readonly consistency: Consistency | null;
-  /** The log has what foreign keys change. */
+  /** The binlog includes the rows changed by cascades. */
   readonly logsCascades: boolean;
   readonly tables: readonly { readonly schema: string; readonly table: string; readonly definition: TableDefinition | null }[];
 }
@@ -24,7 +24,7 @@ export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascad
     lacking.push(`lack of SELECT privilege: {${listed(unreadable.map((one) => quoteTable(one.schema, one.table)))}}; `);
 
   const mayFlush = grants.has("RELOAD") || grants.has("FLUSH_TABLES");
-  // MySQL does not report the position of a snapshot: what is about to commit has to be seen, or held.
+  // MySQL does not report a snapshot's position, so the copy must either see pending commits or block them.
   if (flavor === "mysql" && !mayFlush && !grants.has("PROCESS")) lacking.push("lack of PROCESS global (*.*) privilege; ");
   if (consistency === "none") return lacking;
 

@@ -1,6 +1,6 @@
 /**
- * What an account may do, from the lines of SHOW GRANTS: MariaDB's and MySQL's names (`BINLOG MONITOR` is what was
- * `REPLICATION CLIENT`), schema patterns with wildcards, lists of columns, partial revokes.
+ * Parses SHOW GRANTS: the privilege names of both families (`BINLOG MONITOR` replaces `REPLICATION CLIENT`), schema wildcards, column
+ * lists and partial revokes.
  */
 import { createLexer, type SqlToken } from "@skein/mysql";
 
@@ -60,7 +60,7 @@ function tokensOf(line: string): SqlToken[] {
   return tokens;
 }
 
-/** `SELECT, INSERT (a, b), CREATE TEMPORARY TABLES`; what is on columns is left out. */
+/** Parses `SELECT, INSERT (a, b), CREATE TEMPORARY TABLES`, ignoring column privileges. */
 function privilegesOf(tokens: readonly SqlToken[]): Set<string> {
   const names = new Set<string>();
   let words: string[] = [];

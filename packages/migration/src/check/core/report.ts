@@ -57,7 +57,7 @@ export function detailOf(report: CheckReport): string {
   return JSON.stringify(report, null, "\t").replaceAll("\n", "\n\t");
 }
 
-/** What `check-task` and `start-task` say when nothing failed; "" when nothing was checked. */
+/** The message of `check-task` and `start-task` when no check failed; empty if none ran. */
 export function passedText(report: CheckReport): string {
   if (report.summary.total === 0) return "";
   if (report.summary.warning === 0) return "pre-check is passed. ";

@@ -18,7 +18,7 @@ function isRowKey(table: TableDefinition, index: IndexDefinition): boolean {
   });
 }
 
-/** What a table lacks by itself. `charsets`: those that the target knows. */
+/** Problems of a single table. `charsets` lists those that the target supports. */
 export function tableProblems(table: TableDefinition, charsets: ReadonlySet<string>): CheckProblem[] {
   const problems: CheckProblem[] = [];
   const isKnown = (charset: string) => charsets.has(charset) || (charset === "utf8mb3" && charsets.has("utf8"));
@@ -145,7 +145,7 @@ function strictDifference(a: TableDefinition, b: TableDefinition): string | null
   return left === right ? null : `different keys: (${left}) and (${right})`;
 }
 
-/** Types that can be joined: of one kind, where the wider one takes both. */
+/** Types can be merged if they are of the same kind and the wider one holds the values of both. */
 function looseDifference(a: TableDefinition, b: TableDefinition): string | null {
   const byName = new Map(b.columns.map((column) => [column.name.toLowerCase(), column]));
   const kindOf = (column: ColumnDefinition) => {

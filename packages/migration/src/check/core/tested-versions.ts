@@ -6,7 +6,7 @@ const tested = {
   mariadb: { name: "MariaDB", from: [10, 11], before: [12, 0], shown: "10.11 to 11.x" },
 } as const satisfies Record<ServerFlavor, unknown>;
 
-/** What to say of a source's version; null when it is one of those that are tested. */
+/** The warning for an untested source version, or null. */
 export function untestedVersion(flavor: ServerFlavor, version: string): string | null {
   const { name, from, before, shown } = tested[flavor];
   const [major = 0, minor = 0] = version.split(".").map((part) => Number.parseInt(part, 10));

@@ -158,7 +158,7 @@ async function importConfigs(context: CommandContext): Promise<void> {
   context.print(`import configs from directory \`${folder}\` succeed\n`);
 }
 
-/** What is there already was imported before; anything else stops the import. */
+/** An existing item was imported earlier. Any other error stops the import. */
 function tolerate(answer: Readonly<Record<string, unknown>>, what: string): void {
   const texts = [answer, ...((answer["sources"] ?? []) as readonly Readonly<Record<string, unknown>>[])]
     .filter((each) => each["result"] !== true)

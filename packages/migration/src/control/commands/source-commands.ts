@@ -41,7 +41,7 @@ export const operateSource: Command = {
     const names: string[] = [];
     const sourceID: string[] = [...given];
     for (const file of files) {
-      // What is stopped or shown may be named by its file or by its id.
+      // `stop` and `show` accept a source file or a source id.
       if (op !== "StartSource" && op !== "UpdateSource" && !/\.ya?ml$/.test(file)) {
         sourceID.push(file);
         continue;

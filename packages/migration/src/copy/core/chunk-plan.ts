@@ -142,7 +142,7 @@ const fillingsMax = 256;
 
 export const wholeTable: Stretch = { lower: null, upper: null, after: 0, before: null };
 
-/** The number of the next chunk of a stretch; `isLast`: it takes all that is left. Null: no room to cut any more, take all. */
+/** The number of a stretch's next chunk; `isLast` if it covers the rest. Null if the stretch cannot be split further. */
 export function nextNumber(stretch: Stretch): { readonly number: number; readonly mayCut: boolean } {
   if (stretch.before === null) return { number: stretch.after + stride, mayCut: true };
   const step = Math.floor((stretch.before - stretch.after) / fillingsMax);
@@ -150,7 +150,7 @@ export function nextNumber(stretch: Stretch): { readonly number: number; readonl
   return { number: stretch.after + step, mayCut: stretch.after + 2 * step < stretch.before };
 }
 
-/** What is left of a table when these chunks are done; their ranges do not overlap. */
+/** The parts of a table that these non-overlapping chunks do not cover. */
 export function remainingStretches(done: readonly Chunk[]): Stretch[] {
   const left: Stretch[] = [];
   let lower: Bound = null;

@@ -54,7 +54,7 @@ describe("rows into statements", () => {
     expect(encoder.take()).toBeNull();
   });
 
-  test("TSV: what ends fields and lines is escaped, NULL is not the text \\N", () => {
+  test("TSV: separators are escaped, and NULL differs from the text \\N", () => {
     const encoder = createRowEncoder([column("plain"), column("escaped"), column("escaped")], {
       format: "tsv",
       constants: ["k"],
@@ -71,7 +71,7 @@ describe("rows into statements", () => {
     expect(encoder.take()?.toString("latin1")).toBe(`1\ta\\tb\\nc\\\\d\\r\\0\t\\\\N\tk\n\\N\t${"x".repeat(300)}\t\\N\tk\n`);
   });
 
-  test("a piece ends at its size, and a row that is larger is a piece of its own", () => {
+  test("pieces respect the size limit, and an oversized row gets its own", () => {
     const encoder = createRowEncoder([column("escaped")], { format: "sql", constants: [], head: "V ", pieceBytes: 64 });
     const rows = packets([["a".repeat(5000)], ["b".repeat(30)], ["c".repeat(30)], ["d"]]);
     const pieces: string[] = [];
@@ -109,7 +109,7 @@ describe("columns", () => {
 });
 
 describe("chunks", () => {
-  test("the key is the primary one, else a unique one without NULL; a part that is no good bound ends it", () => {
+  test("the chunk key is the primary key or a NOT NULL unique key, up to its first unusable column", () => {
     expect(chunkKey(table("`a` int(11) NOT NULL, `b` int(11) NOT NULL, UNIQUE KEY `u` (`b`), PRIMARY KEY (`a`)"))?.index).toBe("PRIMARY");
     expect(chunkKey(table("`a` int(11) DEFAULT NULL, `b` int(11) NOT NULL, UNIQUE KEY `n` (`a`), UNIQUE KEY `u` (`b`)"))?.index).toBe("u");
     expect(chunkKey(table("`a` int(11) DEFAULT NULL, UNIQUE KEY `n` (`a`)"))).toBeNull();
@@ -151,7 +151,7 @@ describe("chunks", () => {
     expect(greatestQuery("t", whole as NonNullable<typeof whole>)).toBe("SELECT MAX(`a`) FROM t");
   });
 
-  test("what is left is exactly what no chunk covers, however often holes are filled in part", () => {
+  test("the remainder is exactly the uncovered ranges, however gaps are filled", () => {
     const bound = (at: number | null) => (at === null ? null : [`${at}`]);
     // Deterministic shuffles of which chunks were done before each crash.
     for (let seed = 1; seed <= 200; seed++) {

@@ -1,6 +1,6 @@
 /**
- * The source's own SHOW CREATE TABLE as the statement that makes the table in a target of the same family: whole, so that also what
- * this product knows nothing of is there. Only names are routed, and what the servers leave out of the text is added.
+ * Turns the source's SHOW CREATE TABLE into a statement for a target of the same family. Reusing the text preserves features that Skein
+ * does not model. Names are routed, and details that the servers omit are added.
  */
 import { type ColumnDefinition, outlineStatement, quoteIdentifier, schemaOfName, type TableDefinition } from "@skein/mysql";
 import { type NameRoutes, type PlaceName, writtenStatement } from "../../sync/core/written-statement.ts";
@@ -24,7 +24,7 @@ export interface CreateText {
   readonly withoutDefault: readonly string[];
 }
 
-/** Servers before these said no collation where it was the charset's default, and that has changed since for Unicode. */
+/** Older servers omit a charset's default collation, and the Unicode defaults have since changed. */
 const saysLessThanItMeans = /\b(?:CHARSET=|CHARACTER SET )(?:utf8|ucs2|utf16|utf32)\w*(?! COLLATE)\b/;
 
 /** Null: the text means something else at another server of the family. */
@@ -46,7 +46,7 @@ export function createText(text: string, definition: TableDefinition, options: C
     const system = options.referenceSystems.get(column.name);
     if (system !== undefined && system !== 0) kept[at] = item.replace(/^(  `(?:[^`]|``)+` \w+)/, `$1 REF_SYSTEM_ID=${system}`);
   }
-  // ARCHIVE takes no number below the next one, so the rows that are to come set it.
+  // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
   const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? line.replace(/ AUTO_INCREMENT=\d+/, "") : line));
   const whole = [lines[0], kept.join(",\n"), ...last].join("\n").replaceAll(directories, "");
   const outline = outlineStatement(whole, { flavor: options.flavor });
@@ -58,7 +58,7 @@ export function createText(text: string, definition: TableDefinition, options: C
   return { text: routed, schema, sequences, withoutDefault };
 }
 
-/** One for each column, index and check, also where a name or a text has line breaks of its own. */
+/** One entry per column, index and check, even if a name or string contains line breaks. */
 function linesOf(text: string): string[] {
   const lines: string[] = [];
   let start = 0;

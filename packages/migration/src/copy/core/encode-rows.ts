@@ -31,7 +31,7 @@ export interface EncoderOptions {
   readonly separator?: string;
   /** Begins and ends each piece of SQL after the rows. Default none. */
   readonly tail?: string;
-  /** A piece is full when it has reached this size; it may be one row larger. */
+  /** A piece is full at this size, and may exceed it by one row. */
   readonly pieceBytes: number;
 }
 
@@ -44,11 +44,11 @@ export interface PacketRows {
 }
 
 export interface RowEncoder {
-  /** Takes rows from `from` on until the piece is full; returns the index of the first row that was not taken. */
+  /** Adds rows starting at `from` until the piece is full. Returns the index of the first remaining row. */
   add(rows: PacketRows, from: number): number;
   readonly isFull: boolean;
   readonly rowCount: number;
-  /** The piece so far, as bytes of its own; null when it has no rows. The next one begins. */
+  /** Returns a copy of the current piece, or null if it is empty, and starts the next. */
   take(): Buffer | null;
 }
 
@@ -59,7 +59,7 @@ const newline = 0x0a;
 const backslash = 0x5c;
 const hexDigits = Buffer.from("0123456789abcdef", "latin1");
 
-/** Byte → the byte that follows a backslash in its place; 0 when it stands for itself. */
+/** Maps a byte to its backslash escape; 0 if it needs none. */
 function escapeTable(pairs: Readonly<Record<number, string>>): Uint8Array {
   const table = new Uint8Array(256);
   for (const [byte, letter] of Object.entries(pairs)) table[Number(byte)] = letter.charCodeAt(0);

@@ -1,4 +1,4 @@
-/** What the dumper's `extra-args` ask for. Refuses what is neither known nor harmless. */
+/** Parses the dumper's `extra-args`. Unknown options are refused unless they are harmless. */
 
 export type Consistency = "none" | "flush" | "lock" | "snapshot" | "auto";
 

@@ -21,7 +21,7 @@ export function withoutIndexes(table: TableDefinition, indexes: readonly IndexDe
   return { ...table, indexes: table.indexes.filter((index) => !indexes.includes(index)) };
 }
 
-/** One ALTER TABLE that adds what is missing of them in the target; null when nothing is. */
+/** One ALTER TABLE that adds the missing indexes; null if there are none. */
 export function addIndexes(
   name: { readonly schema: string; readonly name: string },
   source: TableDefinition,

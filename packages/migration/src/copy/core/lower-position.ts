@@ -1,9 +1,6 @@
 import { comparePositions, gtidSetContains, gtidSetIntersect, type Position } from "@skein/mysql";
 
-/**
- * Where replication has to begin for both. A source that was replaced by another server during the copy has logs of other names, so
- * GTIDs decide where there are some.
- */
+/** The position from which replication covers both. A failover during the copy changes the file names, so GTIDs take precedence. */
 export function lowerPosition(a: Position, b: Position): Position {
   const first = comparePositions(a, b) <= 0 ? a : b;
   if (a.gtidSet === null || b.gtidSet === null) return first;

@@ -1,4 +1,4 @@
-/** Rates of the last seconds, and how long the rest takes at them. Pure: the caller brings the time. */
+/** Recent rates and the estimated time remaining. The caller supplies the time. */
 
 interface Sample {
   readonly atMs: number;

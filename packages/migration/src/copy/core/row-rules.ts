@@ -1,4 +1,4 @@
-/** What a table asks of the statements that write its rows, and of how they are read. */
+/** Restrictions on how a table's rows are read and written. */
 import { isRowStart, type TableDefinition } from "@skein/mysql";
 
 /** A sequence is one row of figures; a MERGE table shows the rows of others. */
@@ -20,7 +20,7 @@ export function takesOnlyInserts(table: TableDefinition): boolean {
   return hasPeriodKey || columns.some(isRowStart);
 }
 
-/** Reads see what is there now, whatever the transaction began with. */
+/** Reads see the current rows, regardless of the transaction's snapshot. */
 export function ignoresSnapshots({ engine }: TableDefinition): boolean {
   return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");
 }

@@ -12,7 +12,7 @@ export interface TableName {
 }
 
 export interface TableFacts extends TableName {
-  /** It needs one moment for itself: rows that are met twice would not end as one. */
+  /** Needs a snapshot, because replaying its rows would duplicate them. */
   readonly isAlone: boolean;
   /** Tables whose changes a foreign key of this one may carry into it; itself as well. */
   readonly carriedFrom: readonly TableName[];

@@ -50,7 +50,7 @@ export class SqlSplitter {
     return found;
   }
 
-  /** What is left when no more bytes come. */
+  /** Returns the remainder at the end of the input. */
   end(): { readonly statement: Buffer; readonly endOffset: number }[] {
     const found = this.feed(Buffer.from("\n\n"));
     const rest = this.#pending.toString("latin1").trim();

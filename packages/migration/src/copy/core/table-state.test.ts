@@ -17,7 +17,7 @@ test("a table ends when its last chunk is in the target, not when it is cut", ()
   expect(after("take", inChunks, "cut", allCut, "chunkDone", "end", "finish")).toEqual({ kind: "finished" });
 });
 
-test("a table whose structure changed waits for the chunks under way and begins again", () => {
+test("an altered table waits for its active chunks, then restarts", () => {
   const twoUnderWay = ["take", inChunks, "cut", { kind: "cutDone", left: [wholeTable] }, "cut"] as const;
   const broken = after(...twoUnderWay, "break");
   expect(broken).toEqual({ kind: "broken", running: 1 });
@@ -26,7 +26,7 @@ test("a table whose structure changed waits for the chunks under way and begins 
   expect(after(...twoUnderWay, "break", allCut, "chunkDone", "end", "again")).toEqual({ kind: "waiting" });
 });
 
-test("a worker takes rows of the table with the fewest chunks under way, then ends; a builder only ends", () => {
+test("a worker prefers the table with the fewest active chunks; a builder only finishes tables", () => {
   const busy = { name: "busy", state: { kind: "chunks", left: [wholeTable], isCutting: false, running: 2 } as TableState };
   const calm = { name: "calm", state: { kind: "chunks", left: [wholeTable], isCutting: false, running: 1 } as TableState };
   const isCut = { name: "is cut", state: { kind: "chunks", left: [wholeTable], isCutting: true, running: 1 } as TableState };

@@ -13,12 +13,12 @@ export type TableState =
   /** Until it is known whether it needs a snapshot, and until that is there. */
   | { readonly kind: "parked" }
   | { readonly kind: "waiting" }
-  /** One worker has it: its watermark and its place in the target. */
+  /** A worker is taking its watermark and preparing the target table. */
   | { readonly kind: "held" }
   | ChunksState
-  /** Its structure changed, or its snapshot is lost: the chunks that are under way end, then it begins again. */
+  /** It was altered or lost its snapshot, and restarts once its active chunks finish. */
   | { readonly kind: "broken"; readonly running: number }
-  /** All its rows are read; one worker has the rest. */
+  /** All rows are read, and a worker is finishing it. */
   | { readonly kind: "ending" }
   | { readonly kind: "finished" };
 
@@ -27,9 +27,9 @@ export interface ChunksState {
   readonly kind: "chunks";
   /** Not cut into chunks yet. */
   readonly left: readonly Stretch[];
-  /** One worker at a time cuts. */
+  /** Only one worker computes chunk bounds at a time. */
   readonly isCutting: boolean;
-  /** Chunks under way, with the one that is being cut. */
+  /** Active chunks, including the one whose bounds are being computed. */
   readonly running: number;
 }
 
@@ -38,13 +38,13 @@ export type TableEvent =
   | { readonly kind: "release" }
   | { readonly kind: "take" }
   | { readonly kind: "readInChunks"; readonly left: readonly Stretch[] }
-  /** The one who has it reads it in one go. */
+  /** Its worker reads it in a single pass. */
   | { readonly kind: "readWhole" }
   | { readonly kind: "cut" }
   /** The chunk is cut; `left` is what remains behind it. */
   | { readonly kind: "cutDone"; readonly left: readonly Stretch[] }
   | { readonly kind: "chunkDone" }
-  /** What is at hand cannot be read any more. */
+  /** The current attempt cannot continue. */
   | { readonly kind: "break" }
   | { readonly kind: "end" }
   | { readonly kind: "again" }
@@ -99,7 +99,7 @@ function isCopied(state: TableState): boolean {
   return (state.kind === "broken" || (state.kind === "chunks" && state.left.length === 0)) && state.running === 0;
 }
 
-/** No row has to be read of it any more. */
+/** None of its rows remain to be read. */
 export function isRead(state: TableState): boolean {
   return state.kind === "finished" || state.kind === "ending" || (state.kind === "chunks" && isCopied(state));
 }

@@ -1,4 +1,4 @@
-/** What the integration tests of the copy share: a subtask between two servers, tables of every type, equality. */
+/** Shared by the copy's integration tests: a subtask, tables with every type, and row comparison. */
 import { nodeWorld, Secret } from "@skein/base";
 import { type MysqlEndpoint, openConnection, parseCreateTable } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
@@ -24,7 +24,7 @@ export function subtask(source: DatabaseServer, target: DatabaseServer, change: 
   });
 }
 
-/** Each row as one text with the bytes of every value, sorted. JSON is compared as what it means. */
+/** One string per row with the bytes of every value, sorted. JSON is compared by value. */
 export async function rowsOf(server: DatabaseServer, tableName: string): Promise<string[]> {
   const table = bytesOf(tableName);
   await using connection = await openConnection(world, endpoint(server), { mode: "bytes", session: { time_zone: "+00:00" } });

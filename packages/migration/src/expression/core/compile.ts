@@ -41,7 +41,7 @@ interface Node {
 const textLengthMax = 16_384;
 const depthMax = 200;
 
-/** Those that stand without parentheses, too. */
+/** Functions that can be called without parentheses. */
 const bareClocks = new Set([
   "CURRENT_TIMESTAMP",
   "LOCALTIME",
@@ -301,7 +301,7 @@ class Compiler extends TokenReader {
     return this.#node([date, amount], (value = null, count = null) => addInterval(value, count, unit, sign));
   }
 
-  /** DATE_ADD(date, INTERVAL 1 DAY) and its like; ADDDATE and SUBDATE take days alone, too. */
+  /** DATE_ADD(date, INTERVAL 1 DAY) and its relatives. ADDDATE and SUBDATE also accept a number of days. */
   #dateSum(name: string): Node {
     this.skip(1);
     this.expect("(");

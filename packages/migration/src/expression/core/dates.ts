@@ -32,7 +32,7 @@ const monthsOf: Readonly<Record<string, number>> = { MONTH: 1, QUARTER: 3, YEAR:
 
 export const intervalUnits: readonly string[] = [...Object.keys(secondsOf), ...Object.keys(monthsOf)];
 
-/** NULL for what is no date. A date stays one when whole days are added. */
+/** NULL for an invalid date. Adding whole days to a date yields a date. */
 export function addInterval(date: Scalar, amount: Scalar, unit: string, sign: 1 | -1): Scalar {
   if (date === null || amount === null) return null;
   const text = toText(date);
@@ -82,7 +82,7 @@ export function daysBetween(later: Scalar, earlier: Scalar): Scalar {
   return a === null || a === undefined || b === null || b === undefined ? null : BigInt(a.days - b.days);
 }
 
-/** Null for what is no date. */
+/** Null for an invalid date. */
 export function momentOf(text: string): { days: number; seconds: number } | null {
   const full = fullDatetime(text);
   if (full === null) return null;

@@ -167,7 +167,7 @@ describe("expressions", () => {
     expect(evaluate(text)).toBe(expected);
   });
 
-  /** As MySQL 8 says it of a JSON column, and MariaDB of its JSON columns, which are texts. */
+  /** Matches MySQL 8's JSON columns and MariaDB's text-based ones. */
   test.each([
     ["$.t' = 1", "0", "1"],
     ["$.t' = TRUE", "1", "1"],
@@ -287,7 +287,7 @@ describe("row filters", () => {
     expect(create(true).forTable(table)).toBeNull();
   });
 
-  test("what is wrong is 20041, grammar at once and columns when the table is known", () => {
+  test("20041 reports syntax errors immediately, and unknown columns once the table is known", () => {
     expect(() => createExpressionFilter([{ ...rule, insertValueExpr: "a >" }], { caseSensitive: false, timezone: "", nowMs })).toThrow(
       /code=20041.*e1.*too early/,
     );

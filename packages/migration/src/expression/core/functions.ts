@@ -15,7 +15,7 @@ const characters = (value: Plain): string[] => Array.from(toText(value));
 const byteLength = (value: Plain): number =>
   value instanceof Text && value.collation === "binary" ? value.text.length : Buffer.byteLength(toText(value));
 
-/** One character for one, as the servers do it: `ß` has no upper case. */
+/** Maps character by character, like the servers: `ß` has no upper case. */
 function mapped(value: Plain, change: (character: string) => string): string {
   return characters(value)
     .map((character) => (Array.from(change(character)).length === 1 ? change(character) : character))

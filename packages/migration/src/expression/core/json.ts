@@ -2,7 +2,7 @@
 
 type Json = null | boolean | string | JsonNumber | readonly Json[] | { readonly [key: string]: Json };
 
-/** As it is written: a number of the runtime has no room for 64 bits. */
+/** Kept as text, because a JavaScript number cannot hold 64 bits. */
 class JsonNumber {
   readonly source: string;
   constructor(source: string) {
@@ -72,7 +72,7 @@ function members(value: Json, step: JsonStep): readonly Json[] {
   return found === undefined ? [] : [found];
 }
 
-/** What the paths lead to, as JSON; null for nothing. Several paths, and those with `*`, give a list. */
+/** The JSON at these paths, or null. Several paths or a wildcard yield an array. */
 export function extractJson(document: string, paths: readonly (readonly JsonStep[])[]): string | null {
   const value = parse(document);
   if (value === undefined) return null;

@@ -8,8 +8,8 @@ export function localTimeOf(timezone: string): (utc: string) => string {
 }
 
 /**
- * The zone as an offset at a moment, `+08:00`, which every server takes, also without tables of time zones. Null for a name that is not
- * known here. Offsets come back as they are.
+ * The zone's offset at a given time, such as `+08:00`, which servers accept without time zone tables. Null for an unknown name. Offsets
+ * are returned unchanged.
  */
 export function zoneOffset(timezone: string, epochSeconds: number): string | null {
   try {

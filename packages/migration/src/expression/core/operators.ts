@@ -128,7 +128,7 @@ export function toDecimal(value: Exclude<Scalar, null>, digits: number): Scalar 
   return rounded;
 }
 
-/** `%` any characters, `_` one; `escape` makes the next one plain. Linear in pattern × text. */
+/** `%` matches any characters and `_` exactly one; `escape` quotes the next. Runs in O(pattern × text). */
 export function like(value: Scalar, pattern: Scalar, escape: string): boolean | null {
   if (value === null || pattern === null) return null;
   const asText = (scalar: Exclude<Scalar, null>) => (scalar instanceof Text ? scalar : new Text(toText(scalar)));

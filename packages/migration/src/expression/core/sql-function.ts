@@ -1,7 +1,7 @@
-/** What a function of expressions is. */
+/** The interface of functions in filter expressions. */
 import type { Scalar } from "./values.ts";
 
-/** What the functions of time need to know. */
+/** Context for the time functions. */
 export interface TimeContext {
   readonly localTime: (utc: string) => string;
   readonly nowMs: () => number;

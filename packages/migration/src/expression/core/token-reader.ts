@@ -1,7 +1,7 @@
 /** The words of an expression, one after the other. */
 import { createLexer, type SqlToken } from "@skein/mysql";
 
-/** What is wrong with an expression: unknown column or function, or grammar. */
+/** An unknown column or function, or a syntax error. */
 export class ExpressionError extends Error {
   override readonly name = "ExpressionError";
 }
@@ -38,7 +38,7 @@ export class TokenReader {
     return new ExpressionError(kind === "end" ? "it ends too early" : `\`${text}\` is not expected here`);
   }
 
-  /** Takes the token when it is one of these words or operators. */
+  /** Consumes the token if it is one of these words or operators. */
   protected take(...keywords: string[]): string | null {
     const { keyword } = this.token;
     if (keyword === "" || !keywords.includes(keyword)) return null;

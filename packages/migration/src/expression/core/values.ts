@@ -28,7 +28,7 @@ export type TextKind = "text" | "date" | "time" | "datetime" | "json" | "jsonTex
 
 export class Text {
   readonly text: string;
-  /** Null for literals: they take the collation of what they are compared with. "binary" for byte strings. */
+  /** Null for literals, which adopt the other operand's collation. "binary" for byte strings. */
   readonly collation: string | null;
   readonly kind: TextKind;
   /** Position of an ENUM's member, bits of a SET: their value among numbers. */
@@ -123,7 +123,7 @@ function jsonNumber(value: Text): bigint | Decimal | number {
   return parseDecimal(leaf.text) ?? toNumber(new Text(leaf.text));
 }
 
-/** What a comparison sees of a JSON value; null where the types can never be equal: in a JSON column `true` is not 1. */
+/** A JSON value as a comparison operand; null if the types can never be equal (JSON `true` is not 1). */
 function besideJson(value: Exclude<Scalar, null>, other: Exclude<Scalar, null>): Exclude<Scalar, null> | null {
   if (!isJson(value)) return value;
   const isNumber = !(other instanceof Text);
@@ -190,7 +190,7 @@ export function compareScalars(a: Scalar, b: Scalar): number | null {
   return difference < 0 ? -1 : difference > 0 ? 1 : 0;
 }
 
-/** The one that decides: a column's beats a literal's, a binary one beats all. */
+/** The collation to use: a column's overrides a literal's, and binary overrides all. */
 export function commonCollation(a: Text, b: Text): string {
   if (a.collation === null) return b.collation ?? "utf8mb4_general_ci";
   if (b.collation === null) return a.collation;

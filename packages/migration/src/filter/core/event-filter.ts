@@ -28,7 +28,7 @@ export interface FilteredStatement {
 
 export interface EventFilter {
   decide(event: FilteredEvent): FilterDecision;
-  /** As a whole: a Do rule for `alter table` takes its ADD COLUMN, too. `eventType` is the name that the decision rests on. */
+  /** Judges the whole statement: a Do rule for `alter table` includes ADD COLUMN. `eventType` is the type that decided. */
   decideStatement(statement: FilteredStatement): { readonly decision: FilterDecision; readonly eventType: string };
   readonly isEmpty: boolean;
 }

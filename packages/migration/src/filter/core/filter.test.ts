@@ -25,7 +25,7 @@ describe("name patterns", () => {
     expect(compilePattern(pattern, false).matches(name)).toBe(expected);
   });
 
-  test("case counts when asked", () => {
+  test("matching can be case-sensitive", () => {
     expect(compilePattern("Shop*", true).matches("shop_1")).toBe(false);
   });
 
@@ -241,7 +241,7 @@ describe("the groups of events", () => {
     "ALTER TABLE t ADD PARTITION (PARTITION p VALUES LESS THAN (9))",
     "ALTER TABLE t PARTITION BY HASH (a) PARTITIONS 4",
     "ALTER TABLE t REMOVE PARTITIONING",
-  ])("%s is a compatible one", (sql) => {
+  ])("%s is compatible", (sql) => {
     expect([taken("incompatible ddl changes", sql), taken("all ddl", sql), taken("all", sql)]).toEqual([false, true, true]);
   });
 });

@@ -66,7 +66,7 @@ export interface SafeRegExp {
 
 const sourceLengthMax = 1_024;
 
-/** `flags`: `i` for any case, `s` for a `.` that is also a line's end. Throws a PatternError. */
+/** `flags`: `i` ignores case, `s` lets `.` match line breaks. Throws a PatternError. */
 export function safeRegExp(source: string, flags = ""): SafeRegExp {
   if (source.length > sourceLengthMax)
     throw new PatternError(`a regular expression of ${source.length} characters is over the limit of ${sourceLengthMax}`);

@@ -5,7 +5,7 @@ const tables = createOnlineTables(defaultShadowRules, defaultTrashRules);
 const alter = { kind: "alter", schema: "s", table: "_t_gho", sqlOnReal: "ALTER TABLE `s`.`t` ADD COLUMN `c` int" } as const;
 const swap = { kind: "rename", schema: "s", table: "_t_gho", toSchema: "s", toTable: "t", sql: "…" } as const;
 
-test("tells real, shadow and trash tables by their names", () => {
+test("classifies real, shadow and trash tables by name", () => {
   expect(tables.classify("_t_new")).toEqual({ kind: "shadow", realTable: "t" });
   expect(tables.classify("_t_del")).toEqual({ kind: "trash", realTable: "t" });
   expect(tables.classify("t_new")).toEqual({ kind: "real", realTable: "t_new" });

@@ -64,7 +64,7 @@ export interface OnlineDdlRecord {
   readonly isGuess?: true;
 }
 
-/** What the binlog says, one table at a time; RENAME has both names. */
+/** A logged statement about one table; RENAME includes both names. */
 export type OnlineDdlEvent =
   | { readonly kind: "create" | "drop"; readonly schema: string; readonly table: string }
   /** `sqlOnReal`: the statement with the shadow's name replaced by the real table's. */
@@ -137,13 +137,15 @@ export class OnlineDdl {
     });
   }
 
-  /** A tool has signed the statement that makes this table: to be kept, so that a restart knows it. Null: its name is not a tool's. */
+  /**
+   * The table's CREATE statement bears a tool's signature. The result must be saved for restarts. Null if the name does not fit a tool.
+   */
   begin(schema: string, table: string): OnlineDdlRecord | null {
     if (this.#tables.classify(table).kind === "real") return null;
     return this.#keep({ ghostSchema: schema, ghostTable: table, ddls: [] });
   }
 
-  /** What is done to a table that looks like a shadow, in case a tool shows itself; `sqlOnReal` null: it is made. */
+  /** Remembers changes to a possible shadow table in case a tool is detected later. `sqlOnReal` is null for its creation. */
   guess(schema: string, table: string, sqlOnReal: string | null): OnlineDdlRecord | null {
     if (this.#tables.classify(table).kind !== "shadow") return null;
     const before = sqlOnReal === null ? [] : this.#records.get(keyOf(schema, table))?.ddls;
@@ -186,7 +188,7 @@ export class OnlineDdl {
     const { kind } = this.#tables.classify(event.table);
     switch (event.kind) {
       case "create":
-        // A new run of the tool: what an earlier one left is void.
+        // A new run of the tool discards the state of the previous one.
         if (kind === "real") return { kind: "passThrough" };
         return { kind: "save", record: this.#keep({ ghostSchema: event.schema, ghostTable: event.table, ddls: [] }) };
       case "drop":
@@ -218,8 +220,8 @@ export class OnlineDdl {
   }
 
   /**
-   * One RENAME of several tables, as the tools swap: real → trash, shadow → real. When the rules know one side only, the other
-   * would be carried out as it stands, on a table that is still needed: 20049.
+   * The tools swap tables in one RENAME: real → trash, shadow → real. Throws 20049 if the rules match only one half, since the other
+   * would be applied to a table that is still needed.
    */
   checkSwap(renames: readonly { readonly from: TableName; readonly to: TableName }[], sql: string): void {
     for (const out of renames) {

@@ -57,7 +57,7 @@ function memoize<T>(compute: (name: string) => T): (name: string) => T {
   };
 }
 
-/** For decisions that the hot path asks for again and again. */
+/** Caches decisions for the hot path. */
 export function memoizePair<T>(compute: (schema: string, table: string) => T): (schema: string, table: string) => T {
   const bySchema = memoize((schema) => memoize((table: string) => compute(schema, table)));
   return (schema, table) => bySchema(schema)(table);

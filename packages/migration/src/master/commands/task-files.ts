@@ -1,4 +1,4 @@
-/** `start-task`, `update-task` and `check-task`: what takes a task file. */
+/** The commands that take a task file: `start-task`, `update-task` and `check-task`. */
 import type { Message } from "@skein/rpc";
 import { admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";

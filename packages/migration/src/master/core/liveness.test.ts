@@ -13,14 +13,14 @@ function run(...probes: readonly (readonly [number, "alive" | "refused" | "silen
 }
 
 describe("liveness", () => {
-  test("two refusals in a row are the end; one may be a restart", () => {
+  test("two refused connections in a row mean the worker is dead; one may be a restart", () => {
     expect(run([1000, "refused"])).toBe(false);
     expect(run([1000, "refused"], [1500, "refused"])).toBe(true);
     expect(run([1000, "refused"], [1500, "alive"], [2000, "refused"])).toBe(false);
     expect(run([1000, "refused"], [3000, "silent"], [3500, "refused"])).toBe(false);
   });
 
-  test("silence is borne for a while, so that a take-over ends within 10 s", () => {
+  test("silence is tolerated briefly, so that a take-over completes within 10 s", () => {
     expect(run([3000, "silent"], [5400, "silent"])).toBe(false);
     expect(run([3000, "silent"], [5500, "silent"])).toBe(true);
     expect(run([3000, "silent"], [5400, "alive"], [9000, "silent"], [10_000, "silent"])).toBe(false);

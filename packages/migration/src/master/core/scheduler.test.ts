@@ -67,7 +67,7 @@ describe("scheduler", () => {
     expect(workerOf(run([...online("w1"), addSource("s1")]), "s1")).toBe("w1");
   });
 
-  test("a worker that does not answer is evicted in one transaction: keepalive and bound go, a free worker takes the source", () => {
+  test("one transaction evicts an unresponsive worker and binds its source to a free one", () => {
     const state = run([...online("w1"), ...online("w2"), addSource("s1")]);
     const decision = step(state, { kind: "offline", worker: "w1", evict: true });
     expect(workerOf(decision.state, "s1")).toBe("w2");
@@ -179,7 +179,7 @@ describe("scheduler", () => {
       expect(again.bounds).toEqual(state.bounds);
       const repaired = repair(again, new Set(workers.filter((worker) => state.workers.get(worker)?.isOnline === true)));
       check(repaired.state);
-      // Dump files may give a new leader a better place for a source that no worker has.
+      // A new leader may move an unbound source to the worker that holds its dump files.
       if (state.loadTasks.size === 0) expect(repaired.state).toEqual(state);
     }
   });

@@ -100,9 +100,9 @@ export const statePrefixes = [
 ] as const;
 
 /**
- * The state that the store holds. Keepalive keys are not taken for being online: the caller probes first. Bounds of unknown workers and
- * sources are left out here; `repair` deletes their keys. A value that nobody can read is left out, too, and reported: a cluster without a
- * leader would be worse than one without that task.
+ * Loads the stored state. A keepalive key does not prove that a worker is online, so the caller probes first. Bindings of unknown workers
+ * and sources are omitted; `repair` deletes their keys. Unreadable values are reported and skipped, because losing one task is better
+ * than having no leader.
  */
 export function stateFrom(
   items: readonly { readonly key: string; readonly text: string }[],
@@ -141,8 +141,8 @@ function readItem(draft: Draft, key: string, text: string): void {
 }
 
 /**
- * What a new leader does once, with the workers that answered: bounds that cannot hold are deleted, those that hold are put again (a
- * worker that missed the first put starts its source), and free workers take unbound sources.
+ * Runs once on a new leader, with the workers that answered. Deletes invalid bindings, rewrites valid ones in case a worker missed them,
+ * and assigns unbound sources to free workers.
  */
 export function repair(state: SchedulerState, online: ReadonlySet<string>): Decision {
   const work = new Work(state);
@@ -179,7 +179,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       if (worker === undefined) break;
       draft.workers.set(worker.name, { ...worker, isOnline: true });
       const source = draft.bounds.get(worker.name);
-      // The worker may have come back before anyone saw it gone: the put makes it start its source again.
+      // The worker may have restarted unnoticed. Rewriting the binding makes it start its source again.
       if (source !== undefined)
         operations.push({ op: "put", key: keys.bound(worker.name), value: encode.bound({ source, worker: worker.name }) });
       else work.bindSomethingTo(worker.name);
@@ -373,7 +373,7 @@ function draftOf(state: SchedulerState): Draft {
   };
 }
 
-/** One step's changes, with the rules of who gets what. */
+/** Collects the changes of one step and applies the assignment rules. */
 class Work {
   readonly draft: Draft;
   readonly operations: Operation[] = [];

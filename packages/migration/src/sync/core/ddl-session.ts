@@ -1,22 +1,22 @@
 /** The session under which a statement ran at the source, as assignments for the one that runs it in the target. */
 import { charsetOfCollation, type DdlDialect, type QueryEvent, type SessionFacts, sqlModeNames } from "@skein/mysql";
 
-/** What a session of the target has before anything is set. */
+/** The initial settings of a target session. */
 export interface SessionDefaults {
   readonly increment: number;
   readonly offset: number;
   readonly explicitDefaultsForTimestamp: boolean;
-  /** Of the source, for tables that name none; null: the target has the same. */
+  /** The source's default engine; null if the target's is the same. */
   readonly engine: string | null;
 }
 
 export interface SessionOptions {
   readonly flavor: "mysql" | "mariadb";
-  /** Of the target, as in versioned comments: 101106. */
+  /** The target's version, as in versioned comments: 101106. */
   readonly targetVersion: number;
-  /** As the target takes it. */
+  /** In a form that the target accepts. */
   readonly timezone: string;
-  /** What the target's sessions have already: an account without rights of administration may not set it. */
+  /** Settings that already match are not set again, since an unprivileged account may not set them. */
   readonly defaults: SessionDefaults;
   /** The source's collations by number. */
   readonly collationNames: ReadonlyMap<number, string>;
@@ -26,7 +26,7 @@ export interface SessionOptions {
   readonly lacksParent: boolean;
 }
 
-/** What both families know, and what changes the meaning of a statement that was written again; quoting is the printer's. */
+/** Modes that both families support and that affect a rewritten statement. The printer handles quoting. */
 const portableModes: ReadonlySet<string> = new Set([
   "ALLOW_INVALID_DATES",
   "ERROR_FOR_DIVISION_BY_ZERO",
@@ -45,7 +45,7 @@ const goneFromMysql =
 
 const onOff = (value: boolean) => (value ? "1" : "0");
 
-/** For a statement that the printer wrote: its time, its zone and the modes that still matter. */
+/** Settings for a rewritten statement: its time, time zone and the modes that still apply. */
 export function rebuiltSession(
   event: QueryEvent,
   { flavor, dialect, timezone, defaults }: Pick<SessionOptions, "flavor" | "timezone" | "defaults"> & { readonly dialect: DdlDialect },
@@ -54,13 +54,13 @@ export function rebuiltSession(
   if (event.sqlMode === null) return assignments;
   const all = sqlModeNames(event.sqlMode, flavor);
   const modes = all.filter((mode) => portableModes.has(mode));
-  // Fractions of a second that a type has no room for: MariaDB cuts them off, MySQL rounds, and each can be told to do as the other.
+  // MariaDB truncates excess fractional seconds and MySQL rounds them. Each has a mode that imitates the other.
   if (flavor === "mariadb" && dialect === "mysql" && !all.includes("TIME_ROUND_FRACTIONAL")) modes.push("TIME_TRUNCATE_FRACTIONAL");
   if (flavor === "mysql" && dialect === "mariadb" && !all.includes("TIME_TRUNCATE_FRACTIONAL")) modes.push("TIME_ROUND_FRACTIONAL");
   return [...assignments, `sql_mode = '${modes.join(",")}'`];
 }
 
-/** For a statement as it was written, in a target of the source's family. */
+/** Settings for running a statement verbatim within a family. */
 export function writtenSession(event: QueryEvent, options: SessionOptions): string[] {
   const { flavor, targetVersion, isAsLogged, lacksParent, collationNames, defaults } = options;
   const assignments = [...timeOf(event, options.timezone), ...whatIsUnsaid(event, defaults)];
@@ -73,7 +73,7 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
     assignments.push(`explicit_defaults_for_timestamp = ${onOff(event.explicitDefaultsForTimestamp)}`);
   if (flavor === "mariadb") {
     if (event.checkConstraintChecks !== null) assignments.push(`check_constraint_checks = ${onOff(event.checkConstraintChecks)}`);
-    // A limit of the target's own for statements, or a table option that it would rather not take, must not end what the source did.
+    // The target's time limit or strict option checks must not fail a statement that succeeded in the source.
     assignments.push("max_statement_time = 0", "innodb_strict_mode = 0");
     if (targetVersion >= 100_300) assignments.push("system_versioning_alter_history = KEEP");
     if (targetVersion >= 110_200) {
@@ -96,7 +96,7 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
   return assignments;
 }
 
-/** What `CHARACTER SET utf8mb4` without more meant to MySQL's session: sources that began as replicas of MySQL 5.7 have another one. */
+/** The session's default collation for utf8mb4. It differs on sources that began as replicas of MySQL 5.7. */
 function utf8mb4Of({ defaultCollations }: QueryEvent, collationNames: ReadonlyMap<number, string>): string[] {
   const name = collationNames.get(defaultCollations.find(({ charset }) => charset === "utf8mb4")?.collation ?? 0);
   return name === undefined ? [] : [`default_collation_for_utf8mb4 = ${name}`];
@@ -122,7 +122,7 @@ function whatIsUnsaid({ autoIncrement, insertId }: QueryEvent, defaults: Session
   ];
 }
 
-/** For the tracker. */
+/** The session settings that the schema tracker needs. */
 export function sessionFacts(event: QueryEvent, collationNames: ReadonlyMap<number, string>): SessionFacts {
   const collations = event.defaultCollations.flatMap(({ charset, collation }): [string, string][] => {
     const name = collationNames.get(collation);

@@ -5,13 +5,13 @@ import { exchangesNames, type PlaceName } from "./written-statement.ts";
 export interface WayFacts {
   /** Source and target are both MariaDB, or both MySQL: they read the same text. */
   readonly isSameFamily: boolean;
-  /** Tables and sequences that the statement makes, changes or takes away. */
+  /** Tables and sequences that the statement creates, alters or drops. */
   readonly names: readonly PlaceName[];
   readonly defaultSchema: string;
   readonly isWanted: (name: PlaceName) => boolean;
   /** Belongs to a run of gh-ost or pt-online-schema-change. */
   readonly isToolTable: (name: PlaceName) => boolean;
-  /** What the copy took of it is from after this statement. */
+  /** The table was copied after this statement. */
   readonly isCopied: (name: PlaceName) => boolean;
   /** An event filter may leave out a part of such statements on these tables. */
   readonly hasFilter: boolean;
@@ -20,11 +20,11 @@ export interface WayFacts {
 export type DdlWay =
   | { readonly kind: "nothing"; readonly why: string }
   | { readonly kind: "asWritten" }
-  /** By the parser and the printer, one change at a time. */
+  /** Parsed and printed again, one change at a time. */
   | { readonly kind: "rebuilt"; readonly why: string }
   /** They leave what is migrated: in the target they go, as after DROP TABLE. */
   | { readonly kind: "leave"; readonly names: readonly PlaceName[] }
-  /** Rows would come into what is migrated, or leave it, that no log holds. */
+  /** Rows would enter or leave the task without appearing in the binlog. */
   | { readonly kind: "refuse"; readonly why: string };
 
 export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
@@ -64,7 +64,7 @@ function acrossTheBorder(outline: StatementOutline, { names, isWanted, defaultSc
       return { kind: "refuse", why: `${shown(to)} was ${shown(from)}, which is not migrated: its rows are not in the target` };
     }
   }
-  // A row of renames of which some stay inside is taken apart, so that each table takes its own way.
+  // If some tables stay in the task, split the RENAME so that each is handled separately.
   return leaving.length * 2 === renamed.length
     ? { kind: "leave", names: leaving }
     : { kind: "rebuilt", why: "some of its tables are renamed out of the task" };

@@ -32,7 +32,7 @@ test("members of an ENUM count, too", () => {
   expect(firstStructure({ map, loggedSeconds: 100, present, target: table("e ENUM('a','x','b','c')") })).toBe(present.definition);
 });
 
-test("texts have the charset of the source's column, or the one that the log says", () => {
+test("text columns use the charset from the source's column or from the binlog", () => {
   const target = table("id INT, v VARCHAR(9) CHARACTER SET utf8mb4");
   const present = table("v VARCHAR(9) CHARACTER SET latin1, id INT");
   const charsetOf = (definition: TableDefinition) => definition.columns[1]?.type.charset;

@@ -37,9 +37,8 @@ export function firstStructure({ map, loggedSeconds, present, target }: Structur
 }
 
 /**
- * The target's columns, with the charsets that the source's texts have by name: a table that was made by hand may have others.
- * Where the source has the table no more, its texts get none: nobody knows it until the log says it. The same for what differs
- * when the source's table was changed since.
+ * The target's columns with the charsets of the source's, matched by name, since a manually created table may use others. If the source's
+ * table was dropped, or altered and now differs, the charset stays unknown until the binlog supplies it.
  */
 export function withSourceCharsets(target: TableDefinition, present: TableDefinition | null, isChanged = false): TableDefinition {
   if (present === null) return { ...target, columns: target.columns.map(withoutCharset) };
@@ -65,7 +64,7 @@ function withDoubtsOf(definition: TableDefinition, other: TableDefinition): Tabl
   return { ...definition, columns: definition.columns.map((column, at) => (isDoubted(at) ? withoutCharset(column) : column)) };
 }
 
-/** Texts whose charset nobody knows. */
+/** Text columns with an unknown charset. */
 export function lacksCharset({ type }: ColumnDefinition): boolean {
   return typeFacts[type.name].family === "text" && (type.charset ?? null) === null;
 }
@@ -76,7 +75,7 @@ export function withFoundCharsets(definition: TableDefinition, present: TableDef
   return { ...definition, columns: definition.columns.map((column, at) => (lacksCharset(column) ? (found[at] ?? column) : column)) };
 }
 
-/** The charsets that the log says its texts have are those of the rows, whatever a definition says. */
+/** Charsets in the binlog describe the rows, so they override any definition. */
 export function withLoggedCharsets(definition: TableDefinition, map: TableMap): TableDefinition {
   const columns = definition.columns.map((column, at) => {
     const collation = map.columns[at]?.collation ?? null;

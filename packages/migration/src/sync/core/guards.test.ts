@@ -64,7 +64,7 @@ describe("S7: the horizon", () => {
 });
 
 describe("S12: lag", () => {
-  test("is not 0 before the source has said so, nor long after", () => {
+  test("is 0 only after a recent confirmation from the source", () => {
     const lag = new LagMeter();
     expect(lag.lagMs(1000, 5000)).toBe(1);
     lag.observeSource(1000, false);
@@ -86,7 +86,7 @@ describe("S12: lag", () => {
   });
 });
 
-test("operators: one of skip and replace at a place, inject beside it, revert removes both", () => {
+test("a position has either skip or replace, plus inject; revert removes them all", () => {
   const operators = new Operators();
   const position = operatorPosition("bin.000003:154");
   operators.set({ kind: "skip", position, sqls: [] });

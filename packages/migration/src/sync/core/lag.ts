@@ -18,7 +18,7 @@ export class LagMeter {
     this.#pendingSinceMs = committedMs;
   }
 
-  /** The source's own position was asked for at `nowMs` (local), and is, or is not, beyond what is applied. */
+  /** Records whether the source was ahead of the applied position at `nowMs` (local time). */
   observeSource(nowMs: number, isAhead: boolean): void {
     if (isAhead) this.#aheadSinceMs ??= this.#confirmedMs ?? nowMs;
     else {
@@ -27,7 +27,7 @@ export class LagMeter {
     }
   }
 
-  /** `staleMs`: a confirmation that is older says nothing any more. */
+  /** Confirmations older than `staleMs` are ignored. */
   lagMs(nowMs: number, staleMs: number): number {
     const sourceNowMs = nowMs + this.#clockOffsetMs;
     if (this.#pendingSinceMs !== null) return Math.max(1, Math.round(sourceNowMs - this.#pendingSinceMs));

@@ -1,9 +1,7 @@
 /**
- * The one comparison of places in a source's log.
- *
- * By GTID a place means the same on every server of a replication topology: after a failover the same transactions come from files
- * of other names, which say nothing about what was copied or applied before. By file and offset places compare within one server's
- * log only: a task that does so stops when its source is another server than before.
+ * All comparisons of binlog positions go through here. GTIDs mean the same on every server of a topology, so they survive a failover that
+ * changes the file names. Files and offsets are comparable only within one server's binlog; a task that uses them stops if the server
+ * changes.
  */
 import {
   comparePositions,
@@ -18,20 +16,20 @@ import {
   type Position,
 } from "@skein/mysql";
 
-/** Where an event stands. */
+/** An event's position. */
 export interface EventPlace {
   readonly start: Position;
   /** Its GTIDs are those of the transactions that are complete with the event. */
   readonly end: Position;
-  /** Of the transaction that the event belongs to; null when `end` is the end of a whole one. */
+  /** The GTID of the event's transaction; null if `end` is a transaction boundary. */
   readonly gtid: string | null;
 }
 
-/** Nothing after this offset is applied before the next checkpoint says a further one. */
+/** Nothing beyond this offset is applied until a checkpoint extends it. */
 export const horizonStepBytes = 64 * 1024 * 1024;
 /** The same by GTID: as many more transactions of the server or domain at hand. */
 export const horizonStepTransactions = 20_000n;
-/** MySQL's executed GTIDs may lack what is being committed, though the log has it and replicas were told. */
+/** MySQL's executed GTIDs may omit a commit in progress that is already logged and sent to replicas. */
 const committingMax = 1000n;
 
 export class LogOrder {
@@ -52,12 +50,12 @@ export class LogOrder {
     return this.by === "file" ? comparePositions(event.start, until) < 0 : this.isCovered(event, until);
   }
 
-  /** Nothing that comes after `end` is before `until`, which `seenUntil` or `leftBy` gave. */
+  /** Whether everything after `end` is beyond `until`, a result of `seenUntil` or `leftBy`. */
   isPast(end: Position, until: Position): boolean {
     if (this.by === "file") return comparePositions(end, until) >= 0;
     if (until.gtidSet === null || end.gtidSet === null) return until.gtidSet === null;
     const left = gtidSetSubtract(until.gtidSet, end.gtidSet);
-    // Of servers that are gone the numbers that were added in case never come.
+    // Numbers reserved for a retired server will never arrive.
     return left.flavor === "mysql" ? left.sources.every((source) => countOf(left, source) <= committingMax) : left.isEmpty;
   }
 
@@ -66,7 +64,7 @@ export class LogOrder {
     return this.by === "file" ? comparePositions(position, other) >= 0 : contains(position, other);
   }
 
-  /** What ends there is within a horizon. */
+  /** Whether an event ending there is within the horizon. */
   isBounded({ end, gtid }: Omit<EventPlace, "start">, horizon: Position): boolean {
     if (this.by === "file") return comparePositions(end, horizon) <= 0;
     return contains(horizon, end) && (gtid === null || has(horizon, gtid));
@@ -83,14 +81,14 @@ export class LogOrder {
     return this.by === "file" || position.gtidSet === null ? position : { ...position, gtidSet: withCommitting(position.gtidSet) };
   }
 
-  /** One that covers what either covers. */
+  /** A horizon that covers both. */
   further(a: Position | null, b: Position | null): Position | null {
     if (a === null || b === null) return a ?? b;
     const later = comparePositions(a, b) >= 0 ? a : b;
     return this.by === "file" ? later : { ...later, gtidSet: union(a.gtidSet, b.gtidSet) };
   }
 
-  /** A horizon for an event and what comes after it, beyond the one that is recorded. */
+  /** A horizon beyond the recorded one, covering this event and those that follow. */
   ahead({ end, gtid }: Omit<EventPlace, "start">, recorded: Position | null): Position {
     const next = { file: end.file, offset: end.offset + horizonStepBytes, gtidSet: null };
     if (this.by === "file") return next;
@@ -98,10 +96,7 @@ export class LogOrder {
     return { ...next, gtidSet: gtid === null || known === null ? known : gtidSetAhead(known, gtid, horizonStepTransactions) };
   }
 
-  /**
-   * What an earlier run may have applied beyond its checkpoint: nothing that the source had not, so never more than its present
-   * end. Null when that is nothing.
-   */
+  /** How far an earlier run may have applied changes beyond its checkpoint, capped at the source's current end. Null if not at all. */
   leftBy({ position, horizon }: { readonly position: Position; readonly horizon: Position | null }, master: Position): Position | null {
     if (horizon === null) return null;
     if (this.by === "file") return comparePositions(horizon, position) > 0 ? horizon : null;

@@ -29,7 +29,7 @@ const statementsOf = (lanes: readonly Lane[]) =>
 describe("statements", () => {
   const simple = plan("CREATE TABLE t (id INT NOT NULL, v VARCHAR(20), n INT, PRIMARY KEY (id)) DEFAULT CHARSET=utf8mb4");
 
-  test("S1: changes of one row become one, and rows that came and went leave no trace", () => {
+  test("S1: changes to one row are merged, and short-lived rows leave no trace", () => {
     const changes = new NetChanges();
     changes.insert(simple, [1, "a", 1], false);
     changes.update(simple, [1, "a", 1], [1, "b", 1], false);
@@ -74,7 +74,7 @@ describe("statements", () => {
     ]);
   });
 
-  test("safe mode: every row is replaced or removed, also what came and went", () => {
+  test("safe mode: every row is replaced or deleted, including short-lived ones", () => {
     const changes = new NetChanges();
     changes.insert(simple, [2, "x", 2], true);
     changes.delete(simple, [2, "x", 2], true);
@@ -120,7 +120,7 @@ describe("statements", () => {
     ]);
   });
 
-  test("S4: of a table without a key so many equal rows are removed and put, in one lane, by every byte", () => {
+  test("S4: rows without a key are counted, matched byte for byte and applied in one lane", () => {
     const keyless = plan("CREATE TABLE k (a INT, b FLOAT, c VARCHAR(9)) DEFAULT CHARSET=utf8mb4");
     const changes = new NetChanges();
     changes.insert(keyless, [1, 1.1, "x"], false);
@@ -150,7 +150,7 @@ describe("statements", () => {
     ]);
   });
 
-  test("S4: rows that came by one plan go by another one of the same table", () => {
+  test("S4: rows inserted under one plan can be deleted under another plan of the same table", () => {
     const sql = "CREATE TABLE k (a INT, c VARCHAR(9)) DEFAULT CHARSET=utf8mb4";
     const changes = new NetChanges();
     changes.insert(plan(sql), [1, "x"], false);

@@ -28,14 +28,14 @@ export interface SerialChange {
   readonly isSafe: boolean;
 }
 
-/** Of a table whose rows only their values tell apart: how many more, or fewer, there are of one. */
+/** The net change in the number of copies of a row, in a table without a key. */
 export interface CountedRow {
   readonly row: Row;
   count: number;
 }
 
 export interface CountedChanges {
-  /** By an image of all their values; a count of 0 has come and gone. */
+  /** Keyed by all values of the row. A count of 0 means that its changes cancel out. */
   readonly rows: ReadonlyMap<string, CountedRow>;
   readonly isSafe: boolean;
 }
@@ -45,7 +45,7 @@ interface Counted {
   isSafe: boolean;
 }
 
-/** Removals of a batch come before what is put: counted apart, a row that came and went would stay. */
+/** A batch deletes before it inserts, so separate counts would leave a short-lived row behind. */
 function hasSameImages(one: TablePlan, other: TablePlan): boolean {
   return (
     one.target === other.target &&
@@ -66,7 +66,7 @@ export class NetChanges {
   readonly #tables = new Map<string, { entries: Map<string | number, Entry>; isSafe: boolean }>();
   readonly #serial: SerialChange[] = [];
   readonly #counted = new Map<TablePlan, Counted>();
-  /** Of every plan: one that was made again for the same rows counts on with the first one's. */
+  /** Includes every plan. A rebuilt plan for the same rows shares the first one's counts. */
   readonly #countedOf = new Map<TablePlan, Counted>();
   #lastTarget = "";
   #lastTable: { entries: Map<string | number, Entry>; isSafe: boolean } | undefined;

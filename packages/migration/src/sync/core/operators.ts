@@ -6,7 +6,7 @@ export type OperatorKind = "skip" | "replace" | "inject";
 export interface Operator {
   readonly kind: OperatorKind;
   readonly position: Position;
-  /** Of replace and inject. */
+  /** Used by replace and inject. */
   readonly sqls: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * A binlog need not say in which charset a text is, or whether a number has a sign. Where the source's present table and the target's
- * disagree on that, either the target was made so on purpose, or an ALTER that is still to be replicated has changed the source.
+ * The binlog may omit charsets and signedness. If the source's current table and the target's disagree on them, either the target differs
+ * on purpose or a pending ALTER has changed the source.
  */
 import { type ColumnDefinition, type DdlStatement, statementRenames, type TableDefinition } from "@skein/mysql";
 
@@ -37,7 +37,7 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
   return { ...present, charset, collation, columns };
 }
 
-/** Whether the table that has the name now is another one. */
+/** Whether the name now belongs to a different table. */
 export function isReplaced(schema: string, name: string, pending: readonly DdlStatement[]): boolean {
   return pending
     .flatMap((statement) => (statement.kind === "dropTables" ? statement.tables : statementRenames(statement).map(({ from }) => from)))

@@ -30,7 +30,7 @@ export interface Lane {
   readonly removals: readonly RemovalList[];
   /** The lane in the order of execution. With GTIDs, MySQL refuses a write to MyISAM once the transaction has written to InnoDB. */
   readonly parts: readonly Pick<Lane, "statements" | "removals">[];
-  /** The statements in the form that may run again over a part of itself (safe mode). Made when it is asked for. */
+  /** Builds the safe-mode form of the statements, which can be replayed after a partial run. */
   repeat(): readonly ByteString[];
   /** Source tables whose changes in this lane are right only when they run once; without any the lane may be repeated. */
   readonly onceTables: readonly SourceTable[];
@@ -48,7 +48,7 @@ interface LaneWork {
   readonly items: Item[];
   readonly serial: readonly SerialChange[];
   readonly counted: ReadonlyMap<TablePlan, CountedChanges>;
-  /** Rows that came and went, of which the target has to see the number. */
+  /** Short-lived rows that must still advance the target's counter. */
   readonly passing: PassingRow[];
 }
 
@@ -73,7 +73,7 @@ export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
         if (!isSafe) continue; // came and went
       } else if (entry.after !== null) passing.put(entry.after.plan, entry.after.row);
       items.push({ entry, isSafe });
-      // A replay could meet a unique value that has moved to another row since, and could not tell that from a real collision.
+      // A replay could hit a unique value that has since moved to another row, which looks like a real collision.
       isOnce ||= entry.plan.hasStricterKey;
       uniques ||= entry.plan.uniques.length;
     }
@@ -94,7 +94,7 @@ export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
     }
     if (passing.highest !== null) ordered.passing.push(passing.highest);
   }
-  // Tables without a key are right only when their transaction also holds how far they are, so one is made of all.
+  // Tables without a key must commit together with their progress, so they all share one transaction.
   if (isOnce) ordered.items.push(...free.splice(0));
   const works: LaneWork[] = [];
   if (ordered.items.length > 0 || isOnce || ordered.passing.length > 0) works.push(ordered);
@@ -210,7 +210,7 @@ function byKey(a: Item, b: Item): number {
   return 0;
 }
 
-/** Entries of which one gives up a unique value that another takes. */
+/** Entries where one releases a unique value that another takes. */
 function findBound(items: readonly Item[]): Set<Entry> {
   const bound = new Set<Entry>();
   const uniqueCount = Math.max(...items.map(({ entry }) => entry.plan.uniques.length));

@@ -32,7 +32,7 @@ export interface PlanColumn {
   readonly matches: (value: Value) => ByteString;
   /** `_latin1`: the charset that a literal has to name; empty when its bytes are right as they are. */
   readonly introducer: ByteString;
-  /** How the column compares with text that is no literal; null for what has no collation. */
+  /** How the column compares with non-literal text; null if it has no collation. */
   readonly comparison: {
     readonly charset: string;
     readonly targetCharset: string;
@@ -40,7 +40,7 @@ export interface PlanColumn {
     /** CHAR keeps none at the end of a text, and the source's type does. */
     readonly dropsBlanks: boolean;
   } | null;
-  /** For telling whole rows apart by every byte, in a list of rows; null where only the server can compare. */
+  /** Used to match rows byte for byte in a list; null if only the server can compare the values. */
   readonly image: ColumnImage | null;
   /** Its values are marked for `exactJsonSql`. */
   readonly isExactJson?: boolean;
@@ -65,7 +65,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const isText = family === "text";
   const isNumber = family === "integer" || family === "decimal" || family === "bit";
   const isFloat = family === "float";
-  // A name can be found as another one that is equal to it; '' may be a member, and is also the text of what is none.
+  // A name may match another member by collation, and '' can be either a member or the invalid value.
   const numberOf = target !== undefined && hasSameMembers(source, target) ? memberNumber(target) : null;
   const changes = target === undefined ? null : changesValue(source, target);
   const isUnknown = lacksCharset(source) && target !== undefined;
@@ -270,7 +270,7 @@ function hasSameMembers(source: ColumnDefinition, target: ColumnDefinition): boo
   );
 }
 
-/** What the column holds for a value: the number of an enum's member, the bits of a set's. */
+/** The stored form of a value: an ENUM's index or a SET's bits. */
 function memberNumber({ type }: ColumnDefinition): (value: Value) => ByteString {
   const numbers = new Map((type.members ?? []).map((member, at) => [bytesOf(member), at]));
   if (type.name === "enum") return (value) => String(typeof value === "string" ? (numbers.get(value) ?? -1) + 1 : value);

@@ -57,12 +57,12 @@ export class PositionGuard {
     return this.#order.ahead(last, this.#horizon);
   }
 
-  /** What the checkpoint in the target now says. */
+  /** The checkpoint currently stored in the target. */
   recorded(horizon: Position | null): void {
     this.#horizon = horizon;
   }
 
-  /** What is still to be passed in safe mode, so that a checkpoint that is written meanwhile keeps it. */
+  /** The remaining safe-mode range, which intermediate checkpoints must preserve. */
   get pendingSafeUntil(): Position | null {
     return this.#safeUntil;
   }

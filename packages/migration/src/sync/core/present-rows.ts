@@ -10,14 +10,14 @@ type Action = "insert" | "update" | "delete";
 
 export interface RowChanges {
   readonly action: Action;
-  /** As the decoder gives them: before and after by turns for updates. */
+  /** In decoder order: updates alternate between before and after images. */
   readonly rows: readonly Row[];
 }
 
 /** The end of time of 32 and of 64 bits. */
 const endsOfTime: ReadonlySet<unknown> = new Set(["2038-01-19 03:14:07.999999", "2106-02-07 06:28:15.999999"]);
 
-/** `endAt`: the number of the column with the end of each row's time. Runs of changes of one kind, in order. */
+/** Returns runs of changes of the same kind, in order. `endAt` is the index of the row-end column. */
 export function presentChanges({ action, rows }: RowChanges, endAt: number): RowChanges[] {
   const isPresent = (row: Row | undefined) => endsOfTime.has(row?.[endAt]);
   if (action !== "update") return [{ action, rows: rows.filter(isPresent) }];

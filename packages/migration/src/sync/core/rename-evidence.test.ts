@@ -39,12 +39,12 @@ test.each([
   [["CREATE OR REPLACE TABLE t (id INT)", "TRUNCATE TABLE t", "DROP TABLE u"], both, "real"],
   [["DROP TABLE IF EXISTS u"], both, "temporary"],
   [["DROP TABLE IF EXISTS t, u", "CREATE TABLE u (id INT)"], both, "real"],
-] as const)("a name that was dropped if it was there tells no more, and the other one does: %j", (statements, isThere, expected) => {
+] as const)("after DROP IF EXISTS of one name, only the other is evidence: %j", (statements, isThere, expected) => {
   const evidence = new RenameEvidence(rename, [rename]);
   expect(weigh(evidence, ...statements) ?? evidence.atEnd(isThere)).toBe(expected);
 });
 
-test("rows tell it, too, and a name that the same statement took away again does not", () => {
+test("row events are evidence, but a RENAME's intermediate name is not", () => {
   const kinds = ["t", "u", "w"].map((table) => new RenameEvidence(rename, [rename]).ofRows({ schema: "s", table }));
   expect(kinds).toEqual(["temporary", "real", null]);
   const next: Rename = { from: rename.to, to: { schema: "s", name: "w" } };

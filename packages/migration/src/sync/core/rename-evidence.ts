@@ -1,6 +1,6 @@
 /**
- * MariaDB logs RENAME TABLE of a temporary table like that of any other. What the log says of both names afterwards tells which it
- * was: a real table is found by its new name, and a temporary one has left the real one of its name where it was.
+ * MariaDB logs renames of temporary tables like any other. Later uses of the two names show which it was: a real table appears under its
+ * new name, whereas renaming a temporary one leaves the real table in place.
  */
 import { type StatementOutline, schemaOfName } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
@@ -25,7 +25,7 @@ export function renamesOf(outline: StatementOutline, defaultSchema: string): rea
   return renames;
 }
 
-/** By `keyOf`, tables that the source has now: in which second each got its present name; null: nobody knows. */
+/** The source's current tables by `keyOf`, with the second in which each got its name; null if unknown. */
 export type Present = ReadonlyMap<string, number | null>;
 
 /** The times of files come from a clock that may be some milliseconds behind the server's. */
@@ -45,10 +45,10 @@ export function temporaryByAge(renames: readonly Rename[], present: Present, sta
   return temporary;
 }
 
-/** Weighs what the log says of both names after the rename: first come, first believed. */
+/** Examines later uses of both names. The first conclusive one decides. */
 export class RenameEvidence {
   readonly #rename: Rename;
-  /** Names of which the log can still tell whether the rename left or filled them. */
+  /** Names for which later events can still be evidence. */
   readonly #telling: Set<string>;
 
   /** `all`: what the same statement renamed. */
@@ -59,15 +59,15 @@ export class RenameEvidence {
     if (!all.some(({ from }) => keyOfPlace(from) === keyOfPlace(rename.to))) this.#telling.add(keyOfPlace(rename.to));
   }
 
-  /** Null: they do not tell. */
+  /** Null if they are inconclusive. */
   ofRows({ schema, table }: { readonly schema: string; readonly table: string }): RenameKind | null {
     return this.#tell(keyOf(schema, table), true);
   }
 
-  /** Null: it does not tell. */
+  /** Null if it is inconclusive. */
   ofStatement(outline: StatementOutline, defaultSchema: string): RenameKind | null {
     if (outline.isTemporary) return null;
-    // MariaDB logs CREATE TABLE IF NOT EXISTS only when it made the table, but DROP TABLE IF EXISTS whatever was there.
+    // MariaDB logs CREATE TABLE IF NOT EXISTS only if it created the table, but always logs DROP TABLE IF EXISTS.
     const isCreate = outline.what.startsWith("create table");
     const saysNothing = outline.orReplace || (outline.ifExists && !isCreate);
     for (const each of outline.names) {
@@ -83,10 +83,10 @@ export class RenameEvidence {
     return null;
   }
 
-  /** At the end of the log, by what the source had when its reading began. */
+  /** At the end of the binlog, decides from the tables that existed when the scan started. */
   atEnd(isThere: { readonly from: boolean; readonly to: boolean }): RenameKind {
     const { from, to } = this.#rename;
-    // Neither tells: both were dropped or replaced, and what the target keeps is the same either way.
+    // Both names were dropped or replaced, so the target ends up the same either way.
     return this.#tell(keyOfPlace(from), isThere.from) ?? this.#tell(keyOfPlace(to), isThere.to) ?? "real";
   }
 

@@ -38,7 +38,7 @@ export function isValueList({ key, hasStricterKey }: TablePlan): boolean {
   return key?.length === 1 && !hasStricterKey;
 }
 
-/** By its collation alone a column may find another row of the source: that has an index, and then every byte counts. */
+/** Comparing by collation can use an index but may match another row, so compare the bytes as well. */
 function sameBytes({ key, hasStricterKey }: TablePlan, column: PlanColumn, row: Row): ByteString {
   const { comparison, image } = column;
   const value = valueOf(column, row);

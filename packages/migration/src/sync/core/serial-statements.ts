@@ -1,4 +1,4 @@
-/** Changes that keep their order. Rows that are put one after the other into one table share statements. */
+/** Changes applied in source order. Consecutive inserts into one table share statements. */
 import type { ByteString, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
 import { LargeValues, valueOf, valuesText, whereText } from "./row-text.ts";
@@ -16,7 +16,7 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
       writer.put(plan, after, safe);
     } else {
       writer.update(plan, before, after);
-      // The row may have gone on to a later state; its image has to be there for what follows.
+      // The row may already be in a later state, but the following changes need this image.
       if (safe && plan.key !== null) writer.put(plan, after, true);
     }
   }
@@ -43,7 +43,7 @@ class SerialWriter {
 
   put(plan: TablePlan, row: Row, isSafe: boolean): void {
     const isReplace = isSafe && !plan.hasStricterKey;
-    // As REPLACE does it: nothing of it is carried on to other tables.
+    // Like REPLACE, without cascading to other tables.
     if (isSafe && !isReplace && plan.key !== null) this.#change(plan, (large) => removal(plan, row, large), false);
     const { statementRowsMax, statementBytesMax, multipleRows, packetBytesMax } = this.#limits;
     const verb = isReplace ? "REPLACE" : "INSERT";

@@ -5,7 +5,7 @@ import { isValueList, keyText, LargeValues, valuesText } from "./row-text.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
 export interface StatementLimits {
-  /** Rows of one statement. */
+  /** Rows per statement. */
   readonly statementRowsMax: number;
   /** Characters of one statement; a row that is longer goes alone. */
   readonly statementBytesMax: number;
@@ -15,7 +15,7 @@ export interface StatementLimits {
   readonly multipleRows: boolean;
 }
 
-/** For the command's own byte, and what the server's parser adds. */
+/** Room for the command byte and the server's parser overhead. */
 export const packetBytesSpare = 1024;
 
 export type StatementKind = "insert" | "replace" | "update" | "delete";
@@ -93,7 +93,7 @@ export class StatementGroups {
   }
 }
 
-/** Puts a row for the table's counter, where no other row is in its way, and takes it away. */
+/** Advances the table's counter by inserting and deleting a row, unless it would collide with another. */
 export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
   const insert = `INSERT IGNORE INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, row)}`;
   const { head, tail } = frame("delete", plan, "");

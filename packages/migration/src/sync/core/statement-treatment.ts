@@ -1,6 +1,6 @@
 /**
- * What replication does with each statement that a log can hold. Nothing is skipped that is not in this list, with the reason;
- * what is neither here nor followed stops the task (36067).
+ * How replication treats each logged statement. Only those listed here are skipped, each with a reason. Any other unsupported statement
+ * stops the task (36067).
  */
 import type { StatementOutline } from "@skein/mysql";
 
@@ -35,7 +35,7 @@ const programs = "triggers and routines have done their work in the source: thei
 const noChange = "it changes no structure and no row";
 const server = "it affects only the source server";
 
-/** By what the statement is, or by its first word. */
+/** Keyed by statement type or first word. */
 const ignored: Readonly<Record<string, string>> = {
   view: "views are not migrated: create them in the target when the application moves",
   trigger: programs,

@@ -18,7 +18,7 @@ export interface TablePlace {
   readonly position: Position;
   /** Number of the rows event in its transaction, from 1 on: events of a compressed transaction all end where it ends. 0: of none. */
   readonly rowsEvent: number;
-  /** Of that transaction; null when positions are compared by file, or it is of none. */
+  /** That transaction's GTID; null if there is none or positions are compared by file. */
   readonly gtid: string | null;
   /** Changes of the table in that transaction so far. */
   readonly changes: number;
@@ -41,19 +41,19 @@ export class TablePlaces {
     this.#order = order;
   }
 
-  /** `key` names the source's table. Places that the checkpoint has passed need not be said. */
+  /** `key` names the source table. Places behind the checkpoint can be omitted. */
   note(key: string, place: TablePlace): void {
     this.#places.set(key, place);
   }
 
-  /** As many of the event's changes were applied to this table before, the first ones. */
+  /** How many of the event's leading changes were already applied to this table. */
   passed(key: string, { event, rowsEvent, before, count }: TableChanges): number {
     if (this.#places.size === 0) return 0;
     const place = this.#places.get(key);
     if (place === undefined) return 0;
     if (this.#order.by === "file" || place.gtid === null) {
       if ((comparePositions(event.end, place.position) || rowsEvent - place.rowsEvent) <= 0) return count;
-      // Of an earlier version: once it is passed it has no meaning, and in the files of another server it never had one.
+      // Written by an earlier version. It is meaningless once passed, and on any other server.
       if (this.#order.by === "gtid") this.#places.delete(key);
       return 0;
     }
@@ -61,14 +61,17 @@ export class TablePlaces {
     return this.#order.isCovered(event, place.position) ? count : 0;
   }
 
-  /** What the table's row of the checkpoint has to say when the checkpoint is at `position`: never less than it said. */
+  /** The table's checkpoint row for a global checkpoint at `position`. It never moves backwards. */
   atLeast(key: string, position: Position): TablePlace {
     const place = this.#places.get(key);
     return place !== undefined && isAhead(place, position, this.#order) ? place : { position, rowsEvent: 0, gtid: null, changes: 0 };
   }
 }
 
-/** The place is in a transaction that is not complete at `position`. One without a rows event is that of a structure, and no such place. */
+/**
+ * Whether the place is inside a transaction that is incomplete at `position`. Places without a rows event belong to definitions and never
+ * are.
+ */
 export function isAhead(place: TablePlace, position: Position, order: LogOrder): boolean {
   if (place.rowsEvent === 0) return false;
   if (order.by === "file" || place.gtid === null) return comparePositions(place.position, position) > 0;

@@ -58,7 +58,7 @@ export interface TablePlan {
   readonly countsRows: boolean;
   /** The target may find rows by their values without scanning the table. */
   readonly hasIndex: boolean;
-  /** Every scan of the target table meets its rows in the same order, and rows that others insert meanwhile come last. */
+  /** Every scan of the target table returns rows in the same order, with concurrent inserts last. */
   readonly scansInOrder: boolean;
   /** A text that is equal for rows with the same values only. */
   readonly image: (row: Row) => string;
@@ -78,7 +78,7 @@ export interface TablePlan {
   readonly isStrict: boolean;
   /** The target keeps when a row began, and is to keep the source's time. */
   readonly keepsRowStart: boolean;
-  /** Every other unique key of the target, and the identifying one when its collation takes different bytes for the same. */
+  /** The target's other unique keys, plus the identifying key if its collation treats different bytes as equal. */
   readonly uniques: readonly UniqueKey[];
 }
 
@@ -138,7 +138,7 @@ export function planTable(
     });
     targetOf.push(byName.get(column.toLowerCase()));
   }
-  // Rows of one such key may not overlap in time, so they have to change in the source's order; their columns alone do not tell them apart.
+  // Rows with the same key must not overlap in time, so they change in source order. The key's columns alone do not identify them.
   const hasPeriodKey = target.indexes.some(isPeriodKey);
   const keepsRowStart = target.columns.some(isRowStart);
   const isSequence = target.options?.includes("SEQUENCE=1") === true;
@@ -280,7 +280,7 @@ function foldPart(sourceIndex: number, column: ColumnDefinition | undefined, pre
       const value = row[sourceIndex];
       if (value === null || value === undefined) return null;
       let text = String(value);
-      // A character has at least one byte, so as many bytes as the prefix has characters are within it.
+      // Every character has at least one byte, so the first N bytes always lie within an N-character prefix.
       if (prefixLength !== undefined) text = text.slice(0, prefixLength);
       if (!isBinary) {
         if (!plainAscii.test(text)) return undefined; // ß = ss, ä = a: the collation knows, this side does not

@@ -62,7 +62,7 @@ describe("the text for the target", () => {
   });
 });
 
-describe("the way of a statement", () => {
+describe("choosing how to apply a statement", () => {
   const way = (sql: string, change: Partial<Parameters<typeof ddlWay>[1]> = {}) =>
     ddlWay(outlined(sql), {
       isSameFamily: true,
@@ -87,14 +87,14 @@ describe("the way of a statement", () => {
     ["rename table stage.item to item", "refuse"],
     ["rename table log to archive.log_2025, stage.fresh to log", "refuse"],
     ["alter table t exchange partition p with table stage.u", "refuse"],
-    // What two tables that look the same hold cannot be determined after a crash; single renames can.
+    // After a crash, a swap of two identical definitions cannot be detected, but single renames can.
     ["rename table a to x, b to a, x to b", "rebuilt"],
     ["rename table log1 to log2, log to log1", "asWritten"],
   ])("%s: %s", (sql, kind) => {
     expect(way(sql).kind).toBe(kind);
   });
 
-  test("another family, a filter and a tool have it taken apart; what the copy has seen needs nothing", () => {
+  test("a statement is rewritten for another family, a filter or a tool, and skipped if the copy includes it", () => {
     const sql = "alter table t add a int";
     expect(way(sql, { isSameFamily: false }).kind).toBe("rebuilt");
     expect(way(sql, { hasFilter: true }).kind).toBe("rebuilt");

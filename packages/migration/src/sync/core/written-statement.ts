@@ -1,7 +1,4 @@
-/**
- * Whether a statement goes over as it was written, and its text for the target: only names that the routes change, limits of
- * time that were the source's, and a character set that the target would take otherwise are touched.
- */
+/** Adapts a statement's text for the target. Only routed names, the source's time limits and a differing default charset are changed. */
 import { type NameInText, quoteIdentifier, quoteTable, renameInText, type StatementOutline, schemaOfName } from "@skein/mysql";
 
 export interface PlaceName {
@@ -9,7 +6,7 @@ export interface PlaceName {
   readonly name: string;
 }
 
-/** A table that the statement makes, changes or takes away. */
+/** A table that the statement creates, alters or drops. */
 export interface Concerned {
   readonly source: PlaceName;
   readonly target: PlaceName;
@@ -42,7 +39,7 @@ export function concernedNames(outline: StatementOutline, defaultSchema: string)
   return [...names.values()];
 }
 
-/** Limits that an administrator set for the source's load: in the target they would end a statement that has to run. */
+/** Limits meant to protect the source. In the target they could abort a statement that must run. */
 const limits: ReadonlySet<string> = new Set(["lock_wait_timeout", "innodb_lock_wait_timeout", "max_statement_time"]);
 
 export function writtenStatement(
@@ -50,12 +47,12 @@ export function writtenStatement(
   outline: StatementOutline,
   defaultSchema: string,
   routes: NameRoutes,
-  /** For CREATE TABLE where it says none, and the target's default may be another one. */
+  /** For a CREATE TABLE without a charset, if the target's default may differ. */
   tableCharset: { readonly charset: string; readonly collation: string } | null = null,
 ): WrittenStatement {
   const schema = defaultSchema === "" ? "" : routes.schema(defaultSchema);
   const subjects = outline.names.filter(({ role }) => role === "subject");
-  // A source that stores names in lower case takes them as they come; another server need not.
+  // A source that stores names in lower case accepts any case. The target may not.
   const isAsStored = (name: NameInText) => sql.slice(name.start, name.end).includes(name.name === "" ? (name.schema ?? "") : name.name);
   const rename = (name: NameInText): string | null => {
     if (name.name === "") {
@@ -65,7 +62,7 @@ export function writtenStatement(
     if (name.role === "qualifier") return qualifier(name, subjects, defaultSchema, routes);
     const from = schemaOfName(name, outline, defaultSchema);
     const to = routes.table(from, name.name);
-    // What an unqualified name would stand for in the target's text.
+    // The schema to which an unqualified name would resolve in the target.
     const own = from === defaultSchema ? schema : (subjects[0]?.schema ?? schema);
     const isSame = isAsStored(name) && to.name === name.name && to.schema === (name.schema ?? own);
     return isSame ? null : quoteTable(to.schema, to.name);
@@ -76,7 +73,7 @@ export function writtenStatement(
     if (!isDrop || name !== outline.names[0]) return rename(name);
     return `IF EXISTS ${rename(name) ?? sql.slice(name.start, name.end)}`;
   });
-  // Both are measured from the ends that renaming leaves alone: what stands before the first name, and what follows the last one.
+  // Both offsets are measured from text that renaming leaves intact: before the first name and after the last.
   if (tableCharset !== null && outline.optionsStart !== null && !outline.saysCharset) {
     const before = renameInText(
       sql.slice(0, outline.optionsStart),
@@ -92,7 +89,7 @@ export function writtenStatement(
   }
   // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
   text = outline.what === "create table" ? text.replace(/\s+START\s+TRANSACTION\s*$/i, "") : text;
-  // What a table with a schema of its own refers to without one is in that schema, not in the session's.
+  // Unqualified references from a qualified table resolve to that table's schema, not the session's.
   const isOwn = ({ role }: NameInText) => subjects[0]?.schema !== undefined && (role === "referenced" || role === "qualifier");
   const needsSchema = outline.names.length === 0 || outline.names.some((name) => name.schema === undefined && !isOwn(name));
   return { text, isAsLogged: text === sql, schema: needsSchema ? schema : "" };
@@ -107,7 +104,7 @@ function qualifier(name: NameInText, subjects: readonly NameInText[], defaultSch
   return to.name === own.name ? null : quoteIdentifier(to.name);
 }
 
-/** Functions whose value is another one in each server, or depends on who asks. */
+/** Functions whose result depends on the server or the session. */
 const ownValues: ReadonlySet<string> = new Set([
   "UUID",
   "UUID_V4",
@@ -134,7 +131,7 @@ export function valueOfItsOwn(outline: StatementOutline): string | null {
   return outline.names.some(({ role }) => role === "sequence") ? "a sequence" : null;
 }
 
-/** Whether one RENAME, or a row of them, ends with the same names as before: then only their contents changed places. */
+/** Whether a chain of renames ends with the same names as before, so that only the contents are swapped. */
 export function exchangesNames(outline: StatementOutline, defaultSchema: string): boolean {
   if (outline.what !== "rename table") return false;
   const keyOf = ({ schema = defaultSchema, name }: NameInText) => `${schema}\u0000${name}`;

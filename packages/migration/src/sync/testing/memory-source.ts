@@ -1,6 +1,6 @@
 /**
- * A source in memory whose log two servers have, each in files, offsets and events of its own. Its transactions are committed,
- * rolled back, rolled back in part, or prepared and ended later; `history` tells what its tables held at each one's end.
+ * An in-memory source logged by two servers, each with its own files, offsets and events. Transactions commit, roll back fully or partly,
+ * or are prepared and finished later. `history` holds the table contents after each one.
  */
 import type { Random } from "@skein/base";
 import { type BinlogEvent, MariadbGtidSet, type Position, type QueryEvent, type Row, type RowsEvent, type TableMap } from "@skein/mysql";
@@ -25,7 +25,7 @@ interface LoggedTransaction {
 interface Prepared {
   readonly xid: string;
   readonly rows: readonly Change[];
-  /** It ends when the log has so many transactions. */
+  /** It finishes once the binlog holds this many transactions. */
   readonly after: number;
 }
 
@@ -159,7 +159,7 @@ export class MemorySource {
     }
   }
 
-  /** The log as one of its servers has it. */
+  /** One server's version of the binlog. */
   on(server: MemoryServerLog): MemoryLog {
     return new MemoryLog(this.#log, server);
   }

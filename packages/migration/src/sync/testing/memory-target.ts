@@ -9,14 +9,14 @@ import type { Target, TransactionOptions } from "../../target/target.ts";
 type MemoryRow = Readonly<Record<string, string>>;
 
 interface MemoryTable {
-  /** Columns of each unique key; a NULL in one makes it conflict with nothing. */
+  /** The columns of each unique key. Keys containing NULL never conflict. */
   readonly uniques: readonly (readonly string[])[];
   rows: MemoryRow[];
 }
 
 type ServerState = readonly { readonly table: MemoryTable; readonly rows: MemoryRow[] }[];
 
-/** What a rule's absence would look like, to prove that the runs would notice. */
+/** Simulates a missing safeguard, to prove that the simulation notices. */
 export type BrokenRule = "none" | "fence" | "oneTransaction";
 
 export class MemoryServer {

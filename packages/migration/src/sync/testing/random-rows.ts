@@ -115,7 +115,7 @@ export class RandomRows {
     return statements;
   }
 
-  /** What is still prepared. */
+  /** Transactions that are still prepared. */
   finish(): string[] {
     return this.#prepared.splice(0).map((xid) => `XA COMMIT ${xid}`);
   }
@@ -123,7 +123,7 @@ export class RandomRows {
   #prepare(): string[] {
     const xid = `'x${this.#serial++}','${this.#schema}'`;
     this.#prepared.push(xid);
-    // Rows of its own: nobody waits for its locks.
+    // It uses separate rows, so its locks block nothing.
     const { name } = this.#random.pick(this.#tables);
     const rows = [1, 2].map((at) => `(${1_000_000 + this.#serial * 10 + at})`);
     return [`XA START ${xid}`, `INSERT INTO ${name} (id) VALUES ${rows.join(", ")}`, `XA END ${xid}`, `XA PREPARE ${xid}`];

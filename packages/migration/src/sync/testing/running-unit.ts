@@ -40,7 +40,7 @@ export function hasStarted({ unit }: Running): boolean {
   return status.kind === "Sync" && status.sync.flushedBinlog !== "";
 }
 
-/** Waits until what the source has now is applied. */
+/** Waits until all current changes in the source are applied. */
 export async function synced(running: Running, config: SubtaskConfig): Promise<void> {
   // A task without a checkpoint starts where the source is, so the mark must come later.
   while (!hasStarted(running))
@@ -87,7 +87,7 @@ export async function expectEqual(source: DatabaseServer, target: DatabaseServer
   return rows;
 }
 
-/** As `expectEqual`, and each table's own CREATE statement, too. */
+/** Like `expectEqual`, but also compares the CREATE statements. */
 export async function expectSameStructures(source: DatabaseServer, target: DatabaseServer, schema: string): Promise<number> {
   const rows = await expectEqual(source, target, schema);
   const structures = async (server: DatabaseServer) => {

@@ -1,4 +1,4 @@
-/** What an error of the target means for the one who was told to write. Match is on numbers, never on text. */
+/** Classifies the target's errors for writers, by number and never by text. */
 
 /**
  * retry: the server rolled back or never began, doing it again is right. lost: the connection is gone. fatal: doing it again
@@ -55,7 +55,7 @@ export function classifyTargetErrno(errno: number): TargetErrorKind {
   return goodbyes.has(errno) ? "lost" : "fatal";
 }
 
-/** A DDL that meets one of these has been run before; continuing is right. */
+/** These errors mean that the DDL has already run, so it is safe to continue. */
 const ignorableDdl: ReadonlySet<number> = new Set([1007, 1008, 1050, 1051, 1054, 1060, 1061, 1068, 1091, 1176, 1507, 1517]);
 
 export function isIgnorableDdlErrno(errno: number): boolean {

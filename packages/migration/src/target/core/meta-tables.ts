@@ -4,7 +4,7 @@
  */
 import { quoteByteString, quoteIdentifier } from "@skein/mysql";
 
-/** Every table that may belong to a task, by what follows `<task>_`: what `remove-meta` drops. */
+/** The suffixes after `<task>_` of all meta tables, which `remove-meta` drops. */
 export const metaTableSuffixes = [
   "syncer_checkpoint",
   "syncer_sharding_meta",
@@ -50,7 +50,7 @@ export function createMetaSchema(metaSchema: string): string {
   return `CREATE DATABASE IF NOT EXISTS ${nameLiteral(metaSchema)} DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin`;
 }
 
-/** The engine is said: where the target has another default, what belongs together would not be committed together. */
+/** The engine is explicit because the target's default may not be transactional. */
 export const metaTableOptions = "ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin";
 
 export function createFenceTables(metaSchema: string, task: string): string[] {

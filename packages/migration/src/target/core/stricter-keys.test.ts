@@ -17,7 +17,7 @@ test.each([
   ["k INT PRIMARY KEY, v INT", "k INT, v INT, PRIMARY KEY (v, k)", false],
   ["k INT PRIMARY KEY", "k INT, own INT AUTO_INCREMENT PRIMARY KEY", false],
   ["k ENUM('a') PRIMARY KEY", "k ENUM('a') COLLATE utf8mb4_general_ci PRIMARY KEY", false],
-])("what the keys of (%s) tell apart, one of (%s) takes for the same: %s", (source, target, expected) => {
+])("rows distinct under (%s) can collide under (%s): %s", (source, target, expected) => {
   expect(hasStricterKey(table(source), table(target), "mariadb")).toBe(expected);
 });
 

@@ -1,6 +1,6 @@
 /**
- * Unique keys of a target table that take rows for the same which the source tells apart: REPLACE would lose one of them unsaid.
- * The full copy and replication both ask this before they write.
+ * Detects unique keys in the target that treat distinct source rows as equal, where REPLACE would silently lose one. Both the copy and
+ * replication check this before writing.
  */
 import { isCodedError } from "@skein/base";
 import { type ColumnType, type DdlDialect, type IndexDefinition, mapCollation, type TableDefinition, typeFacts } from "@skein/mysql";
@@ -48,7 +48,7 @@ function keepsDifferences(own: ColumnType, there: ColumnType, dialect: DdlDialec
   return to === "binary" || to.endsWith("_bin") || mappedCollation(from, dialect) === to;
 }
 
-/** In one spelling; null for what does not compare by one. */
+/** The normalised collation; null for types that have none. */
 function collationOf({ name, collation }: ColumnType): string | null {
   return typeFacts[name].family === "text" ? (collation?.toLowerCase().replace(/^utf8_/, "utf8mb3_") ?? null) : null;
 }
@@ -57,7 +57,7 @@ function isPadded(collation: string): boolean {
   return collation !== "binary" && !/_0900_|_nopad_/.test(collation);
 }
 
-/** Empty for one that has no equal there. */
+/** Empty if the target has no equivalent. */
 function mappedCollation(collation: string, dialect: DdlDialect): string {
   try {
     return mapCollation(collation, dialect).name.replace(/^utf8_/, "utf8mb3_");

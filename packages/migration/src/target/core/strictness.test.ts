@@ -35,7 +35,7 @@ test.each([
   ["a INT", "a INT, b INT NOT NULL DEFAULT 1", true],
   ["a INT, g INT", "a INT, g INT AS (a) STORED", false],
   ["a INT, g INT AS (a) STORED", "a INT, g INT AS (a) STORED", true],
-])("what %s holds, %s takes as it is: %s", (source, target, expected) => {
+])("every value of %s fits %s unchanged: %s", (source, target, expected) => {
   expect(takesSameValues(table(source), table(target))).toBe(expected);
 });
 

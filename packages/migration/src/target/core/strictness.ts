@@ -21,7 +21,7 @@ export function takesSameValues(source: TableDefinition, target: TableDefinition
   });
 }
 
-/** Without a value it gets the one that it says, also under strict rules. */
+/** An omitted value gets the column's default, even in strict mode. */
 function fillsItself({ nullable, defaultSql, autoIncrement, generated }: ColumnDefinition): boolean {
   return generated === undefined && (nullable || defaultSql !== undefined || autoIncrement === true);
 }
@@ -73,7 +73,7 @@ function takesText(own: ColumnType, there: ColumnType): boolean {
   return (isSameCharset ? bytesMax(own) : charactersMax * (characterBytes[there.charset ?? "binary"] ?? 4)) <= bytesMax(there);
 }
 
-/** Of one character at most, where that is less than 4. */
+/** Maximum bytes per character, where fewer than 4. */
 const characterBytes: Readonly<Record<string, number>> = {
   binary: 1,
   ascii: 1,
@@ -121,7 +121,7 @@ function fractionBeyond(digits: number, ownDigits: number): ((value: Value) => b
   };
 }
 
-/** A charset that nobody knows is not known to be another one. */
+/** An unknown charset does not count as different. */
 function takesCharacters(from: string | null | undefined, to: string | null | undefined): boolean {
   return from === undefined || (from ?? "binary") === (to ?? "binary") || to === "utf8mb4";
 }

@@ -10,7 +10,7 @@ import type { CodedError } from "@skein/base";
 export const streamIds = { first: 429_496_729, count: 100_000 } as const;
 
 export interface StreamIdFacts {
-  /** What this task had last. */
+  /** The id that this task used last. */
   readonly own: number | null;
   /** `server-id` of the source's configuration, 0 when there is none: the first task takes it. */
   readonly configured: number;
@@ -24,7 +24,7 @@ export interface StreamIdFacts {
   readonly draw: number;
 }
 
-/** A source that has got another stream with the id says so with this text, whatever its error number is. */
+/** Sources report a duplicate server id with this text, under varying error numbers. */
 export function isIdTaken(error: CodedError): boolean {
   return error.message.includes("same server_uuid/server_id");
 }

@@ -42,7 +42,7 @@ describe("subtask", () => {
     expect(run(...kinds)).toBe(expected);
   });
 
-  test("T1: no stage but Running, Pausing and Stopping is left by the end of a unit", () => {
+  test("T1: the end of a unit changes only the Running, Pausing and Stopping stages", () => {
     for (const stage of Object.keys(transitions) as SubtaskStage[]) {
       const mayRun = ["Running", "Pausing", "Stopping"].includes(stage);
       for (const kind of ["unitEnded", "allFinished", "failed"] as const)
@@ -50,7 +50,7 @@ describe("subtask", () => {
     }
   });
 
-  test("T4: replication has no end", () => {
+  test("T4: replication never finishes", () => {
     expect(stepsOf("all").map(hasEnd)).toEqual([true, false]);
     expect(stepsOf("full").map(hasEnd)).toEqual([true]);
   });

@@ -64,10 +64,10 @@ export function nextState(state: SubtaskState, event: SubtaskEvent): SubtaskStat
   }
 }
 
-/** What the steps of a task mode are. A copy reads and writes in one pipeline and shows Dump, then Load. */
+/** The steps of a task mode. A copy is a single pipeline, reported as Dump and then Load. */
 export type StepKind = "copy" | "dump" | "load" | "sync";
 
-/** T4: whether a unit that ended unasked has done all there was to do. */
+/** T4: whether a unit that ended by itself has completed its work. */
 export function hasEnd(step: StepKind): boolean {
   return step !== "sync";
 }
