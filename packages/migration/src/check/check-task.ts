@@ -404,7 +404,7 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
               problems.push(...tableProblems(own.definition, charsets));
               const there = existing[index]?.definition ?? null;
               const risks = [
-                ...valueRisks(own.definition, there, target.isTiDB),
+                ...valueRisks(own.definition, there, target.isTiDB, source.connection.flavor !== target.flavor),
                 ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
               ];
               for (const risk of risks) problems.push(...warn(risk.message));

@@ -9,12 +9,22 @@ import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
+import { withReferenceSystems } from "./core/create-text.ts";
 import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { openSnapshot } from "./snapshot.ts";
-import { endOfLog, listTables, openSource, readDefinition, type SourceTable, sourceTable } from "./source.ts";
+import {
+  endOfLog,
+  listSchemas,
+  listTables,
+  openSource,
+  readDefinition,
+  referenceSystems,
+  type SourceTable,
+  sourceTable,
+} from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 
 const fileHead = "/*!40101 SET NAMES binary*/;\n";
@@ -108,7 +118,11 @@ class DumpUnit implements Unit {
       { consistency: asked.consistency ?? "auto", connections: threads, tables: this.#tables },
       signal,
     );
-    for (const schema of new Set(this.#tables.map((table) => table.schema))) {
+    const schemas = (await listSchemas(control, signal)).filter(
+      (schema) =>
+        asked.tables.length === 0 && filter.schemaAllowed(schema) && (asked.databases.length === 0 || asked.databases.includes(schema)),
+    );
+    for (const schema of new Set([...schemas, ...this.#tables.map((table) => table.schema)])) {
       const { rows } = await control.query(
         `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`,
         signal,
@@ -146,9 +160,10 @@ class DumpUnit implements Unit {
     const { disk, clock } = this.#world;
     const source = await readDefinition(connection, schema, table, signal);
     if (source === null) return; // dropped since it was listed
+    const create = withReferenceSystems(source.create, await referenceSystems(connection, source, signal));
     await disk.writeFileAtomic(
       `${folder}/${dumpFileName({ kind: "table", schema, table })}`,
-      `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${source.create};\n`,
+      `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`,
     );
     if (kind === "merge") return; // its rows are those of other tables
     const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));

@@ -10,7 +10,9 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter, type Route } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { createCopyStore, createCopyTables } from "./copy-store.ts";
@@ -19,8 +21,8 @@ import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
 import { insertVerb } from "./row-writer.ts";
-import type { SourceSchema } from "./source.ts";
-import { createSchema, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
+import { nextNumberOf, type SourceSchema } from "./source.ts";
+import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
 
 const blockBytes = 256 * 1024;
 const transactionBytes = 8 * 1024 * 1024;
@@ -29,6 +31,8 @@ const metadataBytesMax = 16 * 1024 * 1024;
 const schemaBytesMax = 64 * 1024 * 1024;
 /** More connections give nothing: the target's rate is reached with few. */
 const connectionsMax = 16;
+/** A time that may be beyond the target's TIMESTAMP range. Only strict mode reports that. */
+const lateTime = /['"](?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;
 
 interface DataFile {
   readonly name: string;
@@ -44,6 +48,7 @@ interface LoadedTable {
   readonly route: Route;
   readonly definition: TableDefinition;
   readonly place: TargetTablePlace;
+  readonly nextNumber: bigint;
 }
 
 export function createLoadUnit(world: World, config: SubtaskConfig, options: { readonly worker: string }): Unit {
@@ -190,6 +195,10 @@ class LoadUnit implements Unit {
     }
     await group.join();
     if (this.#stopping) return;
+    for (const { definition, route, nextNumber } of tables.values()) {
+      await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
+      await linkForeignKeys(target, definition, route, signal);
+    }
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     if (config.mode === "load&sync" && config.cleanDumpFile) await disk.remove(folder, { recursive: true });
   }
@@ -215,6 +224,7 @@ class LoadUnit implements Unit {
     const router = createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId });
     const filter = createTableFilter(config.blockAllowList, { caseSensitive: config.caseSensitive });
     const names = await disk.list(folder);
+    const filled = new Set(names.map(parseDumpFileName).flatMap((file) => (file?.kind === "table" ? [file.schema] : [])));
     const defaults = new Map<string, SourceSchema>();
     for (const name of names) {
       const file = parseDumpFileName(name);
@@ -223,6 +233,9 @@ class LoadUnit implements Unit {
       const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
       const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
       if (charset !== undefined && collation !== undefined) defaults.set(file.schema, { charset, collation, create: "" });
+      // A schema with tables is created along with them, wherever they are routed.
+      if (!filled.has(file.schema) && filter.schemaAllowed(file.schema))
+        await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);
     }
     const found: { readonly schema: string; readonly table: string; readonly create: string; readonly definition: TableDefinition }[] = [];
     for (const name of names) {
@@ -232,7 +245,9 @@ class LoadUnit implements Unit {
       const create = statementsOf(bytes).find((statement) => /^CREATE\s+TABLE/i.test(statement));
       if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
       const { schema, table } = file;
-      found.push({ schema, table, create: textOf(create), definition: parseCreateTable(textOf(create), { schema, flavor }) });
+      // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
+      const text = target.flavor === "mariadb" ? textOf(create) : textOf(create).replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
+      found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
     }
     const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];
     const tables = new Map<string, LoadedTable>();
@@ -242,7 +257,7 @@ class LoadUnit implements Unit {
       const route = router.route(schema, table);
       await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
       const place = await prepareTargetTable(target, source, route, signal, { flavor, router });
-      tables.set(`${schema}\0${table}`, { schema, table, route, definition, place });
+      tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, nextNumber: nextNumberOf(source.create) });
     }
     return tables;
   }
@@ -265,13 +280,19 @@ class LoadUnit implements Unit {
       extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
       extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
     };
+    const mayOverflow =
+      this.#config.flavor !== "mysql" &&
+      !hasLongTimestamps(target) &&
+      table.place.definition.columns.some(({ type }) => type.name === "timestamp");
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
       const mark =
         `REPLACE INTO ${checkpoint} (id, filename, cp_schema, cp_table, \`offset\`, end_pos) VALUES (${textLiteral(this.#config.sourceId)}, ${textLiteral(file.name)}, ` +
         `${textLiteral(file.schema)}, ${textLiteral(file.table)}, ${offset}, ${file.sizeBytes})`;
-      const results = await target.transaction([table.place.session, ...statements, mark], {
+      const isStrict = mayOverflow && statements.some((sql) => lateTime.test(sql));
+      const session = table.place.session + (isStrict ? `, SESSION sql_mode = '${strictMode}'` : "");
+      const results = await target.transaction([session, ...statements, mark], {
         signal,
         wasApplied: async (connection) => {
           const { rows } = await connection.query(

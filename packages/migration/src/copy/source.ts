@@ -217,6 +217,12 @@ export async function referenceSystems(
   return new Map(rows.map(([column, system]) => [textOf(column ?? ""), Number(system)]));
 }
 
+export async function listSchemas(connection: Connection, signal: AbortSignal): Promise<string[]> {
+  const { rows } = await connection.query("SHOW DATABASES", signal);
+  // Servers list unrelated folders (lost+found, .snapshot) as schemas with this prefix.
+  return rows.map(([schema]) => textOf(schema ?? "")).filter((name) => !name.startsWith("#mysql50#"));
+}
+
 export interface SourceSchema {
   readonly charset: string;
   readonly collation: string;

@@ -2,9 +2,8 @@
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { textOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
-import { nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
+import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import { createSchema, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
 
@@ -87,11 +86,9 @@ export async function createEmptySchemas(
   connection: Connection,
   signal: AbortSignal,
 ): Promise<void> {
-  const { rows } = await sourceWork(() => connection.query("SHOW DATABASES", signal), signal);
   const filled = new Set(tables.map(({ schema }) => schema));
-  for (const name of rows.map(([schema]) => textOf(schema ?? ""))) {
-    // Servers show a folder that is none of theirs (lost+found, .snapshot) as a schema with this prefix.
-    if (name.startsWith("#mysql50#") || filled.has(name) || !filter.schemaAllowed(name)) continue;
+  for (const name of await sourceWork(() => listSchemas(connection, signal), signal)) {
+    if (filled.has(name) || !filter.schemaAllowed(name)) continue;
     const schema = await sourceWork(() => readSchema(connection, name, signal), signal);
     if (schema !== null) await createSchema(run.target, run.router.routeSchema(name), schema, run.flavor, signal);
   }

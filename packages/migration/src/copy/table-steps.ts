@@ -1,6 +1,8 @@
 /** The steps before and after a table's rows are copied. */
+
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { type CopyRun, type CopyTable, move, saveRow } from "./copy-run.ts";
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
@@ -52,18 +54,19 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
 }
 
-/** A table that was in the target may be narrower where no server makes an error of it. */
+/** Detects values that a narrower target column changes without an error. */
 async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
   const { definition, isTargetOurs } = table.row;
-  if (isTargetOurs || definition === null) return;
+  const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
+  if (definition === null || (isTargetOurs && !hasShorterTimestamps)) return;
   const place = await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run);
-  for (const { column, condition } of lostDigits(definition, place.definition)) {
+  for (const { column, condition } of lostDigits(definition, place.definition, hasShorterTimestamps)) {
     const sql = `SELECT 1 FROM ${sourceTable(table.schema, table.table)} WHERE ${condition} LIMIT 1`;
     if ((await sourceWork(() => connection.query(sql, signal), signal)).rows.length === 0) continue;
     throw dmErrors.loadRun(
       [],
       new Error(
-        `column ${column} of ${table.route.schema}.${table.route.table} in the target is too narrow: digits of ${table.schema}.${table.table} were lost; widen it, empty the table, and start the task with --remove-meta`,
+        `column ${column} of ${table.route.schema}.${table.route.table} in the target is too narrow: digits of ${table.schema}.${table.table} were lost; widen it (DATETIME holds times after 2038), empty the table, and start the task with --remove-meta`,
       ),
     );
   }

@@ -67,6 +67,12 @@ export const unitErrors = {
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
     "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
   ),
+  familyDependentColumn: check(
+    26106,
+    (column: string) =>
+      `generated column ${column} uses JSON or regular expression functions, whose results can differ between MySQL and MariaDB`,
+    "To keep the source's values, please make it a plain column in the target before the table is copied.",
+  ),
 
   relayMasterSwitch: relayUnit(30034, () => "the relay can switch to another server only if GTID is enabled", "Please enable GTID."),
   relayPurging: relayUnit(30036, () => "relay log purge is running", "Please try again later."),

@@ -1,28 +1,15 @@
 /** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
 
-import { mkdtempDisposable } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { type Logger, silentLogger } from "@skein/base";
-import { currentPosition, openConnection } from "@skein/mysql";
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
-import { createDumpUnit } from "../copy/dump-unit.ts";
-import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import type { CopyWatermarks } from "./tables.ts";
-import { contents, expectEqual, expectSameStructures, never, start, synced, world } from "./testing/running-unit.ts";
-
-interface History {
-  /** Tables that the user created in the target. */
-  readonly prepared?: string;
-  readonly copied: string;
-  readonly logged: string;
-  readonly stopsWith?: number;
-}
+import { catchUp, check, dumpAndLoad, type History, prepare } from "./testing/history.ts";
+import { contents, expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -38,35 +25,6 @@ beforeAll(async () => {
   ]);
 });
 afterAll(() => servers.disposeAsync());
-
-/** Copies, runs the logged statements, and returns the incremental task that has them ahead of it. */
-async function prepare(source: DatabaseServer, target: DatabaseServer, { prepared, copied, logged }: History): Promise<SubtaskConfig> {
-  const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
-  await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
-  await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
-  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
-  await copy.run(never);
-  await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
-  const { file, offset } = await currentPosition(connection);
-  await source.sql(`USE d; ${logged}`);
-  return testSubtask(source, target, { meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } });
-}
-
-async function catchUp(config: SubtaskConfig, inWorld = world, copy: CopyWatermarks | null = null): Promise<void> {
-  const running = start(config, "w1", inWorld, copy);
-  try {
-    await synced(running, config);
-  } finally {
-    await running.kill();
-  }
-}
-
-async function check(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
-  const migration = prepare(source, target, history).then(catchUp);
-  if (history.stopsWith !== undefined) return await expect(migration).rejects.toMatchObject({ code: history.stopsWith });
-  await migration;
-  expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
-}
 
 const parent = "CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2)";
 const child = "CREATE TABLE c (tag VARCHAR(9), p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)";
@@ -417,15 +375,7 @@ describe("values inside MySQL JSON", () => {
 
   test("survive a dump, which MariaDB can load too", async () => {
     for (const target of [mysql, other]) {
-      await prepare(mysql8, target, { copied: "", logged: copied });
-      await target.sql("DROP DATABASE dm_meta");
-      await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
-      const usual = testSubtask(mysql8, target, { mode: "full" });
-      const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
-      await using dump = createDumpUnit(world, config);
-      await dump.run(never);
-      await using load = createLoadUnit(world, config, { worker: "w1" });
-      await load.run(never);
+      await dumpAndLoad(mysql8, target, copied);
       await expectEqual(mysql8, target, "d");
     }
     expect(await values(mysql)).toEqual(await values(mysql8));

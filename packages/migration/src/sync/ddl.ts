@@ -27,19 +27,21 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
+import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, valueOfItsOwn, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
+import { correctGeneratedCreate, dropImplicitDefaults } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
-import { sessionEngine } from "./session-engine.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
+import { isCompressedByDefault, sessionEngine } from "./unlogged-options.ts";
 
 const sqlCharactersMax = 500;
 
@@ -74,8 +76,9 @@ export class DdlHandler {
     });
   }
 
-  async handle(event: QueryEvent, start: Position, signal: AbortSignal): Promise<DdlOutcome> {
-    const { flavor, operators, log } = this.#options;
+  async handle(logged: QueryEvent, start: Position, signal: AbortSignal): Promise<DdlOutcome> {
+    const { flavor, operators, log, target } = this.#options;
+    const event = await correctGeneratedCreate(this.#options, logged, signal);
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     const told = operators.at(start);
     this.#isReady = false;
@@ -89,7 +92,7 @@ export class DdlHandler {
     else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
     else outcomes.push(await this.#statement(event, sqlMode, signal));
     const outcome = merge(outcomes);
-    for (const error of outcome.changes.flatMap((change) => addedRisks(change, this.#options.target.isTiDB)))
+    for (const error of outcome.changes.flatMap((change) => addedRisks(change, target.isTiDB, target.flavor !== flavor)))
       log.warn("data may differ in the target", { error });
     return outcome;
   }
@@ -204,7 +207,7 @@ export class DdlHandler {
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
           return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
         // Track only the tables that exist before the statement.
-        if (!outline.what.startsWith("create table")) {
+        if (!/^create (?:table|sequence)/.test(outline.what)) {
           for (const place of existing(outline, event.schema)) {
             await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
           }
@@ -240,11 +243,13 @@ export class DdlHandler {
   }
 
   #way(outline: StatementOutline, names: readonly PlaceName[], event: QueryEvent, sqlMode: string): DdlWay {
-    const { tables, online, flavor, target } = this.#options;
+    const { tables, online, flavor, target, sourceVersion } = this.#options;
+    const differsByVersion =
+      names.length > 0 && dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
     return ddlWay(outline, {
       names,
       defaultSchema: event.schema,
-      isSameFamily: !target.isTiDB && target.flavor === flavor,
+      isSameDialect: !target.isTiDB && target.flavor === flavor && !differsByVersion,
       isWanted: ({ schema, name }) => tables.isWanted(schema, name),
       isToolTable: ({ schema, name }) => online?.isToolTable(schema, name) ?? false,
       isCopied: ({ schema, name }) => tables.isCopied(schema, name, event.end),
@@ -309,6 +314,8 @@ export class DdlHandler {
       isAsLogged: written.isAsLogged,
       lacksParent: outline.names.some(({ role, schema = event.schema, name }) => role === "referenced" && !tables.isWanted(schema, name)),
     });
+    if (outline.what === "create table" && place !== undefined && (await isCompressedByDefault(this.#options, place, event.sql, signal)))
+      session.push("innodb_compression_default = 1");
     const outcome = await this.#steps.run(
       {
         tables: names.map(({ schema, name }) => route(schema, name)),
@@ -341,6 +348,7 @@ export class DdlHandler {
       );
     }
     await checkSurvivors?.();
+    if (place !== undefined) await dropImplicitDefaults(target, event, route(place.schema, place.name), signal);
     if (place !== undefined && numbersRows(outline, tracked)) {
       const to = route(place.schema, place.name);
       const definition = await tables.targetDefinition(to.schema, to.name, signal);

@@ -40,9 +40,10 @@ export class PendingAlters {
     const start = this.#readUntil !== null && comparePositions(this.#readUntil, from) > 0 ? this.#readUntil : from;
     for await (const event of this.#options.history.since(start, signal)) {
       if (this.#alters.length >= altersMax) break;
-      if (!event.endsTransaction) continue;
+      // CREATE OR REPLACE … SELECT is logged inside a transaction.
+      if (!event.endsTransaction && event.kind !== "query") continue;
       const end = { ...event.end, gtidSet: null };
-      this.#readUntil = end;
+      if (event.endsTransaction) this.#readUntil = end;
       if (event.kind === "query") this.#alters.push(...this.#altersIn(event).map((statement) => ({ end, statement })));
     }
     return this.#alters.map(({ statement }) => statement);

@@ -7,7 +7,6 @@
 
 import { isCodedError } from "@skein/base";
 import {
-  type AlterTable,
   type DdlDialect,
   type DdlStatement,
   ddlEventTypes,
@@ -31,12 +30,14 @@ import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
+import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
-import { familyDifference } from "./core/family-differences.ts";
+import { explicitAlter } from "./core/explicit-alter.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
 import { onlineStatement } from "./online-store.ts";
+import { refuseDifferentValues, refuseKeyPartitions } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import type { TimeZones } from "./time-zones.ts";
@@ -63,9 +64,21 @@ export class RebuiltDdl {
       if (statement.kind === "other") continue;
       const whole = this.#asStored(withDefaultSchema(statement, event.schema));
       this.#checkSwap(whole, event);
-      for (const single of splitStatement(whole)) outcomes.push(await this.#single(single, event, signal));
+      for (const single of this.#split(whole)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
+  }
+
+  /** The clauses of an ALTER can depend on each other, so between families it stays whole unless TiDB or a filter needs its parts. */
+  #split(statement: DdlStatement): readonly DdlStatement[] {
+    const { flavor, eventFilter } = this.#options;
+    const staysWhole =
+      statement.kind === "alterTable" &&
+      this.#dialect !== "tidb" &&
+      this.#dialect !== flavor &&
+      eventFilter.isEmpty &&
+      statementRenames(statement).length === 0;
+    return staysWhole ? [statement] : splitStatement(statement);
   }
 
   #asStored(statement: DdlStatement): DdlStatement {
@@ -109,7 +122,7 @@ export class RebuiltDdl {
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },
             );
-            for (const single of splitStatement(real)) outcomes.push(await this.#real(single, event, signal));
+            for (const single of this.#split(real)) outcomes.push(await this.#real(single, event, signal));
           }
         }
         // Deleted together with the checkpoint, since an earlier restart still needs the record.
@@ -166,7 +179,7 @@ export class RebuiltDdl {
   }
 
   async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const { tables, tracker, eventFilter, filter, router, log, target, steps, zones, flavor } = this.#options;
+    const { tables, tracker, eventFilter, filter, router, log, target, flavor } = this.#options;
     const names = statementTables(statement).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     const database = statementSchema(statement);
     if (database !== undefined && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
@@ -211,6 +224,10 @@ export class RebuiltDdl {
       const renamed = rename === undefined ? null : { schema: rename.to.schema ?? event.schema, name: rename.to.name };
       for (const { schema, name } of names) before ??= (await tables.track(schema, name, signal, renamed)) ?? undefined;
     }
+    if (statement.kind === "alterTable" && before !== undefined && this.#dialect === "mysql") {
+      const effective = withoutSkippedChanges(statement, before);
+      if (effective.changes.length < statement.changes.length) return await this.#real(effective, event, signal);
+    }
     const [first] = names;
     const place = first ?? { schema: database ?? event.schema, name: "" };
     const eventTypes = ddlEventTypes(statement, before);
@@ -235,29 +252,13 @@ export class RebuiltDdl {
     });
     await this.#options.beforeExecute();
     const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
-    if (statement.kind === "alterTable") await this.#refuseDifferentValues(statement, names[0], event, signal);
-    if (statement.kind === "alterTable" && this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
-    const changes = this.#track(statement, event);
-    const sql = this.#print(statement, await this.#adapted(routed, before, signal), event, isSpelledOut);
-    let outcome: StepOutcome = "ran";
-    if (sql !== "") {
-      const assignments = rebuiltSession(event, {
-        flavor,
-        dialect: this.#dialect,
-        timezone: await zones.of(event, signal),
-        defaults: await this.#options.defaults(signal),
-      });
-      // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
-      const schema = /^(?:createTable|alterTable|createIndex)$/.test(statement.kind) ? (statementTables(routed)[0]?.schema ?? "") : "";
-      outcome = await steps.run(
-        {
-          tables: statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name })),
-          isRepeatable: names.length === 0 || statement.kind === "dropTables" || statement.kind === "truncateTable",
-          execute: (hasRun) => target.ddl(bytesOf(sql), { signal, schema, assignments, hasRun, expects: wasThereErrors }),
-        },
-        signal,
-      );
+    if (statement.kind === "alterTable" && this.#dialect !== flavor) {
+      await refuseDifferentValues(this.#options, statement, place, event, signal);
+      refuseKeyPartitions(statement, before, event);
     }
+    const changes = this.#track(statement, event);
+    const adapted = await this.#adapted(routed, before, signal);
+    const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
     tables.forget();
     if (
       outcome === "wasThere" &&
@@ -274,12 +275,44 @@ export class RebuiltDdl {
     return { ...nothingDone, changes, executed: 1 };
   }
 
+  async #execute(routed: DdlStatement, sql: string, event: QueryEvent, signal: AbortSignal): Promise<StepOutcome> {
+    if (sql === "") return "ran";
+    const { flavor, zones, defaults, steps, target, log } = this.#options;
+    const dialect = this.#dialect;
+    const assignments = rebuiltSession(event, {
+      flavor,
+      dialect,
+      timezone: await zones.of(event, signal),
+      defaults: await defaults(signal),
+    });
+    const tables = statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
+    // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
+    const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
+    const outcome = await steps.run(
+      {
+        tables,
+        isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
+        execute: (hasRun) => target.ddl(bytesOf(sql), { signal, schema, assignments, hasRun, expects: wasThereErrors }),
+      },
+      signal,
+    );
+    if (outcome !== "wasThere" || routed.kind !== "alterTable") return outcome;
+    const parts = splitStatement(routed);
+    if (parts.length === 1)
+      log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
+    else for (const part of parts) await this.#execute(part, printStatement(part, { dialect }), event, signal);
+    return outcome;
+  }
+
   async #adapted(routed: DdlStatement, before: TableDefinition | undefined, signal: AbortSignal): Promise<DdlStatement> {
     const { flavor, router, tables, tracker } = this.#options;
-    if (flavor !== "mariadb" || this.#dialect !== "mysql" || before === undefined) return routed;
+    if (before === undefined || (routed.kind !== "alterTable" && routed.kind !== "createIndex")) return routed;
     const to = router.route(before.schema, before.name);
     const target = await tables.targetDefinition(to.schema, to.table, signal);
-    return target === null ? routed : alterForMysql(routed, { before, after: tracker.table(before.schema, before.name) ?? before, target });
+    if (target === null) return routed;
+    const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
+    const explicit = routed.kind === "alterTable" ? explicitAlter(routed, table) : routed;
+    return flavor === "mariadb" && this.#dialect === "mysql" ? alterForMysql(explicit, table) : explicit;
   }
 
   /** Gives the tracker the schema's default charset. Returns true if the target's schema has a different one. */
@@ -291,26 +324,6 @@ export class RebuiltDdl {
     tracker.setSchema({ name, ...charset });
     const to = (routed.kind === "createTable" ? routed.table.schema : undefined) ?? name;
     return (await charsets.difference(name, to, signal)) !== null;
-  }
-
-  async #refuseDifferentValues(alter: AlterTable, place: PlaceName | undefined, event: QueryEvent, signal: AbortSignal): Promise<void> {
-    const { router, tracker, target, flavor } = this.#options;
-    if (place === undefined || this.#dialect === flavor) return;
-    const before = tracker.table(place.schema, place.name);
-    const to = router.route(place.schema, place.name);
-    for (const change of alter.changes) {
-      const difference = familyDifference(change, before);
-      if (difference === null) continue;
-      const { rows } = await target.query(
-        `SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition} LIMIT 1`,
-        signal,
-      );
-      if (rows.length === 0) continue;
-      throw dmErrors.ddlJob(
-        [event.sql.slice(0, 500)],
-        new Error(`${difference.problem}; change the column in the target by hand, and use \`binlog skip\``),
-      );
-    }
   }
 
   async #checkNumbers(
@@ -379,19 +392,4 @@ export class RebuiltDdl {
       throw error;
     }
   }
-}
-
-/** The families hash strings differently, so partitions with the same name hold different rows. */
-function refuseKeyPartitions({ changes }: AlterTable, table: TableDefinition | undefined, event: QueryEvent): void {
-  const [, key] = /^\s*(?:PARTITION BY )?(?:LINEAR )?KEY[^(]*\(([^)]*)\)/i.exec(table?.partitioning ?? "") ?? [];
-  const movesRows = changes.some(
-    (change) => change.kind === "exchangePartition" || (change.kind === "truncatePartition" && change.names.length > 0),
-  );
-  if (key === undefined || !movesRows) return;
-  throw dmErrors.ddlJob(
-    [event.sql.slice(0, 500)],
-    new Error(
-      `PARTITION BY KEY (${key}) may place rows in other partitions in the target; make the same change to its rows by hand and use \`binlog skip\``,
-    ),
-  );
 }

@@ -52,6 +52,7 @@ export async function checkNumbers(
   const [highest, count] = (await target.query(bytesOf(`SELECT MAX(${id}), COUNT(*) FROM ${place}`), signal)).rows[0] ?? [];
   if (highest == null || Number(count) < 2) return;
   const values = columns.filter((column) => column !== number).map((column) => `COALESCE(HEX(${quoteIdentifier(column.name)}),'-')`);
+  if (values.length === 0) return;
   // Rows that came later have higher numbers.
   const rowsOf = (of: string) => `SELECT ${id}, CRC32(CONCAT_WS(',',${values.join(",")})) FROM ${of} WHERE ${id} <= ${BigInt(highest)}`;
   if (Number(count) <= comparedRowsMax) {

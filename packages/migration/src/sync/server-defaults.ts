@@ -106,3 +106,8 @@ export function differInDefaults(a: ServerDefaults, b: ServerDefaults): boolean 
 export function hasJsonTable(server: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">): boolean {
   return server.flavor === "mysql" && !server.isTiDB && commentVersion(server.serverVersion) >= 80_017;
 }
+
+/** MariaDB 11.5 extended TIMESTAMP from 2038 to 2106. */
+export function hasLongTimestamps(server: Pick<Connection, "flavor" | "serverVersion">): boolean {
+  return server.flavor === "mariadb" && commentVersion(server.serverVersion) >= 110_500;
+}

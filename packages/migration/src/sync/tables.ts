@@ -35,7 +35,7 @@ import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { hasJsonTable } from "./server-defaults.ts";
+import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -209,7 +209,10 @@ export class Tables {
     const server = this.#options.target;
     const role = this.#roles.get(keyOf(route.schema, route.table)) ?? "none";
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
-    const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, jsonColumns);
+    const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
+      jsonColumns,
+      hasLongTimestamps: hasLongTimestamps(server),
+    });
     const exactJson = plan.columns.filter(({ isExactJson }) => isExactJson).map(({ sourceIndex }) => sourceIndex);
     return {
       schema,

@@ -25,26 +25,34 @@ export function withoutJsonMarks(text: ByteString): ByteString {
   return text.replaceAll(/[\t\r]/g, "");
 }
 
-/** An expression for MySQL 8 that lists which values of the column's document have SQL types, or NULL if none has. */
+const sqlTypes = "('DECIMAL','DATE','TIME','DATETIME','TIMESTAMP','BLOB','BIT','OPAQUE')";
+
+/**
+ * An expression for MySQL 8 that lists which values of the column's document have SQL types; empty if none has. The root is 0,
+ * object members count up from 1 and array items down from -1. Two direct scans cost less than half as much as one over
+ * JSON_EXTRACT, which copies every subtree.
+ */
 export function jsonTypesSql(column: ByteString): ByteString {
-  const values = `JSON_EXTRACT(${column}, _utf8mb4'$', _utf8mb4'$**.*', _utf8mb4'$**[*]')`;
-  return (
-    `(SELECT JSON_ARRAYAGG(skein_n) FROM JSON_TABLE(${values}, _utf8mb4'$[*]' COLUMNS (skein_n FOR ORDINALITY, skein_v JSON PATH _utf8mb4'$')) skein_values ` +
-    "WHERE JSON_TYPE(skein_v) IN ('DECIMAL','DATE','TIME','DATETIME','TIMESTAMP','BLOB','BIT','OPAQUE'))"
-  );
+  const scan = (path: string, ordinal: string) =>
+    `(SELECT JSON_ARRAYAGG(${ordinal}) FROM JSON_TABLE(${column}, _utf8mb4'${path}' ` +
+    `COLUMNS (skein_n FOR ORDINALITY, skein_v JSON PATH _utf8mb4'$')) skein_values WHERE JSON_TYPE(skein_v) IN ${sqlTypes})`;
+  const root = `IF(JSON_TYPE(${column}) IN ${sqlTypes}, 0, NULL)`;
+  return `CONCAT_WS(',', ${root}, ${scan("$**.*", "skein_n")}, ${scan("$**[*]", "-skein_n")})`;
 }
 
 /** Marks a document as the server printed it. `types` is its result of `jsonTypesSql`. */
 export function markJson(text: ByteString, types: string | null): ByteString {
-  if (types === null && !longDouble.test(text)) return text;
+  const list = types ?? "";
+  if (list === "" && !longDouble.test(text)) return text;
   const tokens = tokenize(text);
-  const order = extractionOrder(tokens);
-  const typed = new Set((JSON.parse(types ?? "[]") as number[]).map((ordinal) => order[ordinal - 1]));
+  const { members, items } = scanOrder(tokens);
+  const ordinals = (JSON.parse(`[${list}]`) as (number | number[])[]).flat();
+  const typed = new Set(ordinals.map((ordinal) => (ordinal === 0 ? 0 : (ordinal > 0 ? members : items)[Math.abs(ordinal) - 1])));
   return tokens.map((token, at) => (typed.has(at) ? typeMark + token : token.startsWith('"') ? token : markDouble(token))).join("");
 }
 
-/** Token indexes in the order of `jsonTypesSql`: the root, the members of each object, then the items of each array. */
-function extractionOrder(tokens: readonly string[]): number[] {
+/** Token indexes in the order of the two scans of `jsonTypesSql`. */
+function scanOrder(tokens: readonly string[]): { readonly members: number[]; readonly items: number[] } {
   const objects: number[][] = [];
   const arrays: number[][] = [];
   const open: number[][] = [];
@@ -56,7 +64,7 @@ function extractionOrder(tokens: readonly string[]): number[] {
     open.push(children);
     (token === "{" ? objects : arrays).push(children);
   }
-  return [0, ...objects.flat(), ...arrays.flat()];
+  return { members: objects.flat(), items: arrays.flat() };
 }
 
 /** Strings are scanned by hand: a regular expression overflows its stack on millions of escapes. */

@@ -2,12 +2,12 @@ import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
 import { jsonRisks, valueRisks } from "./value-risks.ts";
 
-function codes(columns: string, isTiDB = false): number[] {
+function codes(columns: string, isTiDB = false, isOtherFamily = false): number[] {
   const table = parseCreateTable(`CREATE TABLE t (a INT, d DATE, ${columns}) ENGINE=InnoDB CHARSET=utf8mb4`, {
     flavor: "mysql",
     schema: "d",
   });
-  return valueRisks(table, null, isTiDB).map(({ code }) => code);
+  return valueRisks(table, null, isTiDB, isOtherFamily).map(({ code }) => code);
 }
 
 test.each(["`a` / 3", "week(`d`)", "monthname(`d`)", "date_format(`d`,'%M')", "aes_encrypt(`a`,'k')"])("%s depends on a setting", (sql) => {
@@ -33,4 +33,9 @@ test("JSON that travels as text is at risk only if the target parses it", () => 
   const table = (type: string) => parseCreateTable(`CREATE TABLE t (j ${type})`, { flavor: "mysql", schema: "d" });
   expect(jsonRisks(table("JSON"), null)).toMatchObject([{ code: 26105 }]);
   expect(jsonRisks(table("JSON"), table("LONGTEXT"))).toEqual([]);
+});
+
+test("JSON functions in a generated column are a risk only between families", () => {
+  const column = "g INT AS (json_extract(`a`,'$.b') = true)";
+  expect([codes(column), codes(column, false, true)]).toEqual([[], [26106]]);
 });

@@ -3,8 +3,15 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
+const familyFunctions = /\b(?:json_\w+|regexp_\w+)\s*\(|->|\s(?:regexp|rlike)\s/i;
+
 /** `existing` is null if the target has no such table yet. */
-export function valueRisks(source: TableDefinition, existing: TableDefinition | null, isTiDB: boolean): CodedError[] {
+export function valueRisks(
+  source: TableDefinition,
+  existing: TableDefinition | null,
+  isTiDB: boolean,
+  isOtherFamily = false,
+): CodedError[] {
   const table = quoteTable(source.schema, source.name);
   const target = existing ?? source;
   const risks: CodedError[] = [];
@@ -15,6 +22,7 @@ export function valueRisks(source: TableDefinition, existing: TableDefinition | 
       const settings = settingsOf(column, target.columns);
       if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
     }
+    if (isOtherFamily && familyFunctions.test(column.generated?.expression ?? "")) risks.push(dmErrors.familyDependentColumn([name]));
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
     if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }
@@ -29,10 +37,12 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
 }
 
 /** The risks that a replicated schema change introduces, after the prechecks have run. */
-export function addedRisks(change: TrackedChange, isTiDB: boolean): CodedError[] {
+export function addedRisks(change: TrackedChange, isTiDB: boolean, isOtherFamily: boolean): CodedError[] {
   if (change.kind !== "tableCreated" && change.kind !== "tableAltered") return [];
-  const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before, isTiDB) : [];
-  return valueRisks(change.table, change.table, isTiDB).filter(({ message }) => !known.some((risk) => risk.message === message));
+  const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before, isTiDB, isOtherFamily) : [];
+  return valueRisks(change.table, change.table, isTiDB, isOtherFamily).filter(
+    ({ message }) => !known.some((risk) => risk.message === message),
+  );
 }
 
 /** A virtual column without an index is computed by the session that reads it. */

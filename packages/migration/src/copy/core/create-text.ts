@@ -30,7 +30,7 @@ const saysLessThanItMeans = /\b(?:CHARSET=|CHARACTER SET )(?:utf8|ucs2|utf16|utf
 /** Null: the text means something else at another server of the family. */
 export function createText(text: string, definition: TableDefinition, options: CreateTextOptions): CreateText | null {
   if (saysLessThanItMeans.test(text)) return null;
-  const lines = linesOf(text);
+  const lines = linesOf(withReferenceSystems(text, options.referenceSystems));
   const end = lines.findLastIndex((line) => line.startsWith(")"));
   const items = lines.slice(1, end).map((line) => line.replace(/,$/, ""));
   const kept = items.filter((item) => ![...options.without].some((name) => item.startsWith(`  KEY ${quoteIdentifier(name)} `)));
@@ -43,8 +43,6 @@ export function createText(text: string, definition: TableDefinition, options: C
     // Without a word AUTO_INCREMENT makes it NOT NULL.
     if (column.autoIncrement === true && !item.includes(" NOT NULL")) kept[at] = item.replace(" AUTO_INCREMENT", " AUTO_INCREMENT NULL");
     if (hasNoDefault(item, column)) withoutDefault.push(column.name);
-    const system = options.referenceSystems.get(column.name);
-    if (system !== undefined && system !== 0) kept[at] = item.replace(/^(  `(?:[^`]|``)+` \w+)/, `$1 REF_SYSTEM_ID=${system}`);
   }
   // ARCHIVE refuses ids below its counter, so let the copied rows advance it.
   const last = lines.slice(end).map((line) => (line.startsWith(") ENGINE=ARCHIVE ") ? line.replace(/ AUTO_INCREMENT=\d+/, "") : line));
@@ -56,6 +54,14 @@ export function createText(text: string, definition: TableDefinition, options: C
     .map((name) => options.routes.table(schemaOfName(name, outline, definition.schema), name.name));
   const { text: routed, schema } = writtenStatement(whole, outline, definition.schema, options.routes);
   return { text: routed, schema, sequences, withoutDefault };
+}
+
+/** Adds the reference systems of spatial columns, which MariaDB does not print. */
+export function withReferenceSystems(text: string, systems: ReadonlyMap<string, number>): string {
+  return text.replaceAll(/^ {2}`((?:[^`]|``)+)` \w+/gm, (head, name: string) => {
+    const system = systems.get(name.replaceAll("``", "`")) ?? 0;
+    return system === 0 ? head : `${head} /*M! REF_SYSTEM_ID=${system} */`;
+  });
 }
 
 /** One entry per column, index and check, even if a name or string contains line breaks. */

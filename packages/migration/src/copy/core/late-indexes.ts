@@ -7,6 +7,8 @@ import { definitionToStatement, type IndexDefinition, printStatement, type Table
 
 export function lateIndexes(table: TableDefinition): readonly IndexDefinition[] {
   if (table.foreignKeys.length > 0) return [];
+  // A table converted from Aria keeps this option only until its next ALTER.
+  if (table.engine?.toLowerCase() !== "aria" && table.options?.some((option) => option.startsWith("PAGE_CHECKSUM"))) return [];
   const counter = table.columns.find(({ autoIncrement }) => autoIncrement === true)?.name.toLowerCase();
   const isFirstOf = (index: IndexDefinition) => index.parts[0]?.column?.toLowerCase() === counter;
   const isCounterKept = counter === undefined || table.indexes.some((index) => index.kind !== "index" && isFirstOf(index));

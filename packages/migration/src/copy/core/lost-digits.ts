@@ -1,6 +1,8 @@
 /** Values that a narrower column of the target would round without an error: servers only note it, also in strict mode. */
-import { type ByteString, type ColumnDefinition, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+
+import { type ByteString, type ColumnDefinition, isRowEnd, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { shortTimestampMax } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
@@ -12,13 +14,16 @@ const integers = /int$|^year$/;
 const floats = /^(?:float|double)$/;
 const times = /^(?:time|datetime|timestamp)$/;
 
-export function lostDigits(source: TableDefinition, target: TableDefinition): LostDigits[] {
+/** `hasShorterTimestamps`: the target's TIMESTAMP ends in 2038, and the source's does not. */
+export function lostDigits(source: TableDefinition, target: TableDefinition, hasShorterTimestamps = false): LostDigits[] {
   const there = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   return source.columns.flatMap((column) => {
     const to = there.get(column.name.toLowerCase());
     if (to === undefined || to.generated !== undefined) return [];
-    const condition = conditionFor(quoteIdentifier(bytesOf(column.name)), column, to);
-    return condition === null ? [] : [{ column: column.name, condition }];
+    const name = quoteIdentifier(bytesOf(column.name));
+    const mayOverflow = hasShorterTimestamps && column.type.name === "timestamp" && to.type.name === "timestamp" && !isRowEnd(column);
+    const conditions = [conditionFor(name, column, to), mayOverflow ? `${name} > '${shortTimestampMax}'` : null];
+    return conditions.flatMap((condition) => (condition === null ? [] : [{ column: column.name, condition }]));
   });
 }
 

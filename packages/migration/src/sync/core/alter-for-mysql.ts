@@ -1,14 +1,9 @@
 /** What MariaDB does implicitly when it changes a table, written out for a MySQL target. */
+
 import { type AlterTable, type DdlStatement, quoteIdentifier, type TableDefinition, withHashedParts } from "@skein/mysql";
+import { type AlteredTable, bare } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
-
-export interface AlteredTable {
-  /** The source's table before and after the statement. */
-  readonly before: TableDefinition;
-  readonly after: TableDefinition;
-  readonly target: TableDefinition;
-}
 
 export function alterForMysql(statement: DdlStatement, table: AlteredTable): DdlStatement {
   if (statement.kind === "createIndex") return { ...statement, index: withHashedParts(statement.index, table.after) };
@@ -42,8 +37,4 @@ function droppedCheck(change: Change, { before, target }: AlteredTable): Change[
   const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
   const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => bare(expression) === wanted);
   return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
-}
-
-function bare(expression: string): string {
-  return expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
 }

@@ -35,6 +35,7 @@ const portableModes: ReadonlySet<string> = new Set([
   "NO_UNSIGNED_SUBTRACTION",
   "NO_ZERO_DATE",
   "NO_ZERO_IN_DATE",
+  "PAD_CHAR_TO_FULL_LENGTH",
   "STRICT_ALL_TABLES",
   "STRICT_TRANS_TABLES",
 ]);

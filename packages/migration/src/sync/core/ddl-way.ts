@@ -3,8 +3,8 @@ import type { StatementOutline } from "@skein/mysql";
 import { exchangesNames, type PlaceName } from "./written-statement.ts";
 
 export interface WayFacts {
-  /** Source and target are both MariaDB, or both MySQL: they read the same text. */
-  readonly isSameFamily: boolean;
+  /** Both servers are of one family, and their versions interpret the statement the same way. */
+  readonly isSameDialect: boolean;
   /** Tables and sequences that the statement creates, alters or drops. */
   readonly names: readonly PlaceName[];
   readonly defaultSchema: string;
@@ -37,7 +37,7 @@ export function ddlWay(outline: StatementOutline, facts: WayFacts): DdlWay {
     if (names.every(isCopied)) return { kind: "nothing", why: "the copy began after it" };
     if (names.some(isCopied)) return { kind: "rebuilt", why: "the copy of some of its tables began after it" };
   }
-  if (!facts.isSameFamily) return { kind: "rebuilt", why: "the target is of another family" };
+  if (!facts.isSameDialect) return { kind: "rebuilt", why: "the target has another dialect" };
   if (facts.hasFilter) return { kind: "rebuilt", why: "an event filter may exclude part of it" };
   if (exchangesNames(outline, facts.defaultSchema)) return { kind: "rebuilt", why: "only its single steps can be retried safely" };
   const like = outline.names.find(({ role }) => role === "like");

@@ -1,5 +1,5 @@
 /** Column changes for which MySQL and MariaDB give existing rows different values. */
-import type { AlterTable, ByteString, TableDefinition } from "@skein/mysql";
+import { type AlterTable, type ByteString, type ColumnSpec, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 
 interface FamilyDifference {
@@ -8,22 +8,43 @@ interface FamilyDifference {
   readonly problem: string;
 }
 
-export function familyDifference(change: AlterTable["changes"][number], table: TableDefinition | undefined): FamilyDifference | null {
+/** Stored as text in MySQL. */
+const mariadbTypes = /^(?:uuid|inet[46])$/;
+
+export function familyDifference(
+  change: AlterTable["changes"][number],
+  table: TableDefinition | undefined,
+  targetFlavor: ServerFlavor,
+): FamilyDifference | null {
   if (change.kind !== "addColumn" && change.kind !== "modifyColumn" && change.kind !== "changeColumn") return null;
   const { column } = change;
   const name = change.kind === "changeColumn" ? change.from : column.name;
   const old = table?.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
-  if (change.kind === "addColumn") {
-    const hasValue = column.nullable !== false || column.defaultSql !== undefined || column.generated !== undefined;
-    if (old !== undefined || column.type.name !== "json" || hasValue) return null;
-    return { condition: "TRUE", problem: `MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string` };
-  }
+  if (change.kind === "addColumn") return old === undefined ? newColumnDifference(column, targetFlavor) : null;
   if (old === undefined) return null;
+  const [from, to] = [old.type.name, column.type.name];
+  const isReformatted =
+    to === "json" ? targetFlavor === "mariadb" : mariadbTypes.test(to) || (mariadbTypes.test(from) && /binary$|blob$/.test(to));
+  if (from !== to && isReformatted) {
+    return {
+      condition: `${nameLiteral(old.name)} IS NOT NULL`,
+      problem: `the source reformats the values of ${old.name} when converting ${from} to ${to}, but the target would keep their text`,
+    };
+  }
   // MariaDB converts '12.5' to 12, MySQL to 13.
   if (/char$|text$/.test(old.type.name) && column.type.name.endsWith("int")) {
     return {
       condition: `${nameLiteral(old.name)} NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
       problem: `non-integer strings in ${old.name} would be converted differently than in the source`,
+    };
+  }
+  if (/^(?:datetime|timestamp)$/.test(old.type.name) && (old.type.decimals ?? 0) > 0 && column.type.name === "date") {
+    const value = nameLiteral(old.name);
+    // A TIMESTAMP's day ends at some quarter of an hour, depending on the session's time zone.
+    const lastMinute = old.type.name === "timestamp" ? `MINUTE(${value}) % 15 = 14` : `EXTRACT(HOUR_MINUTE FROM ${value}) = 2359`;
+    return {
+      condition: `${lastMinute} AND EXTRACT(SECOND_MICROSECOND FROM ${value}) >= 59500000`,
+      problem: `MySQL rounds the last half second of a day in ${old.name} up to the next date, and MariaDB does not`,
     };
   }
   if (/int$|^(?:decimal|float|double|year|bit)$/.test(old.type.name) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {
@@ -33,4 +54,19 @@ export function familyDifference(change: AlterTable["changes"][number], table: T
     };
   }
   return null;
+}
+
+function newColumnDifference(
+  { name, type, nullable, defaultSql, generated }: ColumnSpec,
+  targetFlavor: ServerFlavor,
+): FamilyDifference | null {
+  const everyRow = (problem: string) => ({ condition: "TRUE", problem });
+  const isImplicit = nullable === false && defaultSql === undefined && generated === undefined;
+  if (isImplicit && mariadbTypes.test(type.name))
+    return everyRow(`MariaDB fills the new column ${name} with zeros, and MySQL with an empty string`);
+  if (type.name !== "json") return null;
+  if (isImplicit) return everyRow(`MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string`);
+  // MySQL adds spaces after separators and sorts the keys.
+  const isReformatted = targetFlavor === "mariadb" && /^\(\w*'.*(?:[,:]\S|:.*:)/s.test(defaultSql ?? "");
+  return isReformatted ? everyRow(`MySQL reformats the JSON default of ${name}, and MariaDB does not`) : null;
 }

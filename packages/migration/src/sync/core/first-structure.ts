@@ -5,6 +5,7 @@
 import {
   type ColumnDefinition,
   charsetOfCollation,
+  columnType,
   fitsLog,
   hiddenColumnCount,
   type TableDefinition,
@@ -32,7 +33,8 @@ export function firstStructure({ map, loggedSeconds, present, target }: Structur
   if (!fitsLog(map, present.definition)) return there;
   const isOf = present.sinceSeconds < loggedSeconds;
   if (isOf || there === null) return present.definition;
-  if (isAlike(present.definition, there)) return isChanged ? withDoubtsOf(present.definition, there) : present.definition;
+  if (isAlike(present.definition, there))
+    return withLoggedTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, map);
   return hasNames(map) ? there : null;
 }
 
@@ -50,6 +52,30 @@ export function withSourceCharsets(target: TableDefinition, present: TableDefini
     return isText ? { ...column, type: { ...column.type, charset: own.charset ?? null, collation: own.collation ?? null } } : column;
   });
   return { ...target, charset: present.charset, collation: present.collation, columns };
+}
+
+/** Uses the target's column wherever the binlog shows that the source's had another type at the time. */
+function withLoggedTypes(present: TableDefinition, target: TableDefinition, map: TableMap): TableDefinition {
+  const columns = present.columns.map((column, at) => {
+    const [logged, past] = [map.columns[at], target.columns[at]];
+    return logged !== undefined && past !== undefined && !canBeLoggedAs(column, logged) && canBeLoggedAs(past, logged) ? past : column;
+  });
+  return columns.every((column, at) => column === present.columns[at]) ? present : { ...present, columns };
+}
+
+/** Checks only the types whose values cannot be decoded and written without the right definition. */
+function canBeLoggedAs({ type }: ColumnDefinition, logged: TableMap["columns"][number]): boolean {
+  const { family } = typeFacts[type.name];
+  if (family === "fixedBytes") {
+    const bytes = type.name === "binary" ? (type.length ?? 1) : type.name === "inet4" ? 4 : 16;
+    return logged.type === columnType.string && logged.meta === bytes;
+  }
+  if (logged.type === columnType.enum || logged.type === columnType.set) return family === "members";
+  if (logged.type === columnType.json) return family === "json";
+  const isString = logged.type === columnType.string || logged.type === columnType.varchar || logged.type === columnType.blob;
+  return isString
+    ? family === "text" || family === "bytes" || family === "vector" || family === "xml"
+    : family !== "json" && family !== "members";
 }
 
 function withoutCharset(column: ColumnDefinition): ColumnDefinition {

@@ -13,7 +13,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { changesValue } from "../../target/core/strictness.ts";
+import { changesValue, shortTimestampMax } from "../../target/core/strictness.ts";
 import { lacksCharset } from "./first-structure.ts";
 
 export interface PlanColumn {
@@ -144,6 +144,17 @@ export function withExactJson(column: PlanColumn): PlanColumn {
       ...image,
       literal: (value) => (isMarked(value) ? quoteByteString(withoutJsonMarks(String(value))) : image.literal(value)),
       selected: (value) => withoutJsonMarks(String(value)),
+    },
+  };
+}
+
+/** For a TIMESTAMP column in a target whose range ends in 2038. */
+export function withShortTimestamps(column: PlanColumn): PlanColumn {
+  return {
+    ...column,
+    literal: (value) => {
+      if (typeof value === "string" && value > shortTimestampMax) throw dmErrors.valueChanged([column.name, value]);
+      return column.literal(value);
     },
   };
 }

@@ -19,7 +19,7 @@ import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { strictMode, takesSameValues } from "../../target/core/strictness.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
-import { type PlanColumn, planColumn, withExactJson } from "./plan-column.ts";
+import { type PlanColumn, planColumn, withExactJson, withShortTimestamps } from "./plan-column.ts";
 
 export interface UniqueKey {
   /** Null: computed by the target from what is not known here, so any change of the row may change it. */
@@ -82,6 +82,12 @@ export interface TablePlan {
   readonly uniques: readonly UniqueKey[];
 }
 
+interface TargetAbilities {
+  /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
+  readonly jsonColumns?: readonly number[];
+  readonly hasLongTimestamps?: boolean;
+}
+
 export interface ExtractedValue {
   readonly column: string;
   readonly value: string;
@@ -106,8 +112,7 @@ export function planTable(
   extracted: readonly ExtractedValue[] = [],
   role: ForeignKeyRole = "none",
   dialect: DdlDialect = "mariadb",
-  /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
-  jsonColumns: readonly number[] = [],
+  { jsonColumns = [], hasLongTimestamps = false }: TargetAbilities = {},
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   const columns: PlanColumn[] = [];
@@ -117,7 +122,9 @@ export function planTable(
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
     if (there === undefined && column.generated !== undefined) return;
-    const planned = planColumn(column, there, index);
+    const plain = planColumn(column, there, index);
+    const mayOverflow = !hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp";
+    const planned = mayOverflow ? withShortTimestamps(plain) : plain;
     columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);
   });

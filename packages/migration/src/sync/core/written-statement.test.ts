@@ -65,7 +65,7 @@ describe("the text for the target", () => {
 describe("choosing how to apply a statement", () => {
   const way = (sql: string, change: Partial<Parameters<typeof ddlWay>[1]> = {}) =>
     ddlWay(outlined(sql), {
-      isSameFamily: true,
+      isSameDialect: true,
       names: concernedNames(outlined(sql), "shop"),
       defaultSchema: "shop",
       isWanted: ({ schema }) => schema === "shop",
@@ -96,7 +96,7 @@ describe("choosing how to apply a statement", () => {
 
   test("a statement is rewritten for another family, a filter or a tool, and skipped if the copy includes it", () => {
     const sql = "alter table t add a int";
-    expect(way(sql, { isSameFamily: false }).kind).toBe("rebuilt");
+    expect(way(sql, { isSameDialect: false }).kind).toBe("rebuilt");
     expect(way(sql, { hasFilter: true }).kind).toBe("rebuilt");
     expect(way(sql, { isToolTable: () => true }).kind).toBe("rebuilt");
     expect(way(sql, { isCopied: () => true }).kind).toBe("nothing");

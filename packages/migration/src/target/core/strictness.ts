@@ -11,6 +11,9 @@ import { type ColumnDefinition, type ColumnType, type TableDefinition, type Type
 export const lenientMode = "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES";
 export const strictMode = `STRICT_ALL_TABLES,${lenientMode}`;
 
+/** The last TIMESTAMP of most servers, in UTC. In lenient mode they store a later one as zero. */
+export const shortTimestampMax = "2038-01-19 03:14:07.999999";
+
 /** Every column of the target takes whatever the source's column of that name holds. `added`: columns that the route fills, in lower case. */
 export function takesSameValues(source: TableDefinition, target: TableDefinition, added: ReadonlySet<string> = new Set()): boolean {
   const byName = new Map(source.columns.map((column) => [column.name.toLowerCase(), column]));

@@ -71,9 +71,13 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   const oldPrimary = new Set(
     dropsPrimary ? [] : draft.indexes.find((index) => index.kind === "primary")?.parts.map((part) => part.column?.toLowerCase()),
   );
+  let hasNewTimestamp = false;
   const built = (spec: ColumnSpec, old?: ColumnDefinition): ColumnDefinition => {
     const inPrimaryKey = newPrimary.has(spec.name.toLowerCase()) || (old !== undefined && oldPrimary.has(old.name.toLowerCase()));
-    const firstTimestamp = !draft.columns.some((column) => column !== old && column.type.name === "timestamp");
+    const earlier = old === undefined ? draft.columns : draft.columns.slice(0, draft.columns.indexOf(old));
+    const firstTimestamp =
+      !hasNewTimestamp && !earlier.some(({ name, type }) => type.name === "timestamp" && !gone.has(name.toLowerCase()));
+    hasNewTimestamp ||= spec.type.name === "timestamp";
     const result = buildColumn(spec, draft, context, { inPrimaryKey, firstTimestamp });
     newIndexes.push(...result.indexes);
     newForeignKeys.push(...result.foreignKeys);

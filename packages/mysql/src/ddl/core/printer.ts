@@ -278,8 +278,16 @@ class Printer {
     return text;
   }
 
+  /** MySQL prints a charset before every string. MariaDB corrupts the escapes and non-ASCII characters of such a string when it stores it. */
+  #expression(sql: string): string {
+    if (this.#dialect !== "mariadb") return sql;
+    return sql.replaceAll(/`[^`]*`|(?:\b_(?:utf8\w*|latin1|ascii) ?)?('(?:[^'\\]|''|\\.)*')/gis, (whole, literal: string | undefined) =>
+      literal !== undefined && /[^ -~]|['\\]/.test(literal.slice(1, -1)) ? literal : whole,
+    );
+  }
+
   #default(sql: string, type: TypeSpec): string {
-    if (this.#dialect === "mariadb") return sql;
+    if (this.#dialect === "mariadb") return sql.startsWith("(") ? this.#expression(sql) : sql;
     if (!plainDefault.test(sql)) return `(${sql})`;
     // MySQL: a literal default of a BLOB, TEXT, JSON or GEOMETRY column has to be an expression.
     if (needsExpression(type.name) && sql !== "NULL" && !sql.startsWith("(")) return `(${sql})`;
@@ -296,7 +304,7 @@ class Printer {
       text += ` GENERATED ALWAYS AS ROW ${column.rowBound.toUpperCase()}`;
     }
     if (column.generated !== undefined) {
-      text += ` GENERATED ALWAYS AS (${column.generated.expression}) ${column.generated.stored ? "STORED" : "VIRTUAL"}`;
+      text += ` GENERATED ALWAYS AS (${this.#expression(column.generated.expression)}) ${column.generated.stored ? "STORED" : "VIRTUAL"}`;
     }
     // MariaDB refuses NULL and NOT NULL on generated columns.
     if (column.nullable !== undefined && !(this.#dialect === "mariadb" && column.generated !== undefined)) {
@@ -334,7 +342,7 @@ class Printer {
       return undefined;
     }
     const name = check.name === undefined ? "" : `CONSTRAINT ${quote(check.name)} `;
-    return `${name}CHECK (${check.expression})${check.enforced === false ? " NOT ENFORCED" : ""}`;
+    return `${name}CHECK (${this.#expression(check.expression)})${check.enforced === false ? " NOT ENFORCED" : ""}`;
   }
 
   #references(references: ReferencesSpec): string {

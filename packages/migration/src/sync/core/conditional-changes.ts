@@ -1,0 +1,50 @@
+/**
+ * MariaDB evaluates IF [NOT] EXISTS against the table as it was before the ALTER. MySQL lacks these conditions, so a clause that
+ * MariaDB skipped would fail there and take the rest of the statement with it.
+ */
+import type { AlterTable, TableDefinition } from "@skein/mysql";
+
+type Change = AlterTable["changes"][number];
+
+interface Named {
+  readonly name: string;
+}
+
+export function withoutSkippedChanges(alter: AlterTable, before: TableDefinition): AlterTable {
+  return { ...alter, changes: alter.changes.filter((change) => !isSkipped(change, before)) };
+}
+
+function isSkipped(change: Change, before: TableDefinition): boolean {
+  const items = itemsFor(change, before);
+  if (items === null) return false;
+  if ("ifExists" in change) return !includesName(items, existingName(change));
+  return "ifNotExists" in change && includesName(items, addedName(change));
+}
+
+function existingName(change: Change): string | undefined {
+  if ("from" in change) return change.from;
+  if ("column" in change) return change.column.name;
+  return "name" in change ? change.name : undefined;
+}
+
+function addedName(change: Change): string | undefined {
+  if (change.kind === "addColumn") return change.column.name;
+  if (change.kind === "addCheck") return change.check.name;
+  if (change.kind === "addForeignKey") return change.foreignKey.name ?? change.foreignKey.indexName;
+  if (change.kind !== "addIndex") return undefined;
+  const { kind, name, parts } = change.index;
+  return kind === "primary" ? "PRIMARY" : (name ?? change.constraintName ?? parts[0]?.column ?? undefined);
+}
+
+/** The items among which the change looks up its name. Null for partitions and periods. */
+function itemsFor({ kind }: Change, table: TableDefinition): readonly Named[] | null {
+  if (kind.includes("Column")) return table.columns;
+  if (kind.includes("Index")) return table.indexes;
+  if (kind.includes("ForeignKey")) return table.foreignKeys;
+  if (kind.includes("Check")) return table.checks;
+  return kind === "dropConstraint" ? [...table.checks, ...table.foreignKeys, ...table.indexes] : null;
+}
+
+function includesName(items: readonly Named[], name: string | undefined): boolean {
+  return items.some((item) => item.name.toLowerCase() === name?.toLowerCase());
+}

@@ -1,0 +1,92 @@
+/** Spells out the parts of an ALTER that the source inferred, because another server may infer something else. */
+import type { AlterTable, ColumnDefinition, ColumnSpec, TableDefinition } from "@skein/mysql";
+
+type Change = AlterTable["changes"][number];
+
+export interface AlteredTable {
+  /** The source's table before and after the statement. */
+  readonly before: TableDefinition;
+  readonly after: TableDefinition;
+  readonly target: TableDefinition;
+}
+
+export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTable {
+  const changes = alter.changes.flatMap((change): Change[] => {
+    if (!("column" in change)) return [withTargetName(withTableCollation(change, table.after), table)];
+    const { references, ...spec } = change.column;
+    const explicit = { ...change, column: explicitColumn(spec, table) };
+    if (references === undefined || !createdForeignKey(spec.name, alter, table)) return [explicit];
+    return [explicit, { kind: "addForeignKey", foreignKey: { columns: [spec.name], references } }];
+  });
+  return { ...alter, changes };
+}
+
+/** An expression without the quotes, brackets and charsets that servers add when they print it. */
+export function bare(expression: string): string {
+  return expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
+}
+
+function explicitColumn(spec: ColumnSpec, { after, target }: AlteredTable): ColumnSpec {
+  const column = named(after.columns, spec.name);
+  if (column === undefined) return spec;
+  if (spec.type.name === "timestamp" && spec.generated === undefined && spec.rowBound === undefined)
+    return withTimestampDefaults(spec, column);
+  const { name, charset, collation } = column.type;
+  if (typeof charset !== "string" || typeof collation !== "string") return spec;
+  // MariaDB's JSON is text. MySQL's would reorder the keys and round the numbers.
+  if (spec.type.name === "json" && name === "longtext" && named(target.columns, spec.name)?.type.name !== "json")
+    return { ...spec, type: { name, charset, collation }, checks: column.check === undefined ? [] : [{ expression: column.check }] };
+  const needsCollation = spec.type.charset === charset && spec.type.collation === undefined && spec.type.binaryCollation === undefined;
+  return needsCollation ? { ...spec, type: { ...spec.type, collation } } : spec;
+}
+
+/** These depend on the session's `explicit_defaults_for_timestamp`. */
+function withTimestampDefaults(spec: ColumnSpec, { nullable, defaultSql, onUpdateSql }: ColumnDefinition): ColumnSpec {
+  const portable = (sql: string) => sql.replace(/^current_timestamp(?:\(\))?/i, "CURRENT_TIMESTAMP");
+  return {
+    nullable,
+    ...(defaultSql === undefined ? {} : { defaultSql: portable(defaultSql) }),
+    ...(onUpdateSql === undefined ? {} : { onUpdateSql: portable(onUpdateSql) }),
+    ...spec,
+  };
+}
+
+function withTableCollation(change: Change, { charset, collation }: TableDefinition): Change {
+  if (charset === "binary") return change;
+  if (change.kind === "convertCharset") return change.charset === charset ? { collation, ...change } : change;
+  if (change.kind !== "options" || change.options.some(({ name }) => name === "COLLATE")) return change;
+  const setsCharset = change.options.some(({ name, value }) => name === "CHARACTER SET" && value === charset);
+  return setsCharset ? { ...change, options: [...change.options, { name: "COLLATE", value: collation }] } : change;
+}
+
+/** MySQL 8 ignores REFERENCES in a column definition. MariaDB and MySQL 9 create a foreign key. */
+function createdForeignKey(column: string, { changes }: AlterTable, { before, after }: AlteredTable): boolean {
+  const isOnColumn = ({ columns }: { readonly columns: readonly string[] }) => isSame(columns.join(), column);
+  const added = after.foreignKeys.filter((key) => isOnColumn(key) && named(before.foreignKeys, key.name) === undefined);
+  return added.length > changes.filter((change) => change.kind === "addForeignKey" && isOnColumn(change.foreignKey)).length;
+}
+
+/** The families generate different names for constraints, so a dropped one is looked up by its definition. */
+function withTargetName(change: Change, { before, target }: AlteredTable): Change {
+  if (change.kind !== "dropForeignKey" && change.kind !== "dropCheck" && change.kind !== "dropConstraint") return change;
+  const check = change.kind === "dropForeignKey" ? undefined : named(before.checks, change.name);
+  const key = change.kind === "dropCheck" ? undefined : named(before.foreignKeys, change.name);
+  let twins: readonly { readonly name: string }[] = [];
+  if (check !== undefined) twins = target.checks.filter(({ expression }) => bare(expression) === bare(check.expression));
+  else if (key !== undefined) twins = target.foreignKeys.filter((other) => effectOf(other) === effectOf(key));
+  return { ...change, name: (named(twins, change.name) ?? twins[0] ?? change).name };
+}
+
+/** Omits the parent table, whose name may be routed. */
+function effectOf({ columns, onDelete, onUpdate }: TableDefinition["foreignKeys"][number]): string {
+  const actions = [onDelete, onUpdate].map((action) => (action === "RESTRICT" || action === "NO ACTION" ? undefined : action));
+  return [...columns, ...actions].join().toLowerCase();
+}
+
+function named<T extends { readonly name: string }>(items: readonly T[], name: string): T | undefined {
+  return items.find((item) => isSame(item.name, name));
+}
+
+function isSame(one: string, other: string): boolean {
+  return one.toLowerCase() === other.toLowerCase();
+}

@@ -1,0 +1,38 @@
+/** Statements that two versions of one family both accept, but interpret differently. */
+import { createLexer, type QueryEvent, type ServerFlavor } from "@skein/mysql";
+
+/** Earlier versions of MySQL parse REFERENCES in a column definition and ignore it. */
+const inlineReferencesSince = 90_000;
+/** Earlier versions of MariaDB cannot be given the source's `character_set_collations`. */
+const defaultCollationsSince = 110_200;
+
+interface Dialect {
+  readonly flavor: ServerFlavor;
+  readonly sqlMode: string;
+}
+
+export function dependsOnVersion(
+  { sql, defaultCollations }: Pick<QueryEvent, "sql" | "defaultCollations">,
+  dialect: Dialect,
+  sourceVersion: number,
+  targetVersion: number,
+): boolean {
+  if (sourceVersion === targetVersion) return false;
+  const keywords = keywordsOf(sql, dialect, sourceVersion);
+  const count = (word: string) => keywords.filter((keyword, at) => keyword === word && keywords[at - 1] !== "DROP").length;
+  // An older target would skip a versioned comment that the source ran.
+  if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
+  if (dialect.flavor === "mariadb")
+    return (
+      targetVersion < defaultCollationsSince && defaultCollations.length > 0 && count("CHARSET") + count("CHARACTER") > count("COLLATE")
+    );
+  if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
+  return count("REFERENCES") > count("FOREIGN");
+}
+
+function keywordsOf(sql: string, dialect: Dialect, version: number): string[] {
+  const lexer = createLexer(sql, { ...dialect, version });
+  const keywords: string[] = [];
+  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) keywords.push(token.keyword);
+  return keywords;
+}

@@ -1,0 +1,147 @@
+/** Statements that the source and the target both accept, but would interpret differently. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { check, dumpAndLoad, type History } from "./testing/history.ts";
+import { expectSameStructures, world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb10: DatabaseServer;
+let mariadb11: DatabaseServer;
+let mysql8: DatabaseServer;
+let mysql9: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
+    startMariadb(world, { release: "mariadb" }).then(own),
+    startMariadb(world, { release: "mariadb-11" }).then(own),
+    startMysql(world, { release: "mysql-8" }).then(own),
+    startMysql(world, { release: "mysql-9" }).then(own),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+const oneRow = "CREATE TABLE t (id INT PRIMARY KEY, a INT, s CHAR(5)); INSERT INTO t VALUES (1, 1, 'x')";
+const withParent = `${oneRow}; CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1), (2)`;
+const cascade = "REFERENCES p (id) ON DELETE CASCADE";
+
+const betweenFamilies: Record<string, History> = {
+  "clauses of one ALTER depend on each other": {
+    copied: `${oneRow}; ALTER TABLE t ADD g INT AS (a + 1)`,
+    logged: "ALTER TABLE t DROP a, DROP g; ALTER TABLE t ADD KEY (n), ADD h INT AS (n * 2), ADD n INT DEFAULT 2",
+  },
+  "the target already has part of an ALTER": {
+    prepared: "CREATE TABLE u (a INT, KEY k (a))",
+    copied: oneRow,
+    logged: "CREATE TABLE u (a INT); INSERT INTO u VALUES (1); ALTER TABLE u ADD KEY k (a), ADD n INT DEFAULT 2",
+  },
+  "implicit TIMESTAMP defaults and padded CHAR values": {
+    copied: oneRow,
+    logged: `SET explicit_defaults_for_timestamp = 0, sql_mode = 'PAD_CHAR_TO_FULL_LENGTH';
+      ALTER TABLE t ADD first TIMESTAMP, ADD second TIMESTAMP, MODIFY s VARCHAR(9)`,
+  },
+  "a charset without a collation": {
+    copied: oneRow,
+    logged: `ALTER TABLE t ADD u VARCHAR(9) CHARSET utf8mb4 UNIQUE;
+      INSERT IGNORE INTO t (id, u) VALUES (2, 'a'), (3, 'a '), (4, 'ss'), (5, 'ß')`,
+  },
+  "a replaced foreign key is dropped by its generated name": {
+    copied: `${withParent}; ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES p (id)`,
+    logged: `ALTER TABLE t DROP FOREIGN KEY t_ibfk_1, ADD FOREIGN KEY (a) ${cascade};
+      ALTER TABLE t DROP FOREIGN KEY t_ibfk_2; DELETE FROM p`,
+  },
+  "strings in expressions": {
+    copied: String.raw`${oneRow}; ALTER TABLE t ADD g VARCHAR(30) AS (CONCAT(id, 'é''s', '\\t')) STORED`,
+    logged: "INSERT INTO t (id, s) VALUES (2, 'y')",
+  },
+  "the last half second of a day becomes a DATE": {
+    copied: "CREATE TABLE t (at DATETIME(1)); INSERT INTO t VALUES ('2020-12-31 23:59:59.9')",
+    logged: "SET sql_mode = ''; ALTER TABLE t MODIFY at DATE",
+    stopsWith: 36061,
+  },
+};
+
+const fromMariadb: Record<string, History> = {
+  "a skipped IF EXISTS clause does not cancel the others": {
+    copied: oneRow,
+    logged: "ALTER TABLE t DROP IF EXISTS z, ADD z INT DEFAULT 3; ALTER TABLE t DROP IF EXISTS a, ADD IF NOT EXISTS a INT",
+  },
+  "constraints are dropped by names that MySQL does not generate": {
+    copied: withParent,
+    logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}, ADD CHECK (id > 0);
+      ALTER TABLE t DROP FOREIGN KEY fk, DROP CONSTRAINT CONSTRAINT_1; DELETE FROM p; UPDATE t SET id = -1`,
+  },
+  "an added JSON column keeps its text": { copied: oneRow, logged: `ALTER TABLE t ADD j JSON; UPDATE t SET j = '{"b":1.10,"a":2}'` },
+  "text becomes an address": { copied: oneRow, logged: "UPDATE t SET s = '::0A'; ALTER TABLE t MODIFY s INET6", stopsWith: 36061 },
+  "existing rows get the nil UUID": { copied: oneRow, logged: "ALTER TABLE t ADD u UUID NOT NULL", stopsWith: 36061 },
+};
+
+const fromMysql: Record<string, History> = {
+  "a foreign key is dropped by a name that MariaDB does not generate": {
+    copied: withParent,
+    logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}; ALTER TABLE t DROP FOREIGN KEY t_ibfk_1; DELETE FROM p`,
+  },
+  "text becomes JSON": { copied: oneRow, logged: "UPDATE t SET s = '[1,2]'; ALTER TABLE t MODIFY s JSON", stopsWith: 36061 },
+  "a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1,2]')", stopsWith: 36061 },
+};
+
+test.each(Object.entries({ ...betweenFamilies, ...fromMariadb }))("to MySQL: %s", (_name, history) => check(mariadb10, mysql9, history));
+test.each(Object.entries({ ...betweenFamilies, ...fromMysql }))("to MariaDB: %s", (_name, history) => check(mysql8, mariadb10, history));
+
+describe("between versions", () => {
+  test("REFERENCES in a column creates a foreign key only if it did in the source", async () => {
+    const logged = `CREATE TABLE c (p INT ${cascade}); INSERT INTO c VALUES (1);
+      ALTER TABLE t ADD p INT DEFAULT 1 ${cascade}; DELETE FROM p WHERE id = 1`;
+    await check(mysql8, mysql9, { copied: withParent, logged });
+    await check(mariadb10, mysql8, { copied: withParent, logged });
+  });
+
+  test("an older target follows the source's versioned comments and default collations", async () => {
+    const logged = "ALTER TABLE t ADD n INT /*M!110000 DEFAULT 11 */; ALTER TABLE t ADD u CHAR(1) CHARSET utf8mb4";
+    await check(mariadb11, mariadb10, { copied: oneRow, logged });
+    await expectSameStructures(mariadb11, mariadb10, "d");
+  });
+
+  test("a TIMESTAMP after 2038 stops the task if the target cannot hold it", async () => {
+    const withTime = (time: string) => `CREATE TABLE t (at TIMESTAMP NULL); SET time_zone = '+00:00'; INSERT INTO t VALUES ('${time}')`;
+    const tooLate = withTime("2038-01-19 03:14:08");
+    await check(mariadb11, mariadb10, { copied: withTime("2038-01-19 03:14:07"), logged: "INSERT INTO t SELECT * FROM t" });
+    await check(mariadb11, mariadb10, { copied: tooLate, logged: "", stopsWith: 34019 });
+    await check(mariadb11, mariadb10, { copied: "", logged: tooLate, stopsWith: 36104 });
+    await expect(dumpAndLoad(mariadb11, mariadb10, tooLate)).rejects.toMatchObject({ code: 10006 });
+  });
+});
+
+test.each(
+  Object.entries({
+    "a selected column without a default": "ALTER TABLE t ALTER a DROP DEFAULT; CREATE TABLE u SELECT * FROM t",
+    "CREATE … SELECT in a session with other escapes and another charset": String.raw`ALTER TABLE t ALTER s SET DEFAULT 'é\\';
+    SET NAMES latin1, sql_mode = 'NO_BACKSLASH_ESCAPES'; CREATE TABLE u SELECT * FROM t`,
+    "the charset of a temporary table": "CREATE TEMPORARY TABLE tmp (s TEXT) CHARSET latin1; CREATE TABLE u LIKE tmp",
+    "the session's default compression": "SET innodb_compression_default = 1; CREATE TABLE u (a INT)",
+    "a table whose only column becomes AUTO_INCREMENT":
+      "CREATE TABLE u (a INT); INSERT INTO u VALUES (1), (2); ALTER TABLE u MODIFY a SERIAL",
+    "a column that changes type after its first logged row": "UPDATE t SET s = '::a'; ALTER TABLE t MODIFY s INET6",
+    "a table that reuses the name of a sequence": "CREATE SEQUENCE u; DROP SEQUENCE u; CREATE TABLE u (a INT)",
+  }),
+)("the definition is exact for %s", async (_name, logged) => {
+  await check(mariadb10, mariadb11, { copied: oneRow, logged });
+  await expectSameStructures(mariadb10, mariadb11, "d");
+});
+
+test("a copied table keeps an option of its former engine", async () => {
+  await check(mariadb10, mariadb11, {
+    copied: `${oneRow}; ALTER TABLE t ADD KEY (a), ENGINE=Aria; ALTER TABLE t ENGINE=MyISAM`,
+    logged: "DO 0",
+  });
+  await expectSameStructures(mariadb10, mariadb11, "d");
+});
+
+test("a dump keeps empty schemas, counters and reference systems", async () => {
+  await dumpAndLoad(mariadb10, mysql9, "CREATE DATABASE unused; CREATE TABLE t (id SERIAL, p POINT REF_SYSTEM_ID=4326) AUTO_INCREMENT=70");
+  expect(await mysql9.sql("SHOW DATABASES LIKE 'unused'")).toHaveLength(1);
+  expect((await mysql9.sql("SHOW CREATE TABLE d.t"))[0]?.["Create Table"]).toContain("AUTO_INCREMENT=70");
+  await dumpAndLoad(mariadb10, mariadb11, "CREATE TABLE t (p POINT REF_SYSTEM_ID=4326)");
+  expect(await mariadb11.sql("SELECT SRID FROM information_schema.GEOMETRY_COLUMNS WHERE G_TABLE_SCHEMA = 'd'")).toEqual([
+    { SRID: "4326" },
+  ]);
+});

@@ -1,0 +1,68 @@
+/** Runs a small history of statements: the first part is copied, and the rest is replicated by a task that is behind. */
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { currentPosition, openConnection } from "@skein/mysql";
+import type { DatabaseServer } from "@skein/servers";
+import { expect } from "vitest";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { createCopyUnit } from "../../copy/copy-unit.ts";
+import { createDumpUnit } from "../../copy/dump-unit.ts";
+import { createLoadUnit } from "../../copy/load-unit.ts";
+import { endpointOf } from "../../endpoint.ts";
+import { testSubtask } from "../../testing/subtask.ts";
+import type { CopyWatermarks } from "../tables.ts";
+import { expectEqual, never, start, synced, world } from "./running-unit.ts";
+
+export interface History {
+  /** Tables that the user created in the target. */
+  readonly prepared?: string;
+  readonly copied: string;
+  readonly logged: string;
+  readonly stopsWith?: number;
+}
+
+/** Copies, runs the logged statements, and returns the incremental task that has them ahead of it. */
+export async function prepare(
+  source: DatabaseServer,
+  target: DatabaseServer,
+  { prepared, copied, logged }: History,
+): Promise<SubtaskConfig> {
+  const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
+  await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
+  await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
+  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
+  const { file, offset } = await currentPosition(connection);
+  await source.sql(`USE d; ${logged}`);
+  return testSubtask(source, target, { meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } });
+}
+
+export async function catchUp(config: SubtaskConfig, inWorld = world, copy: CopyWatermarks | null = null): Promise<void> {
+  const running = start(config, "w1", inWorld, copy);
+  try {
+    await synced(running, config);
+  } finally {
+    await running.kill();
+  }
+}
+
+export async function check(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
+  const migration = prepare(source, target, history).then(catchUp);
+  if (history.stopsWith !== undefined) return await expect(migration).rejects.toMatchObject({ code: history.stopsWith });
+  await migration;
+  expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+}
+
+/** Runs the statements in the source, and migrates the result through dump files. */
+export async function dumpAndLoad(source: DatabaseServer, target: DatabaseServer, sql: string): Promise<void> {
+  await prepare(source, target, { copied: "", logged: sql });
+  await target.sql("DROP DATABASE dm_meta");
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
+  const usual = testSubtask(source, target, { mode: "full" });
+  const config = { ...usual, loader: { ...usual.loader, dir: `${folder.path}/dump` } };
+  await using dump = createDumpUnit(world, config);
+  await dump.run(never);
+  await using load = createLoadUnit(world, config, { worker: "w1" });
+  await load.run(never);
+}
