@@ -70,7 +70,10 @@ const fromMariadb: Record<string, History> = {
     logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}, ADD CHECK (id > 0);
       ALTER TABLE t DROP FOREIGN KEY fk, DROP CONSTRAINT CONSTRAINT_1; DELETE FROM p; UPDATE t SET id = -1`,
   },
-  "an added JSON column keeps its text": { copied: oneRow, logged: `ALTER TABLE t ADD j JSON; UPDATE t SET j = '{"b":1.10,"a":2}'` },
+  "an added JSON column keeps its text": {
+    copied: oneRow,
+    logged: `ALTER TABLE t ADD i JSON; ALTER TABLE t RENAME COLUMN i TO j; UPDATE t SET j = '{"b":1.10,"a":2}'`,
+  },
   "text becomes an address": { copied: oneRow, logged: "UPDATE t SET s = '::0A'; ALTER TABLE t MODIFY s INET6", stopsWith: 36061 },
   "existing rows get the nil UUID": { copied: oneRow, logged: "ALTER TABLE t ADD u UUID NOT NULL", stopsWith: 36061 },
 };

@@ -3,7 +3,7 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
-const familyFunctions = /\b(?:json_\w+|regexp_\w+)\s*\(|->|\s(?:regexp|rlike)\s/i;
+const familyFunctions = /\b(?:json|regexp|st)_\w+\s*\(|->|\s(?:regexp|rlike)\s/i;
 
 /** `existing` is null if the target has no such table yet. */
 export function valueRisks(

@@ -10,7 +10,7 @@ export function alterForMysql(statement: DdlStatement, table: AlteredTable): Ddl
   if (statement.kind !== "alterTable") return statement;
   return {
     ...statement,
-    changes: statement.changes.flatMap((change) => [...droppedCheck(change, table), ...withHashedKey(change, table.after)]),
+    changes: statement.changes.flatMap((change) => [...checkChanges(change, table), ...withHashedKey(change, table.after)]),
   };
 }
 
@@ -28,13 +28,17 @@ function withHashedKey(change: Change, table: TableDefinition): Change[] {
 }
 
 /** In MariaDB a column's CHECK ends with the column's definition. MySQL keeps it as a table constraint, under a name of its own. */
-function droppedCheck(change: Change, { before, target }: AlteredTable): Change[] {
-  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
-  const name = change.kind === "changeColumn" ? change.from : change.column.name;
+function checkChanges(change: Change, { before, after, target }: AlteredTable): Change[] {
+  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn" && change.kind !== "renameColumn") return [];
+  const name = change.kind === "modifyColumn" ? change.column.name : change.from;
   const column = before.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
   if (column?.check === undefined) return [];
   const wanted = bare(column.check);
   const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
   const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => bare(expression) === wanted);
-  return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
+  if (check === undefined) return [];
+  const drop: Change = { kind: "dropCheck", name: check.name };
+  // MySQL cannot rename a column that a check uses, so the check is recreated.
+  const expression = change.kind === "renameColumn" ? after.columns.find((one) => one.name === change.to)?.check : undefined;
+  return expression === undefined ? [drop] : [drop, { kind: "addCheck", check: { expression } }];
 }
