@@ -1,4 +1,4 @@
-/** Coded errors of reading binlogs, in the product's table. */
+/** Coded errors for reading binlogs. */
 import { define } from "@skein/base";
 
 export const binlogErrors = {

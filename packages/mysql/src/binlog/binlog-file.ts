@@ -12,7 +12,7 @@ import { binlogTools, EventSplitter, eventBytesMaxDefault, unpackPayload } from 
 export interface BinlogFileOptions {
   /** Where to begin: the start of an event, or 4. The format description at the head is read in any case. */
   readonly offset?: number;
-  /** Name in the events' positions; that of the file unless said. */
+  /** The file name used in event positions. Default: the file's own. */
   readonly file?: string;
   /** Transactions before the file, when the caller knows them; else the file's own list is taken. */
   readonly gtidSet?: GtidSet | null;
@@ -44,7 +44,7 @@ export async function* readBinlogFile(
   await using file = await world.disk.open(path, { readOnly: true });
   try {
     checkMagic(await file.read(0, firstOffset));
-    // What the head says is needed wherever reading begins: the format, and the transactions before the file.
+    // The format and the previous GTIDs are at the start of the file, and are needed wherever reading begins.
     let offset = firstOffset;
     let splitter = new EventSplitter(eventBytesMax);
     let isSkipping = start > firstOffset;
@@ -90,7 +90,7 @@ export async function* readBinlogFile(
   }
 }
 
-/** Never rejects: a chunk that nobody takes any more must not end the process. */
+/** Never rejects, because an abandoned read must not crash the process. */
 async function readChunk(file: DiskFile, offset: number): Promise<{ readonly chunk: Uint8Array; readonly error?: unknown }> {
   try {
     return { chunk: await file.read(offset, chunkBytes) };

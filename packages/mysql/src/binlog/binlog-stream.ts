@@ -1,8 +1,8 @@
 /**
- * A server's binlog as it is written, over the replication protocol.
+ * Streams a server's binlog over the replication protocol.
  *
- * Lost connections are made again, from the last transaction that was handed over whole; events of a transaction that were
- * handed over before are skipped by count. So the reader sees every event once, in order, as if nothing had happened.
+ * After a lost connection, the stream resumes from the last complete transaction and skips the events that it has already
+ * delivered, so the reader sees every event once and in order.
  */
 import { Backoff, ByteWriter, Channel, type World } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
@@ -23,24 +23,24 @@ import { logOwner } from "./log-owner.ts";
 import { binlogTools, eventBytesMaxDefault, unpackPayload } from "./tools.ts";
 
 export interface BinlogStreamOptions {
-  /** Must be unique among the replicas of the source; 0, for who reads to the present end only, is everybody's. */
+  /** Must be unique among the source's replicas. Readers that stop at the end of the log may share 0. */
   readonly serverId: number;
   readonly start: Position;
-  /** Start by GTID set or by file and offset. By GTID when the start has a set, unless said. */
+  /** Whether to start by GTID set or by file and offset. Default: by GTID if the start has a set. */
   readonly by?: "gtid" | "position";
-  /** The source says that it is alive this often when nothing happens. Default 10 s. */
+  /** How often an idle source sends a heartbeat. Default 10 s. */
   readonly heartbeatMs?: number;
   /** Ends at the present end of the log instead of waiting for more. */
   readonly untilEnd?: boolean;
-  /** Connections that fail one after the other, without an event between them, before it gives up. Default 20. */
+  /** How many consecutive connections may fail without delivering an event. Default 20. */
   readonly retryCountMax?: number;
   readonly eventBytesMax?: number;
   readonly signal?: AbortSignal;
-  /** Called each time a connection is made again, with what broke the one before. */
+  /** Called on each reconnect with the error that caused it. */
   readonly onReconnect?: (error: Error, from: Position) => void;
 }
 
-/** Bytes of events that may wait for the reader; the socket is paused beyond. */
+/** The socket is paused when this many bytes are waiting for the reader. */
 const aheadBytesMax = 1024 * 1024;
 const comRegisterSlave = 0x15;
 const comBinlogDump = 0x12;
@@ -48,7 +48,7 @@ const comBinlogDumpGtid = 0x1e;
 const dumpNonBlocking = 1;
 const offset32Max = 0xffff_ffff;
 
-/** Errors of the server after which connecting again can help: shutdown, kill, lost connection, too many connections. */
+/** Server errors that are worth a reconnect: shutdown, kill, lost connection, too many connections. */
 const passingErrors: ReadonlySet<number> = new Set([
   1040, 1053, 1077, 1079, 1158, 1159, 1160, 1161, 1203, 1317, 1927, 2006, 2013, 3159, 4031,
 ]);
@@ -83,7 +83,7 @@ export async function* openBinlogStream(
         yield fresh;
       }
       if (options.untilEnd === true) return;
-      // A server that is told to shut down ends the stream in good order, as if nothing could follow.
+      // A server that is shutting down ends the stream cleanly, as if the log were complete.
       throw new MysqlConnectionError("ECONNRESET", endpoint, "the source ended the stream, as it does when it shuts down");
     } catch (error) {
       options.signal?.throwIfAborted();
@@ -105,15 +105,15 @@ function serverText(error: MysqlServerError): string {
   return `ERROR ${error.errno} (${error.sqlState}): ${error.serverMessage}`;
 }
 
-/** What was handed over, so that a new connection repeats nothing. */
+/** Tracks delivered events, so that a new connection repeats none. */
 class Progress {
-  /** After the last transaction that was handed over whole. */
+  /** The end of the last fully delivered transaction. */
   restart: Position;
-  /** Whose files the positions are of; null before the first connection. */
+  /** The server that the positions belong to; null before the first connection. */
   owner: string | null = null;
-  /** Events handed over since. */
+  /** Events delivered since then. */
   #since = 0;
-  /** Events of the new connection that were handed over by an earlier one. */
+  /** Events to skip because an earlier connection delivered them. */
   #toSkip = 0;
   #gtid: string | null = null;
   #isReconnected = false;
@@ -129,12 +129,12 @@ class Progress {
     this.#isReconnected = true;
   }
 
-  /** A part of a transaction was handed over. */
+  /** Whether a transaction is partly delivered. */
   get isMidTransaction(): boolean {
     return this.#since > 0;
   }
 
-  /** Those that are new. */
+  /** Returns the events that have not been delivered yet. */
   take(events: readonly BinlogEvent[]): readonly BinlogEvent[] {
     if (this.#toSkip === 0 && !this.#isReconnected) {
       for (const event of events) this.#note(event);
@@ -145,7 +145,7 @@ class Progress {
 
   #isNew(event: BinlogEvent): boolean {
     if (isFrame(event)) {
-      // The new connection's own beginning: known, unless it is in another file.
+      // A connection's opening events are repeats, unless it starts in another file.
       const isKnown = this.#isReconnected && (event.kind !== "rotate" || event.nextFile === this.#file);
       if (!isKnown) this.#note(event);
       return !isKnown;
@@ -179,7 +179,7 @@ class Progress {
   }
 }
 
-/** Events that frame a log and belong to no transaction: a new connection may show more of them than the one before did. */
+/** Framing events belong to no transaction, and their number can differ between connections. */
 function isFrame(event: BinlogEvent): boolean {
   return (
     event.kind === "rotate" || event.kind === "format" || event.kind === "previousGtids" || event.kind === "stop" || event.kind === "other"
@@ -204,7 +204,7 @@ async function* streamOnce(
   try {
     const hasChecksums = await prepare(connection, restart, heartbeatMs, byGtid, options.signal);
     await checkOwner(connection, progress, byGtid, options.signal);
-    // Offsets over 32 bits cannot be asked for: such a file is read from its head, and what was seen is dropped.
+    // The protocol cannot request an offset over 32 bits, so read from the start of the file and skip ahead.
     const isFar = !byGtid && restart.offset > offset32Max;
     const from: Position = byGtid
       ? { file: "", offset: firstOffset, gtidSet: restart.gtidSet }
@@ -214,7 +214,7 @@ async function* streamOnce(
     const decoder = new BinlogDecoder({ tools: binlogTools, fromFile: false, start: from, hasChecksums, eventBytesMax });
     const channel = new Channel<RawBatch>(aheadBytesMax, (batch) => batch.sizeBytes);
     const answer = new DumpAnswer(connection, channel);
-    // Without an id it is a reader and no replica: it is on no list, and shuts out none.
+    // A reader without an id is not listed as a replica and does not displace one.
     if (options.serverId !== 0)
       connection.socket.send(framePacket(registerPacket(options.serverId, endpoint.port), 0), answer.registration);
     connection.socket.send(framePacket(dumpPacket(connection, from, options, byGtid), 0), answer);
@@ -242,7 +242,7 @@ async function* streamOnce(
   }
 }
 
-/** A source that says nothing for three heartbeats is gone, whatever the network thinks. */
+/** Treats the source as lost after three missed heartbeats, even if the socket is still open. */
 function watchSilence(world: World, connection: SocketConnection, answer: DumpAnswer, heartbeatMs: number): { cancel(): void } {
   const silentMsMax = Math.max(3 * heartbeatMs, 1000);
   let heardMs = world.clock.monotonicMs();
@@ -306,7 +306,7 @@ async function checkOwner(
     const { file, offset } = progress.restart;
     throw binlogErrors.getEvent([`(${file}, ${offset}) is a position of server ${progress.owner}, and the source is server ${owner} now`]);
   }
-  // The same transaction may be cut into other events there.
+  // Another server may split the same transaction into different events.
   if (hasMoved && progress.isMidTransaction) {
     throw binlogErrors.getEvent([`the source is server ${owner} now, and was server ${progress.owner} when this transaction began`]);
   }
@@ -349,7 +349,7 @@ function dumpPacket(connection: SocketConnection, from: Position, options: Binlo
 
 /** The endless answer to a dump command: each packet is 0x00 and an event. */
 class DumpAnswer implements Answer {
-  /** For the registration, which is sent first; a refusal is not fatal: the dump says the same in better words. */
+  /** Handles the registration, which is sent first. A refusal is ignored because the dump reports it more clearly. */
   readonly registration: Answer = { onPacket: () => true, onFailure: () => {} };
   readonly #connection: SocketConnection;
   readonly #channel: Channel<RawBatch>;
@@ -398,7 +398,7 @@ class DumpAnswer implements Answer {
     this.#connection.socket.pause();
   }
 
-  /** The reader took a batch: what waited goes in, and the socket flows again once there is room. */
+  /** Called when the reader takes a batch. Queues waiting events and resumes the socket if there is room. */
   resumeWhenDrained(): void {
     while (this.#waiting.length > 0) {
       const batch = this.#waiting[0] as RawBatch;

@@ -1,4 +1,4 @@
-/** Where a source's log stands, and which files it has. */
+/** A source's current binlog position and files. */
 import type { World } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
 import type { Connection } from "../client/connection.ts";
@@ -10,7 +10,7 @@ import { compareBinlogFiles, firstOffset, type Position } from "./core/position.
 
 const syntaxError = 1064;
 
-/** Looks at a log that somebody writes to before the server is asked to read the file for its GTIDs. */
+/** Attempts to get a stable position from a busy log before asking the server to scan the file for GTIDs. */
 const quietLooksMax = 5;
 
 /**
@@ -30,7 +30,7 @@ export async function currentPosition(connection: Connection, signal?: AbortSign
   return { ...end, gtidSet: await mariadbGtidsByReading(connection, end, signal) };
 }
 
-/** MariaDB: the GTIDs up to a place of the log, when the log ends there right now; else null. Costs the server nothing. */
+/** MariaDB: the GTIDs up to a position if the log currently ends there, otherwise null. Cheap for the server. */
 export async function mariadbGtidsAtEnd(connection: Connection, place: LogPlace, signal?: AbortSignal): Promise<GtidSet | null> {
   const { end, gtidSet } = await gtidsAtEnd(connection, signal);
   return end !== null && isSamePlace(end, place) ? gtidSet : null;
@@ -56,13 +56,13 @@ function endOf(row: Record<string, string | null> | undefined): LogPlace | null 
   return file === "" ? null : { file, offset: Number(row?.Position) };
 }
 
-/** The GTIDs first, then where the log ends: they belong together for whoever knew this end before. */
+/** Reads the GTIDs, then the end of the log. They match if the end has not moved since the caller last read it. */
 async function gtidsAtEnd(connection: Connection, signal?: AbortSignal): Promise<{ end: LogPlace | null; gtidSet: GtidSet }> {
   const [{ rows }, row] = await Promise.all([connection.query("SELECT @@GLOBAL.gtid_binlog_pos", signal), logStatus(connection, signal)]);
   return { end: endOf(row), gtidSet: parseGtidSet(rows[0]?.[0] ?? "", "mariadb") };
 }
 
-/** The row of SHOW BINARY LOG STATUS, by the name that the server knows it under. */
+/** The result of SHOW BINARY LOG STATUS, or of its older equivalent. */
 export async function logStatus(connection: Connection, signal?: AbortSignal): Promise<Record<string, string | null> | undefined> {
   if (connection.flavor === "mysql") {
     try {

@@ -16,7 +16,7 @@ export const binlogTools: BinlogTools = {
   rawDeflate: (bytes, bytesMax) => inflateRawSync(bytes, { maxOutputLength: Math.max(1, bytesMax) }),
 };
 
-/** Largest event that is taken: the servers' largest `max_allowed_packet`. */
+/** The largest accepted event: the maximum of `max_allowed_packet`. */
 export const eventBytesMaxDefault = 1024 * 1024 * 1024;
 
 /** Compressed transactions up to this size are unpacked at once, larger ones as a stream. */
@@ -24,7 +24,7 @@ const unpackedAtOnceBytesMax = 4 * 1024 * 1024;
 
 /**
  * Compiles a decoder for the rows of a table map. The definition gives what a log with minimal metadata leaves out: names,
- * signs, members. Errors: coded 36027 when it has another number of columns than the log, 36069 for columns that cannot be.
+ * signs, members. Throws 36027 if its column count differs from the log's, and 36069 for invalid columns.
  */
 export function createRowDecoder(
   table: TableMap,
@@ -99,7 +99,7 @@ export class EventSplitter {
   feed(chunk: Buffer): Buffer[] {
     const events: Buffer[] = [];
     let at = 0;
-    // The event that crossed the chunks is put together alone; the rest of the chunk stays where it is.
+    // Copy only the event that spans chunks.
     while (this.#waitingBytes > 0) {
       const taken = Math.min(chunk.length - at, this.#wanted - this.#waitingBytes);
       this.#waiting.push(chunk.subarray(at, at + taken));

@@ -1,17 +1,17 @@
 /**
- * What waits for an answer and ends when a signal aborts. A signal gets one listener, however many statements are under way:
- * its own list is searched from the start for each that comes and goes, so thousands on one signal take seconds.
+ * Aborts pending statements with a single listener per signal. Adding or removing a listener scans the signal's whole
+ * list, so thousands of listeners would take seconds.
  */
 export class AbortListeners {
   readonly #waiting = new Map<AbortSignal, Set<(reason: unknown) => void>>();
   readonly #afterAbort: () => void;
 
-  /** `afterAbort` runs once all that waited on the signal have its reason. */
+  /** `afterAbort` runs after every waiter has received the abort reason. */
   constructor(afterAbort: () => void) {
     this.#afterAbort = afterAbort;
   }
 
-  /** The function that is returned ends the wait. */
+  /** Returns a function that removes the waiter. */
   add(signal: AbortSignal, reject: (reason: unknown) => void): () => void {
     const waiting = this.#waiting.get(signal) ?? this.#listen(signal);
     waiting.add(reject);

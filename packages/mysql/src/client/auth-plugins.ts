@@ -1,4 +1,4 @@
-/** The logins that mysql2 does not know, in the form that it takes. */
+/** Authentication plugins that mysql2 lacks. */
 import type { World } from "@skein/base";
 import type { ConnectionOptions } from "mysql2";
 import { MysqlConnectionError } from "./errors.ts";
@@ -6,7 +6,7 @@ import { parseParsecSalt, signEd25519, signParsec } from "./mariadb-auth.ts";
 
 const drawnBytes = 32;
 
-/** A packet of the server, and the command that it is for, as mysql2 has them inside. */
+/** mysql2's internal types for a server packet and its command. */
 interface Packet {
   peekByte(): number;
   readInt8(): number;

@@ -1,6 +1,6 @@
 /**
- * Connecting and authenticating, by mysql2: its handshake, its authentication plugins, its TLS. Once the server has said OK,
- * the socket is taken over and mysql2 is out: everything after that is `ServerSocket`'s.
+ * Connects with mysql2's handshake, authentication plugins and TLS. Once the server accepts the login,
+ * `ServerSocket` takes over the socket.
  */
 import type { Duplex } from "node:stream";
 import type { Secret, TlsFiles, World } from "@skein/base";
@@ -27,7 +27,7 @@ export interface Authenticated {
   readonly serverVersion: string;
 }
 
-/** What mysql2 has inside and its types do not tell. */
+/** Internals of mysql2 that its types omit. */
 interface Internals {
   readonly stream: Duplex;
   readonly _handshakePacket?: { readonly serverVersion?: string; readonly connectionId?: number };

@@ -3,7 +3,7 @@
  *
  * "text" mode: utf8mb4, JavaScript strings. "bytes" mode: `SET NAMES binary`, SQL and values are ByteStrings, nothing is
  * re-encoded on the way; literals are binary strings there, so JSON and text of another charset than the column's needs an
- * introducer (`_utf8mb4'…'`). Every value comes as text or null, in the server's own print.
+ * introducer (`_utf8mb4'…'`). Every value is null or text as the server prints it.
  */
 import { Channel, type World } from "@skein/base";
 import { frameCommand, framePacket } from "../core/packet-framer.ts";
@@ -50,7 +50,7 @@ export interface PreparedStatement {
   readonly parameters: number;
   /** `spans` have exactly as many values as the statement has parameters. The server reads no SQL, and escapes nothing. */
   executeRows(columns: number, spans: readonly RowSpan[], signal?: AbortSignal): Promise<ExecuteResult>;
-  /** The server forgets it. */
+  /** Deallocates the statement on the server. */
   close(): void;
 }
 
@@ -125,7 +125,7 @@ export class SocketConnection implements Connection {
   readonly endpoint: MysqlEndpoint;
   readonly #encoding: "utf8" | "latin1";
   #status = 0;
-  /** An abort closes the connection: nothing else ends what the server is doing. */
+  /** An abort closes the connection, which is the only way to interrupt the server. */
   readonly #aborts = new AbortListeners(() => this.destroy());
 
   constructor(socket: ServerSocket, endpoint: MysqlEndpoint, mode: ConnectionMode, id: number, serverVersion: string) {
@@ -200,7 +200,7 @@ export class SocketConnection implements Connection {
     let columns: readonly ResultColumn[] = [];
     let bytes: Buffer | undefined;
     let count = 0;
-    // Grown once and copied out: arrays that grow again for each batch are most of what the collector would have to do.
+    // Reused and copied out, because regrowing arrays for each batch would dominate garbage collection.
     const starts: number[] = [];
     const ends: number[] = [];
     let isComplete = false;
@@ -266,7 +266,7 @@ export class SocketConnection implements Connection {
         }
         await this.socket.continueWith(new Uint8Array(0), next);
       } catch (error) {
-        // Half a file must not be committed, and only a lost connection says so to the server.
+        // Dropping the connection is the only way to stop the server from committing a partial file.
         this.socket.fail(error instanceof Error ? error : new Error(String(error)));
       }
     };
@@ -287,7 +287,7 @@ export class SocketConnection implements Connection {
       (done, failed) => new PrepareAnswer(done, failed),
     );
     let sendTypes = true;
-    // Once it is answered, an execution's memory serves the next one: fresh memory for each costs more than all else here.
+    // Reuse the buffer once the server has answered: allocation is the largest cost here.
     const memory: Buffer[] = [];
     const reserve = (bytes: number): Buffer => {
       const held = memory.pop();
@@ -381,10 +381,10 @@ export class SocketConnection implements Connection {
   }
 }
 
-/** Batches that wait for the one who pulls: a chunk of the socket, 64 KiB, and the row that continues in the next one, by turns. */
+/** Batches queued for the reader. They alternate between a 64 KiB socket chunk and the row that spans two chunks. */
 const batchesAheadMax = 8;
 
-/** Memory that a prepared statement keeps for its next executions, so many at once and each of at most so many bytes. */
+/** Limits on the number and size of the buffers that a prepared statement keeps for reuse. */
 const keptBytesMax = 512 * 1024;
 const keptBuffersMax = 3;
 

@@ -5,9 +5,9 @@ export class MysqlServerError extends Error {
   readonly errno: number;
   /** Five characters; empty when the server sent none. */
   readonly sqlState: string;
-  /** The server's own words. */
+  /** The server's message. */
   readonly serverMessage: string;
-  /** In `executeAll`: which of the statements it was. */
+  /** The index of the failed statement in `executeAll`. */
   statementIndex?: number;
 
   constructor(errno: number, sqlState: string, serverMessage: string, options?: ErrorOptions) {

@@ -1,6 +1,6 @@
 /**
- * How accounts of MariaDB with `ed25519` or `parsec` log in: the client signs what the server drew, with a key that is made from the
- * password. Neither sends the password, nor anything that could be used again.
+ * MariaDB's `ed25519` and `parsec` authentication: the client signs the server's nonce with a key derived from the
+ * password. Neither sends the password or anything that could be replayed.
  */
 import { createHash, createPrivateKey, pbkdf2, sign } from "node:crypto";
 import { promisify } from "node:util";
@@ -11,7 +11,7 @@ const sha512 = (...parts: readonly Uint8Array[]): Buffer => {
   return hash.digest();
 };
 
-/** 64 bytes: the signature of what the server drew. */
+/** The 64-byte signature of the server's nonce. */
 export function signEd25519(password: Uint8Array, drawn: Uint8Array): Buffer {
   const { scalar, prefix, publicKey } = keyOfPassword(password);
   const r = numberOf(sha512(prefix, drawn)) % order;
@@ -25,14 +25,14 @@ export function ed25519PublicKey(password: Uint8Array): Buffer {
   return keyOfPassword(password).publicKey;
 }
 
-/** `P`, the power of the iterations, and the salt, as the server sends them. Null for what is none of these. */
+/** Parses the server's `P`, iteration exponent and salt. Returns null if they are malformed. */
 export function parseParsecSalt(bytes: Uint8Array): { readonly iterations: number; readonly salt: Uint8Array } | null {
   const power = bytes[1] ?? 255;
   if (bytes[0] !== 0x50 || power > iterationPowerMax || bytes.length < 3) return null;
   return { iterations: 1024 << power, salt: bytes.subarray(2) };
 }
 
-/** What the client drew, and the signature of both draws. */
+/** The client's nonce, followed by the signature of both nonces. */
 export async function signParsec(
   password: Uint8Array,
   { iterations, salt }: { readonly iterations: number; readonly salt: Uint8Array },
@@ -46,10 +46,10 @@ export async function signParsec(
 
 /** A server must not be able to keep this process busy for long: this is half a million rounds. */
 const iterationPowerMax = 9;
-/** Of an Ed25519 key in PKCS #8; its 32 bytes follow. */
+/** The PKCS #8 prefix of a 32-byte Ed25519 key. */
 const privateKeyHead = Buffer.from("302e020100300506032b657004220420", "hex");
 
-/** Ed25519 begins with a seed of 32 bytes; MariaDB puts the password in its place, however long it is, so Node's own cannot be used. */
+/** Node's Ed25519 needs a 32-byte seed, but MariaDB uses the password as the seed, whatever its length. */
 function keyOfPassword(password: Uint8Array) {
   const hash = sha512(password);
   const low = Buffer.from(hash.subarray(0, 32));

@@ -1,4 +1,4 @@
-/** Connections that are opened as needed, up to a limit, and used again. */
+/** A bounded pool of connections, opened on demand. */
 import { Semaphore, type World } from "@skein/base";
 import type { MysqlEndpoint } from "./authenticate.ts";
 import { type Connection, type ConnectionMode, type ExecuteResult, openConnection, type ResultSet } from "./connection.ts";
@@ -8,7 +8,7 @@ export interface Lease extends Disposable {
 }
 
 export interface Pool extends AsyncDisposable {
-  /** Waits while all are lent. Giving back a connection that is broken or inside a transaction closes it. */
+  /** Waits while all connections are in use. One that is returned broken or inside a transaction is closed. */
   acquire(signal?: AbortSignal): Promise<Lease>;
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
   queryObjects(sql: string, signal?: AbortSignal): Promise<Record<string, string | null>[]>;

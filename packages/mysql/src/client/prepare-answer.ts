@@ -1,4 +1,4 @@
-/** The answer to COM_STMT_PREPARE: the statement's number and its counts, then definitions that nobody here needs. */
+/** The response to COM_STMT_PREPARE: the statement's id and counts, followed by definitions that are skipped. */
 import { isEof, parseErr } from "../core/result-packets.ts";
 import { MysqlServerError } from "./errors.ts";
 import type { Answer } from "./server-socket.ts";

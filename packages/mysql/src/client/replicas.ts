@@ -1,14 +1,14 @@
-/** Who replicates from a server, as the server itself lists it. */
+/** Lists a server's replicas. */
 import { parseTextRow } from "../core/result-packets.ts";
 import type { Connection } from "./connection.ts";
 import { MysqlServerError } from "./errors.ts";
 
-/** What our own streams register as, so that the list tells them from replicas. */
+/** The host name that our streams register with, to distinguish them from real replicas. */
 export const replicaHost = "dm-worker";
 
 export interface ListedReplica {
   readonly serverId: number;
-  /** What it registered as; MariaDB puts the address that it came from when it gave nothing. */
+  /** The registered host name. MariaDB falls back to the client's address. */
   readonly host: string;
 }
 

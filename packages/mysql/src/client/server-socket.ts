@@ -13,13 +13,13 @@ import { MysqlConnectionError } from "./errors.ts";
 export interface Answer {
   /** True when this packet was the answer's last. What it throws breaks the connection. */
   onPacket(bytes: Buffer, start: number, end: number, sequence: number): boolean;
-  /** All packets of one chunk are handed over: time to pass on what was collected. */
+  /** Called after the last packet of a chunk, to flush collected results. */
   onChunkEnd?(): void;
   /** The connection broke; nothing more comes. */
   onFailure(error: Error): void;
 }
 
-/** The largest answer packet that is taken: the largest `max_allowed_packet`, and a header. */
+/** The largest accepted packet: the maximum of `max_allowed_packet` plus a header. */
 const packetBytesMax = 1024 * 1024 * 1024 + 1024;
 
 export class ServerSocket {
@@ -146,7 +146,7 @@ export class ServerSocket {
     const isErr = bytes[start] === 0xff;
     if (current === undefined) {
       if (this.#failure !== undefined || this.#closing) return;
-      // Unasked: servers do this only to say why they hang up.
+      // A server sends an unsolicited packet only to explain why it is disconnecting.
       if (!isErr) throw new Error("received an unexpected packet");
       const { errno, message } = parseErr(bytes, start, end);
       this.fail(new MysqlConnectionError("CLOSED", this.#endpoint, `the server closed the connection: error ${errno}: ${message}`));

@@ -25,7 +25,7 @@ export class PacketFramer {
   /** Chunks of a packet that is not complete. */
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** Bytes to have before it is worth looking again. */
+  /** Bytes needed before parsing can continue. */
   #wanted = 4;
   /** Parts of a payload that continues in further packets. */
   #parts: Buffer[] = [];
@@ -57,7 +57,7 @@ export class PacketFramer {
     if (at < end) this.#keep(chunk, at, end);
   }
 
-  /** Takes from the chunk what the waiting packet lacks, and no more: only that packet is copied. Returns how much was taken. */
+  /** Completes the pending packet from the chunk, copying only that packet. Returns the number of bytes consumed. */
   #complete(chunk: Buffer): number {
     let at = 0;
     for (;;) {

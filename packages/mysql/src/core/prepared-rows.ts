@@ -16,7 +16,7 @@ const comStmtClose = 0x19;
 /** What the protocol's 16-bit count of parameters allows. */
 export const parametersMax = 65_535;
 
-/** BLOB: bytes that no charset is applied to. The server makes of them what it makes of a binary literal. */
+/** BLOB parameters have no charset, so the server treats them like binary literals. */
 const blobType = 0xfc;
 
 /** Rows `[from, to)` of packets that came from the text protocol; see `RowPacketBatch`. */
@@ -33,7 +33,7 @@ export interface RowSpan {
  *
  * @param columns values in each row
  * @param sendTypes with the first execution of a statement; the server remembers them
- * @param reserve gives the memory of the packet, at least so many bytes of it: what is returned is its beginning, or a copy of that
+ * @param reserve returns a buffer of at least the given size; the packet is a prefix of it, or a copy
  */
 export function frameExecute(
   statement: number,

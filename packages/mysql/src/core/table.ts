@@ -54,7 +54,7 @@ export interface IndexDefinition {
   readonly parts: readonly IndexPart[];
   readonly using?: "btree" | "hash" | "rtree";
   readonly invisible?: boolean;
-  /** Made by the server for a foreign key: it goes when another key serves as well. Not known from SHOW CREATE TABLE. */
+  /** Created implicitly for a foreign key, and dropped when another index covers it. SHOW CREATE TABLE does not reveal this. */
   readonly generated?: boolean;
   readonly comment?: string;
   /** Other options as printed (`KEY_BLOCK_SIZE=8`, `WITH PARSER ngram`, `M=6`). */

@@ -1,6 +1,6 @@
 /** Dates and times from their stored forms, as the servers print them. */
 
-// Texts are put together digit by digit in one place and become a string in one step: half the time of adding strings up.
+// Writing digits into one buffer and converting it once takes half the time of string concatenation.
 const scratch = Buffer.alloc(32, "0") as Buffer & { latin1Slice(from: number, to: number): string };
 const tens = Uint8Array.from({ length: 100 }, (_, value) => 48 + Math.trunc(value / 10));
 const ones = Uint8Array.from({ length: 100 }, (_, value) => 48 + (value % 10));
@@ -9,7 +9,7 @@ const colon = 58;
 const space = 32;
 const dot = 46;
 
-/** Two digits; values come from at most seven bits, and what is over 99 is no time that a server wrote. */
+/** Writes two digits. Fields have at most seven bits, and no valid one exceeds 99. */
 function put2(at: number, value: number): void {
   scratch[at] = value < 100 ? (tens[value] as number) : 57;
   scratch[at + 1] = value < 100 ? (ones[value] as number) : 57;
@@ -93,7 +93,7 @@ export function storedTimestamp(bytes: Uint8Array, at: number, digits: number): 
   const seconds = bigEndian(bytes, at, 4);
   if (digits === 0) return written(0, putEpoch(seconds));
   const fraction = bigEndian(bytes, at + 4, fractionBytes(digits));
-  // Only as a whole 0 stands for the zero date.
+  // It is the zero date only if the fraction is 0 too.
   return written(0, putFraction(putEpoch(seconds, fraction > 0), fraction, digits));
 }
 
@@ -110,7 +110,7 @@ export function storedTime(bytes: Uint8Array, at: number, digits: number): strin
   return written(0, putFraction(to, size - whole * unit, digits));
 }
 
-/** TIME of before 5.6: i24 little endian, decimal hhmmss. */
+/** TIME before MySQL 5.6: i24 little endian, decimal hhmmss. */
 export function storedOldTime(bytes: Uint8Array, at: number): string {
   const value = (((bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16)) << 8) >> 8;
   const size = Math.abs(value);
@@ -118,7 +118,7 @@ export function storedOldTime(bytes: Uint8Array, at: number): string {
   return written(0, putClock(value < 0 ? 1 : 0, Math.trunc(size / 10_000), Math.trunc(size / 100) % 100, size % 100));
 }
 
-/** DATETIME of before 5.6: u64 little endian, decimal YYYYMMDDhhmmss. */
+/** DATETIME before MySQL 5.6: u64 little endian, decimal YYYYMMDDhhmmss. */
 export function storedOldDatetime(bytes: Uint8Array, at: number): string {
   let value = 0;
   for (let index = 7; index >= 0; index--) value = value * 256 + (bytes[at + index] as number);

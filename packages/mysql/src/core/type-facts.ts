@@ -1,6 +1,6 @@
 /**
- * All that is known of column types: one row a type. Whoever moves, prints, parses or compares values decides by the family;
- * a new family does not compile until each of them has an answer.
+ * The properties of column types, one row per type. Code that handles values switches on the family, so a new family
+ * does not compile until every switch covers it.
  */
 export type TypeFamily =
   | "integer"
@@ -11,7 +11,7 @@ export type TypeFamily =
   /** Characters in the column's charset. */
   | "text"
   | "bytes"
-  /** Bytes of one length, of which the log leaves out the zeros at the end. */
+  /** Fixed-length bytes. The log omits trailing zeros. */
   | "fixedBytes"
   | "members"
   | "json"
@@ -23,15 +23,15 @@ export interface TypeFacts {
   readonly family: TypeFamily;
   /** Within a family a type holds all that one of a lower or the same rank holds, lengths aside. Types of rank 0 stand alone. */
   readonly rank: number;
-  /** Words for it in statements, besides its own name. */
+  /** Synonyms accepted in statements. */
   readonly synonyms?: readonly string[];
-  /** Of types whose length is that of their kind, and not of the column. */
+  /** For types whose length is fixed by the type instead of the column. */
   readonly bytesMax?: number;
   /** What SHOW CREATE TABLE prints as the length of a column that was given none: signed, unsigned. */
   readonly displayWidths?: readonly [signed: number, unsigned: number];
   /** What a text type becomes under CHARACTER SET binary. */
   readonly binaryForm?: "binary" | "varbinary" | "tinyblob" | "blob" | "mediumblob" | "longblob";
-  /** MariaDB's own types: the one that holds their text in MySQL and TiDB. */
+  /** For MariaDB-only types: the type that holds their text in MySQL and TiDB. */
   readonly textForm?: { readonly name: "char" | "varchar" | "longtext"; readonly length?: number };
 }
 

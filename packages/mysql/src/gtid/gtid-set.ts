@@ -8,12 +8,12 @@ export function emptyGtidSet(flavor: "mysql" | "mariadb"): GtidSet {
   return flavor === "mysql" ? new MysqlGtidSet() : new MariadbGtidSet();
 }
 
-/** Throws a RangeError on anything else than a set of that family; an empty text is the empty set. */
+/** Throws a RangeError unless the text is a set of that family. An empty text is the empty set. */
 export function parseGtidSet(text: string, flavor: "mysql" | "mariadb"): GtidSet {
   return flavor === "mysql" ? parseMysqlGtidSet(text) : parseMariadbGtidSet(text);
 }
 
-/** Which family a text is of; null when it is empty. */
+/** Detects the family of a set; null if the text is empty. */
 export function gtidFlavorOf(text: string): "mysql" | "mariadb" | null {
   const trimmed = text.trim();
   if (trimmed === "") return null;
@@ -38,19 +38,19 @@ export function gtidSetSubtract(set: GtidSet, other: GtidSet): GtidSet {
   return other.flavor === "mariadb" ? set.subtract(other) : set;
 }
 
-/** Whether the set holds this transaction: `uuid:7`, `0-1-7`. Of MariaDB's domains a set knows the last number, and holds all up to it. */
+/** Whether the set contains a transaction such as `uuid:7` or `0-1-7`. A MariaDB set contains all up to each domain's last number. */
 export function gtidSetHas(set: GtidSet, gtid: string): boolean {
   return set.hasGtid(gtid);
 }
 
-/** What both sets hold. */
+/** The intersection of two sets. */
 export function gtidSetIntersect(set: GtidSet, other: GtidSet): GtidSet {
   if (set.flavor === "mysql" && other.flavor === "mysql") return set.subtract(set.subtract(other));
   if (set.flavor === "mariadb" && other.flavor === "mariadb") return set.intersect(other);
   return emptyGtidSet(set.flavor);
 }
 
-/** With this transaction and `count` more of the server (MySQL) or the domain (MariaDB) that it is of. */
+/** Adds this transaction and the next `count` of its server (MySQL) or domain (MariaDB). */
 export function gtidSetAhead(set: GtidSet, gtid: string, count: bigint): GtidSet {
   return set.ahead(gtid, count);
 }

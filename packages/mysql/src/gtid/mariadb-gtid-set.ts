@@ -31,7 +31,7 @@ export class MariadbGtidSet {
     return this.#domains.get(domain);
   }
 
-  /** The domain's position becomes this transaction, also when its number is lower: the log says what comes after what. */
+  /** Moves the domain to this transaction even if its number is lower, because the log defines the order. */
   add(gtid: string | MariadbGtid): MariadbGtidSet {
     const parsed = typeof gtid === "string" ? parseMariadbGtid(gtid) : gtid;
     return new MariadbGtidSet(new Map(this.#domains).set(parsed.domain, parsed));
@@ -46,7 +46,7 @@ export class MariadbGtidSet {
     return new MariadbGtidSet(domains);
   }
 
-  /** Of each domain that both have the lower position. */
+  /** The lower position of each domain that both sets have. */
   intersect(other: MariadbGtidSet): MariadbGtidSet {
     const domains = new Map<number, MariadbGtid>();
     for (const [domain, gtid] of this.#domains) {

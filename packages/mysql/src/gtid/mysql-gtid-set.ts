@@ -18,7 +18,7 @@ const uuidForm = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{
 const tagForm = /^[a-z_][a-z0-9_]{0,31}$/;
 const intervalForm = /^(\d{1,19})(?:-(\d{1,19}))?$/;
 const numberMax = 0x7fff_ffff_ffff_ffffn;
-/** Bounds of what a set from outside may hold. */
+/** Limits for untrusted input. */
 const partsMax = 1_000_000;
 
 export class MysqlGtidSet {

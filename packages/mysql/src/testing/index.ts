@@ -1,3 +1,3 @@
-/** For tests of those who follow a source: what users and their tools do to tables, by chance. */
+/** Random DDL and workloads for replication tests. */
 export { randomStatement } from "./random-ddl.ts";
 export { randomWork } from "./random-work.ts";

@@ -1,4 +1,4 @@
-/** DDL statements by chance, about tables that exist: most of them make sense, some a server refuses. */
+/** Random DDL for existing tables. Most statements are valid; the server refuses some. */
 import type { Random } from "@skein/base";
 import type { TableDefinition } from "../core/table.ts";
 import type { ServerFlavor } from "../ddl/core/lexer.ts";

@@ -1,6 +1,6 @@
 /**
- * What a source lives through, by chance: statements of many forms under sessions of many kinds, and rows in between. A statement that
- * the server refuses is part of it.
+ * A random workload for a source: varied statements under varied session settings, with row changes in between. The
+ * server is expected to refuse some of them.
  */
 import type { Random } from "@skein/base";
 import type { TableDefinition } from "../core/table.ts";
@@ -18,7 +18,7 @@ export function randomWork(random: Random, tables: readonly TableDefinition[], f
   return [...session(random, flavor), limited(random, larger(random, tables, flavor), flavor)];
 }
 
-/** What the log has to tell of the session. */
+/** Session settings that replication must take from the log. */
 function session(random: Random, flavor: ServerFlavor): string[] {
   const all = [
     "set sql_mode = ''",

@@ -1,10 +1,10 @@
 /**
- * Events from bytes, one after the other: what has to be remembered between events is here (file and offset, checksums, table
- * maps, the GTIDs so far), and nothing else.
+ * Decodes events in sequence and holds the state between them: file and offset, checksum mode, table maps and the GTIDs
+ * seen so far.
  *
  *   event: timestamp u32 · type u8 · server id u32 · size u32 · end offset u32 · flags u16 · body · [CRC-32 u32]
  *
- * The end offset has 32 bits only, so the decoder counts on its own and uses it to stay aligned: files over 4 GiB read right.
+ * The end offset has only 32 bits. The decoder keeps its own count, aligned with it, to support files over 4 GiB.
  */
 import { ByteReader, ShortInputError } from "@skein/base";
 import { readLength } from "../../core/result-packets.ts";
@@ -84,7 +84,7 @@ const dummyTableId = 0xff_ffff;
 /** Table maps that are remembered. */
 const tablesMax = 4096;
 
-/** A compressed transaction; whoever drives the decoder unpacks it and hands its events to `decodeInner`. */
+/** A compressed transaction. The caller unpacks it and passes its events to `decodeInner`. */
 export interface Payload {
   readonly kind: "payload";
   readonly compression: "zstd" | "none";
@@ -149,7 +149,7 @@ export class BinlogDecoder {
     this.#inTransaction = false;
   }
 
-  /** One event, whole. The bytes stay in use by what is returned. Throws MalformedBinlogError. */
+  /** Decodes one complete event. The result borrows the bytes. Throws MalformedBinlogError. */
   decode(bytes: Buffer): BinlogEvent | Payload {
     return this.#guarded(() => this.#decode(bytes, true));
   }
@@ -190,7 +190,7 @@ export class BinlogDecoder {
     }
     const before = this.#offset;
     if (isOuter) this.#advance(type, flags, bytes.readUInt32LE(13), sizeBytes);
-    // A stream leaves out events that nobody asked for: the start is where the end says, not where the last one ended.
+    // A stream omits unrequested events, so derive the start from this event's end.
     const startOffset = isOuter ? Math.max(before, this.#offset - sizeBytes) : this.#payloadStart;
     if (type === eventType.transactionPayload) this.#payloadStart = startOffset;
     const context: Context = {
@@ -207,7 +207,7 @@ export class BinlogDecoder {
   #verify(bytes: Buffer, end: number): void {
     const expected = bytes.readUInt32LE(end);
     if (this.#tools.crc32(bytes.subarray(0, end)) === expected) return;
-    // The flag "in use" of a log that is open is set after its checksum was made.
+    // An open log's "in use" flag is set after the checksum is computed.
     if (bytes[4] === eventType.format && ((bytes[17] as number) & 1) === 1) {
       const closed = Buffer.from(bytes.subarray(0, end));
       closed[17] = (closed[17] as number) & 0xfe;
@@ -216,7 +216,7 @@ export class BinlogDecoder {
     throw new MalformedBinlogError("binlog checksum mismatch, data may be corrupted");
   }
 
-  /** Moves the offset to the end of this event; what the server makes up has no place in the file. */
+  /** Advances the offset past this event. Artificial events take no space in the file. */
   #advance(type: number, flags: number, endOffset: number, sizeBytes: number): void {
     if (type === eventType.heartbeat || type === eventType.heartbeatV2) return;
     if (type === eventType.rotate && (endOffset === 0 || (flags & artificialFlag) !== 0)) return;
@@ -229,7 +229,7 @@ export class BinlogDecoder {
       return;
     }
     if (endOffset === 0) {
-      // MariaDB from 11 on leaves it out within transactions, and has it right again at their end.
+      // MariaDB 11 and later omit the end offset inside transactions.
       if ((flags & artificialFlag) === 0) this.#offset += sizeBytes;
       return;
     }
@@ -515,7 +515,7 @@ export class BinlogDecoder {
     const method = bytes.length >= lengthsAt + 5 ? (bytes[bytes.length - 5] as number) : 0;
     if (method > 1 && method !== 255) throw new MalformedBinlogError(`checksums of an unknown kind: ${method}`);
     const hasMethod = supportsChecksums(serverVersion);
-    // With the method "none", the event itself has four bytes for a checksum all the same, which may be anything.
+    // Even with the method "none", this event has four checksum bytes of arbitrary value.
     this.#hasChecksums = hasMethod && method === 1;
     this.#tableIdBytes = bytes[lengthsAt + eventType.tableMap - 1] === 6 ? 4 : 6;
   }

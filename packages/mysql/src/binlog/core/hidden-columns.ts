@@ -1,5 +1,5 @@
 /**
- * Columns that MariaDB logs and SHOW CREATE TABLE does not have. They stand behind all others:
+ * Columns that MariaDB logs but omits from SHOW CREATE TABLE. They follow all other columns:
  *
  *   row_start, row_end   of a system-versioned table without such columns of its own: two timestamps with microseconds
  *   DB_ROW_HASH_n        of each unique key that is kept as a hash (on a TEXT, or longer than an index can be): a bigint,
@@ -8,7 +8,7 @@
 import type { TableDefinition } from "../../core/table.ts";
 import { columnType, type MappedColumn, type TableMap } from "./table-map.ts";
 
-/** How many columns of the log come after those of the definition; null when the two are not the same table's structure. */
+/** The number of logged columns beyond the definition's; null if the two structures do not match. */
 export function hiddenColumnCount({ columns }: TableMap, definition: TableDefinition): number | null {
   const hidden = columns.slice(definition.columns.length);
   if (columns.length < definition.columns.length) return null;
@@ -19,7 +19,7 @@ export function hiddenColumnCount({ columns }: TableMap, definition: TableDefini
   return isKnown ? hidden.length : null;
 }
 
-/** The log's rows can be of a table of this structure: as many columns, and of the same names where the log says them. */
+/** Whether the logged rows fit this definition: the same column count, and the same names if the log has them. */
 export function fitsLog(map: TableMap, definition: TableDefinition): boolean {
   if (hiddenColumnCount(map, definition) === null) return false;
   return definition.columns.every(({ name }, at) => {
@@ -40,7 +40,7 @@ export function isRowEnd({ attributes }: TableDefinition["columns"][number]): bo
   return attributes?.includes("GENERATED ALWAYS AS ROW END") === true;
 }
 
-/** A hash that the server keeps beside the row; without a definition only the log's own name of it tells. */
+/** Whether the column is a hidden hash. Without a definition, only its logged name identifies it. */
 export function isHiddenHash(column: MappedColumn, at: number, definition: TableDefinition | null): boolean {
   return isHash(column) && (definition === null ? column.name !== null : at >= definition.columns.length);
 }

@@ -197,7 +197,7 @@ function opaqueText(bytes: Buffer, type: number, from: number, length: number): 
 }
 
 /**
- * As the server prints doubles in JSON: the shortest digits that read back, plain where the point stands near them (`10000000000.0`,
+ * Prints a double as the server does in JSON: the shortest digits that round-trip, in plain form for moderate values (`10000000000.0`,
  * `0.0000001`), with an exponent elsewhere (`1e15`). The bounds are those of the server's formatter.
  */
 export function jsonDouble(value: number): string {

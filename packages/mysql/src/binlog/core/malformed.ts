@@ -1,4 +1,4 @@
-/** Bytes that are no binlog: thrown by the decoders, made into a coded error by those who know where the bytes came from. */
+/** Thrown by the decoders for invalid bytes. Callers that know their origin turn it into a coded error. */
 export class MalformedBinlogError extends Error {
   constructor(what: string, options?: ErrorOptions) {
     super(what, options);

@@ -1,5 +1,5 @@
 /**
- * Where a reader of a binlog stands: file, offset, and the GTIDs of all transactions before it, when they are known.
+ * A place in a binlog: file, offset and, if known, the GTIDs of all earlier transactions.
  *
  * A file may carry the suffix of a relay directory before its number: `mysql-bin|000001.000003`.
  */
@@ -17,7 +17,7 @@ export const firstOffset = 4;
 
 export interface BinlogFileName {
   readonly base: string;
-  /** Of a relay directory; 0 when there is none. */
+  /** The relay directory's suffix; 0 if there is none. */
   readonly suffix: number;
   readonly sequence: number;
 }

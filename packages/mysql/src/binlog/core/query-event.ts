@@ -33,7 +33,7 @@ const relaxedUniqueChecks = 1 << 27;
 const noCheckConstraintChecks = 1 << 15;
 const explicitDefaultsForTimestamp = 1 << 24;
 
-/** Who wrote the log: some option bits are MariaDB's alone, and its older servers leave one of them at 0. */
+/** The server that wrote the log. Some option bits exist only in MariaDB, and older versions leave one of them at 0. */
 export interface QueryWriter {
   readonly flavor: "mysql" | "mariadb";
   /** `10.11.6-MariaDB-log` */
@@ -82,7 +82,7 @@ export function parseQuery(body: Buffer, expand: ((bytes: Buffer) => Buffer) | n
 }
 
 interface Status extends Session {
-  /** Nothing is done by it yet, or any more. */
+  /** The start or rollback of a two-phase ALTER, neither of which changes the table. */
   readonly isAnnounced: boolean;
 }
 

@@ -3,7 +3,7 @@
  *
  *   image: bits of the NULLs, one per column that the image holds · the values that are not NULL, one after the other
  *
- * Reads are not checked one by one: what runs past the event yields rubbish or throws, and the check at each row's end tells.
+ * Individual reads are not bounds-checked. An overrun either throws or is caught by the check at the end of the row.
  */
 import { charsetOfCollation, decodeText, utf8ByteString } from "../../core/charset.ts";
 import { decimalBytes, decimalText, shortFloat } from "../../core/numbers.ts";
@@ -28,13 +28,13 @@ import { columnType, type MappedColumn, type TableMap } from "./table-map.ts";
 import type { BinlogTools } from "./tools.ts";
 
 export interface RowDecoder {
-  /** Names in order; null when neither the log nor a definition tells them. */
+  /** Column names in order; null if neither the log nor a definition has them. */
   readonly columnNames: readonly string[] | null;
   /**
-   * Rows after an insert, before a delete; for an update before and after by turns. What an after image leaves out did not
-   * change; where a before image or an insert leaves out a column (`binlog_row_image` is not FULL), decoding fails: nobody
-   * knows its value. Generated columns are the exception: MariaDB 11 leaves them out of updates and deletes, and they are null
-   * then; so they are no part of a key to find a row by. Errors: coded 36069.
+   * Returns inserted or deleted rows, or alternating before and after images of an update. Columns missing from an after image
+   * are unchanged. Decoding fails if a before image or an insert lacks a column (`binlog_row_image` is not FULL), because its
+   * value is unknown. Generated columns are the exception: MariaDB 11 omits them from updates and deletes, so they decode as null
+   * and must not be used to find a row. Throws 36069.
    */
   decode(event: RowsEvent): Row[];
 }
@@ -117,9 +117,9 @@ class CompiledDecoder implements RowDecoder {
   readonly #empty: Value[];
   readonly #jsonColumns: readonly number[];
   readonly #setTexts: Map<number | bigint, ByteString>[] = [];
-  /** The event's bytes as one string, when they are few: parts of it are made without a copy and without a call out of JavaScript. */
+  /** A small event as one string. Slicing it needs neither a copy nor a native call. */
   #text: ByteString = "";
-  /** Where the next read begins; one number for all steps, so that the loop needs no results of two kinds. */
+  /** The read offset, shared by all steps so that each returns only its value. */
   #at = 0;
 
   constructor(table: TableMap, columns: readonly CompiledColumn[], names: readonly string[] | null, tools: BinlogTools) {
@@ -137,7 +137,7 @@ class CompiledDecoder implements RowDecoder {
       return this.#decode(event);
     } catch (error) {
       if (error instanceof MalformedBinlogError) throw binlogErrors.getEvent([error.message], error);
-      // Reading past the end of the bytes shows in these.
+      // These errors indicate a read past the end.
       if (!(error instanceof RangeError) && !(error instanceof TypeError)) throw error;
       throw binlogErrors.getEvent([`a row of ${this.#table.schema}.${this.#table.table} ends too early`], error);
     }
@@ -177,7 +177,7 @@ class CompiledDecoder implements RowDecoder {
     return present.length === this.#all.length ? this.#all : present;
   }
 
-  /** Columns that an image left out: an after image, those that did not change; a before image, only what is computed anyway. */
+  /** Fills in omitted columns: unchanged ones in an after image, generated ones in a before image. */
   #complete(row: Value[], other: Value[] | null): void {
     for (let index = 0; index < this.#columns.length; index++) {
       if (row[index] !== undefined) continue;
@@ -400,7 +400,7 @@ class CompiledDecoder implements RowDecoder {
         this.#at = at + column.size;
         const number = column.size === 1 ? (bytes[at] as number) : bytes.readUInt16LE(at);
         if (column.members === null) return number;
-        // What is stored for a value that the column does not have; its text is '' even where a member is.
+        // The stored form of an invalid value. It prints as '', even if '' is also a member.
         if (number === 0) return column.members.includes("") ? 0 : "";
         const member = column.members[number - 1];
         if (member === undefined) throw new MalformedBinlogError(`member ${number} of an enumeration of ${column.members.length}`);
@@ -456,7 +456,7 @@ class CompiledDecoder implements RowDecoder {
   }
 }
 
-/** Values are parts of their event's text up to this size; a value that is kept keeps its event's text, so this must stay small. */
+/** Values are sliced from their event's text up to this size. A slice keeps the whole text alive, so the limit must stay small. */
 const eventTextBytesMax = 16 * 1024;
 
 /** Set values whose text is remembered, per column. */
@@ -539,7 +539,7 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     case columnType.time:
     case columnType.datetime:
     case columnType.timestamp:
-      // The log does not say how many digits these have, so only a definition can tell that there are some.
+      // The log omits the fractional digits of these types, so only a definition reveals them.
       if ((definition?.type.decimals ?? 0) > 0) {
         throw new MalformedBinlogError(
           `column ${definition?.name} stores fractional seconds in the format used before MariaDB 10.1: run ALTER TABLE … FORCE on the source with mysql56_temporal_format=ON`,
@@ -562,13 +562,13 @@ function compileColumn(column: MappedColumn, definition: ColumnDefinition | unde
     case columnType.set: {
       if (meta === 0 || meta > 8) throw new MalformedBinlogError(`an enumeration of ${meta} bytes`);
       const members =
-        // What the log says is of the row's own time.
+        // Prefer the log's metadata, which dates from the same time as the row.
         column.members?.map((bytes) =>
           utf8ByteString(decodeText(bytes, column.collation === null ? null : charsetOfCollation(column.collation))),
         ) ??
         definition?.type.members?.map(utf8ByteString) ??
         null;
-      // Members that differ in blanks at their end may be told as one: then only numbers tell them apart.
+      // Members that differ only in trailing spaces may be reported as equal, so use their numbers.
       const areDistinct = members === null || new Set(members).size === members.length;
       return make(column.type === columnType.enum ? step.enum : step.set, 0, meta, areDistinct ? members : null);
     }

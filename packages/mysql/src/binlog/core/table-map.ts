@@ -72,11 +72,11 @@ export interface TableMap {
   readonly columns: readonly MappedColumn[];
   /** Columns of the primary key by number; null when the log does not say. */
   readonly primaryKey: readonly number[] | null;
-  /** Changes when anything of the map does: what a compiled decoder may be kept by. */
+  /** Changes whenever the map does, so it can be the cache key of a compiled decoder. */
   readonly fingerprint: string;
 }
 
-/** Those that have a bit in the list of signs: a year is among them. */
+/** Types with a bit in the signedness list, which includes YEAR. */
 const numericTypes: ReadonlySet<number> = new Set([
   columnType.year,
   columnType.tiny,
@@ -278,7 +278,7 @@ function unpackType(type: number, metadata: ByteReader): { type: number; meta: n
     }
     case columnType.string:
     case columnType.varString: {
-      // The real type stands in the first byte; two of its bits are borrowed for lengths over 255.
+      // The first byte holds the real type; two of its bits are borrowed for lengths over 255.
       const first = metadata.u8();
       const second = metadata.u8();
       if ((first & 0x30) !== 0x30) return { type: first | 0x30, meta: second | (((first & 0x30) ^ 0x30) << 4) };

@@ -1,4 +1,4 @@
-/** What the decoders need of libraries that are not pure; outputs over `bytesMax` are refused by throwing. */
+/** Library functions that the pure decoders depend on. They throw if the output exceeds `bytesMax`. */
 export interface BinlogTools {
   crc32(bytes: Uint8Array): number;
   zlib(bytes: Uint8Array, bytesMax: number): Buffer;

@@ -1,6 +1,6 @@
 /**
- * ALTER TABLE on a structure. The server looks at all changes of a statement at once; so does this: columns first (dropped and
- * changed ones in place, then added and moved ones in the order written), then keys, then what the table itself says.
+ * Applies ALTER TABLE to a definition. Like the server, it handles all changes together: columns first (dropped and
+ * changed ones in place, then added and moved ones in the order written), then keys, then table options.
  */
 import type { ColumnDefinition, ForeignKeyDefinition, IndexDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
 import { isStringType } from "../../core/type-facts.ts";
@@ -39,7 +39,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   const of = <K extends AlterChange["kind"]>(kind: K) => changes.filter((change): change is Change<K> => change.kind === kind);
   const has = (name: string) => findColumn(draft.columns, name) !== undefined;
 
-  // The table's charset counts for the columns of the same statement.
+  // A new table charset applies to columns in the same statement.
   for (const change of changes) {
     if (change.kind === "options") {
       const value = (name: string) => change.options.findLast((option) => option.name === name)?.value;
@@ -82,13 +82,13 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     newIndexes.push(...result.indexes);
     newForeignKeys.push(...result.foreignKeys);
     newChecks.push(...result.checks);
-    // CONVERT TO goes over what the statement itself says.
+    // CONVERT TO overrides the statement's column charsets.
     const { column } = result;
     if (!converts || !isStringType(column.type.name) || column.type.charset === "binary") return column;
     return { ...column, type: { ...column.type, charset: draft.charset, collation: draft.collation } };
   };
 
-  // Columns that are there already.
+  // Existing columns.
   const replaced = new Map<string, { readonly spec: ColumnSpec }>();
   for (const change of changes) {
     if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;
@@ -98,7 +98,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
       refuse("unknownColumn", from, `unknown column ${from}`);
     }
     const old = findColumn(draft.columns, from) as ColumnDefinition;
-    // MODIFY keeps the name's letters as they were.
+    // MODIFY keeps the case of the name.
     const spec = change.kind === "modifyColumn" ? { ...change.column, name: old.name } : change.column;
     replaced.set(from.toLowerCase(), { spec });
     if (change.kind === "changeColumn" && change.from !== change.column.name) renames.set(from.toLowerCase(), change.column.name);
@@ -148,7 +148,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   const repeated = columns.find((column) => findColumn(columns, column.name) !== column);
   if (repeated !== undefined) refuse("duplicateColumn", repeated.name, "duplicate column name");
 
-  // A check that is about one dropped column only goes with it.
+  // A check that uses only a dropped column is dropped with it.
   if (gone.size > 0) {
     draft.checks = draft.checks.filter((check) => {
       const named = columnsIn(check.expression, oldColumns, context.flavor);
@@ -193,7 +193,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   return draft;
 }
 
-/** The table under a new name; constraint names that the server made up follow it. */
+/** Renames the table and its generated constraint names. */
 export function renamedTable(
   table: TableDefinition,
   to: { readonly schema: string; readonly name: string },
@@ -263,7 +263,7 @@ interface ColumnChanges {
   readonly replaced: ReadonlyMap<string, unknown>;
 }
 
-/** Keys that stay: without parts whose column is gone, with new names and fitting prefixes. A dropped key that is not there is no error. */
+/** The remaining keys, adjusted for dropped, renamed and shortened columns. Dropping a missing key is not an error. */
 function keepKeys(draft: Draft, context: BuildContext, changes: readonly AlterChange[], columns: ColumnChanges, refuse: Refuse): void {
   const dropped = new Set(changes.flatMap((change) => (change.kind === "dropIndex" ? [change.name.toLowerCase()] : [])));
   const newName = (column: string) => columns.renames.get(column.toLowerCase()) ?? column;
@@ -298,7 +298,7 @@ function renameIndex(draft: Draft, change: { from: string; to: string; ifExists?
   const position = draft.indexes.findIndex((index) => sameName(index.name, change.from));
   const index = draft.indexes[position];
   if (index !== undefined) {
-    // A key that someone names is no longer the server's own.
+    // An explicitly named key no longer counts as generated.
     const { generated: _, ...rest } = index;
     draft.indexes[position] = { ...rest, name: change.to };
   } else if (!change.ifExists) refuse("unknownKey", change.from, `unknown key ${change.from}`);

@@ -1,7 +1,7 @@
 /**
- * What a statement does and which tables it names, with their places in the text: enough to send the text on as it was written,
- * under other names. Clauses are not understood but for where a name of a table can stand in them, so that a statement which
- * only a newer server knows passes, too.
+ * Finds a statement's type and the positions of its table names, which is enough to forward its text under other
+ * names. Clauses are parsed only as far as they can contain a table name, so syntax from newer servers
+ * passes through.
  */
 import { createLexer, type SqlDialectOptions, type Token } from "./lexer.ts";
 
@@ -48,21 +48,21 @@ export interface StatementOutline {
   /** CREATE OR REPLACE, IF EXISTS, IF NOT EXISTS. */
   readonly orReplace: boolean;
   readonly ifExists: boolean;
-  /** TEMPORARY: of a session alone. */
+  /** Whether the statement says TEMPORARY. */
   readonly isTemporary: boolean;
   /** Empty when there is no SET STATEMENT. */
   readonly variables: readonly StatementVariable[];
-  /** Where the statement begins that SET STATEMENT … FOR is for; 0 without one. */
+  /** The offset of the statement after SET STATEMENT … FOR; 0 without that prefix. */
   readonly bodyStart: number;
-  /** Behind the last token: what follows is a comment, or nothing. */
+  /** The offset after the last token. Only comments can follow. */
   readonly end: number;
-  /** Right behind the brackets of CREATE TABLE's columns, where options of the table may stand; null when there are none. */
+  /** The offset after CREATE TABLE's column list, where table options go; null without a list. */
   readonly optionsStart: number | null;
   /** A character set or a collation is among the table's options. */
   readonly saysCharset: boolean;
   /** Names of functions that the defaults of added columns call, upper case. */
   readonly defaultCalls: ReadonlySet<string>;
-  /** A column gets numbers from the server. */
+  /** Whether a column is declared AUTO_INCREMENT. */
   readonly saysAutoIncrement: boolean;
 }
 
@@ -87,7 +87,7 @@ const otherObjects = new Set([
 ]);
 const modifiersMax = 60;
 
-/** Null: the text holds no statement, but comments at most. Throws 36067 for text that no server reads. */
+/** Returns null if the text is empty or only comments. Throws 36067 for invalid text. */
 export function outlineStatement(text: string, options: SqlDialectOptions): StatementOutline | null {
   const lexer = createLexer(text, options);
   const tokens: Token[] = [];
@@ -223,7 +223,7 @@ class Outliner {
     return kind === "word" || kind === "name";
   }
 
-  /** `t`, `s.t`, `.t`; moves behind it. */
+  /** Consumes `t`, `s.t` or `.t`. */
   #name(role: NameRole): boolean {
     const first = this.#at;
     if (this.#keyword(first) === ".") this.#at++;
@@ -279,7 +279,7 @@ class Outliner {
     }
   }
 
-  /** Behind the columns' brackets. */
+  /** The table options after the column list. */
   #afterBrackets(): number | null {
     if (this.#keyword(this.#at) !== "(") return null;
     let depth = 0;
@@ -400,8 +400,8 @@ class Outliner {
 }
 
 /**
- * The text with other names in place of those that `rename` gives one for; null leaves a name as it is written. Only the names
- * change: comments, literals and blanks stay.
+ * Replaces each name for which `rename` returns a new one, and keeps those for which it returns null. Comments,
+ * literals and whitespace are unchanged.
  */
 export function renameInText(text: string, names: readonly NameInText[], rename: (name: NameInText) => string | null): string {
   let result = "";

@@ -146,7 +146,7 @@ class Printer {
   #algorithm(source: { readonly algorithm?: string; readonly lock?: string }, separator: string): string {
     if (this.#dialect === "tidb") return "";
     let text = "";
-    // NOCOPY is MariaDB's; a hint that the target may refuse is worth less than the change.
+    // NOCOPY exists only in MariaDB. Omit a hint that could make the target refuse the change.
     if (source.algorithm !== undefined && !(this.#dialect === "mysql" && source.algorithm === "NOCOPY")) {
       text += `${separator}ALGORITHM=${source.algorithm}`;
     }

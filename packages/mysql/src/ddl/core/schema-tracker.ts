@@ -25,11 +25,11 @@ export interface TrackerOptions {
   readonly lowerCaseTableNames?: 0 | 1 | 2;
 }
 
-/** What the binlog says of the session that ran a statement, where it differs from the server's defaults. */
+/** The logged session settings that override the server's defaults. */
 export interface SessionFacts {
   readonly defaultSchema?: string;
   readonly explicitDefaultsForTimestamp?: boolean;
-  /** Charset → default collation; then the server's own do not count. */
+  /** Charset → default collation. Replaces the server's mapping. */
   readonly collations?: Readonly<Record<string, string>>;
 }
 
@@ -59,7 +59,7 @@ export interface SchemaTracker {
   table(schema: string, name: string): TableDefinition | undefined;
   tables(schema: string): readonly TableDefinition[];
   setTable(table: TableDefinition): void;
-  /** Forgets it: true when it was there. */
+  /** Returns true if the table was tracked. */
   removeTable(schema: string, name: string): boolean;
   schema(name: string): SchemaDefinition | undefined;
   setSchema(schema: SchemaDefinition): void;
@@ -202,7 +202,7 @@ class Tracker implements SchemaTracker {
         return statement.tables.flatMap((table) => this.#drop(this.#resolve(table, session)));
       case "renameTables": {
         const before = this.#schemas;
-        // All or nothing, and each pair sees what the ones before it did.
+        // Atomic. Each pair sees the result of the previous ones.
         this.#schemas = new Map([...before].map(([key, one]) => [key, { definition: one.definition, tables: new Map(one.tables) }]));
         try {
           return statement.pairs.flatMap((pair) =>
@@ -238,7 +238,7 @@ class Tracker implements SchemaTracker {
     return { schema: this.#stored(schema), name: this.#stored(table.name) };
   }
 
-  /** As it was told of; else with the server's defaults. */
+  /** The tracked schema, or one with the server's defaults. */
   #schemaFor(name: string): TrackedSchema {
     const known = this.#schemas.get(this.#key(name));
     if (known !== undefined) return known;

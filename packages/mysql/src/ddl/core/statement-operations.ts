@@ -73,7 +73,7 @@ function changeWithTables(
   return change;
 }
 
-/** Every table name qualified: what the session's default schema was makes no difference any more. */
+/** Qualifies every table name, so that the statement no longer depends on the default schema. */
 export function withDefaultSchema(statement: DdlStatement, schema: string): DdlStatement {
   if (schema === "") return statement;
   if (statement.kind === "alterDatabase") return statement.name === undefined ? { ...statement, name: schema } : statement;
@@ -179,7 +179,7 @@ export function splitStatement(statement: DdlStatement): readonly DdlStatement[]
   }
 }
 
-/** Dropped first (a name may be used again), a new name last (the others know the table by the old one), partitioning before it. */
+/** Drops come first because names may be reused. Partitioning and then the rename come last, since the rest use the old name. */
 const splitRanks: Partial<Record<AlterChange["kind"], number>> = {
   dropForeignKey: 0,
   dropCheck: 0,
@@ -415,7 +415,7 @@ function columnEventTypes(name: string, spec: ColumnSpec, moves: boolean, before
   return types;
 }
 
-/** Whether some value of the old type has no place in the new one. */
+/** Whether the new type cannot hold some value of the old one. */
 function narrows(old: ColumnDefinition, spec: ColumnSpec): boolean {
   const oldBytes = integerBytes[old.type.name];
   const newBytes = integerBytes[spec.type.name];

@@ -1,5 +1,5 @@
 /**
- * Statement → structure, by the rules that the servers follow without saying so: default lengths and charsets, names of keys
+ * Builds a definition from a statement by the servers' implicit rules: default lengths and charsets, names of keys
  * and constraints, keys that foreign keys bring along, NOT NULL of primary keys, defaults of timestamps.
  */
 import type {
@@ -35,7 +35,7 @@ export interface BuildContext {
   /** Charset → default collation, where the server's differs from the compiled one. */
   readonly collations: Readonly<Record<string, string>>;
   readonly explicitDefaultsForTimestamp: boolean;
-  /** The text is the server's own SHOW CREATE TABLE: nothing is added, what is absent is absent. */
+  /** The text comes from SHOW CREATE TABLE, so no defaults are added. */
   readonly fromServer: boolean;
   /** Another table, when it is tracked: for the columns that foreign keys refer to. A schema of null is the table's own. */
   readonly tableOf?: (schema: string | null, table: string) => TableDefinition | undefined;
@@ -49,7 +49,7 @@ export function findColumn(columns: readonly ColumnDefinition[], name: string): 
   return columns.find((column) => sameName(column.name, name));
 }
 
-/** Charset and collation of a table or schema from its options; the parent's where nothing is said. */
+/** The charset and collation of a table or schema, from its options or else inherited. */
 export function resolveCharset(
   given: { readonly charset?: string | undefined; readonly collation?: string | undefined },
   parent: { readonly charset: string; readonly collation: string },
@@ -146,7 +146,7 @@ function resolveType(spec: TypeSpec, table: { charset: string; collation: string
   return { ...type, charset: resolved.charset, collation: resolved.collation };
 }
 
-/** What a column brings to its table besides itself. */
+/** Keys and constraints declared in a column definition. */
 export interface BuiltColumn {
   readonly column: ColumnDefinition;
   readonly indexes: readonly IndexSpec[];
@@ -235,7 +235,7 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   const checks: CheckSpec[] = [];
   let firstTimestamp = true;
   for (const written of create.columns) {
-    // Both ends of a period take no NULL.
+    // Both ends of a period are NOT NULL.
     const inPeriod = create.periods?.some((period) => sameName(period.start, written.name) || sameName(period.end, written.name)) ?? false;
     const spec = inPeriod ? { ...written, nullable: false } : written;
     if (findColumn(draft.columns, spec.name) !== undefined)
@@ -258,7 +258,7 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   return draft;
 }
 
-/** All but charsets, and AUTO_INCREMENT's next value: that is data. */
+/** Skips charsets and the AUTO_INCREMENT counter, which is data. */
 export function setOptions(draft: Draft, options: readonly TableOption[]): void {
   for (const { name, value } of options) {
     switch (name) {
@@ -285,7 +285,7 @@ export function setOptions(draft: Draft, options: readonly TableOption[]): void 
   if (draft.options?.length === 0) delete draft.options;
 }
 
-/** `lastNumber`: of the names that the server made up so far. A new table counts from 1, whatever names are written in it. */
+/** `lastNumber` is the highest number in generated names so far. A new table counts from 1, regardless of explicit names. */
 export function addChecks(draft: Draft, specs: readonly CheckSpec[], context: BuildContext, lastNumber: number): void {
   if (context.flavor === "mysql" && context.version < mysqlConstraintsSince) return; // read, and forgotten
   let number = lastNumber;
@@ -311,7 +311,7 @@ function freeCheckName(draft: Draft): string {
   }
 }
 
-/** The highest number in names that the server made up: `t_chk_7` → 7. */
+/** The highest number in generated names: `t_chk_7` → 7. */
 export function lastGeneratedNumber(named: readonly { readonly name: string }[], prefix: string): number {
   let highest = 0;
   for (const { name } of named) {
@@ -322,7 +322,7 @@ export function lastGeneratedNumber(named: readonly { readonly name: string }[],
   return highest;
 }
 
-/** Adds keys and foreign keys, names what has no name, and drops generated keys that another key serves as well. */
+/** Adds keys and foreign keys, names the unnamed ones, and drops generated keys that another key covers. */
 export function addKeys(
   draft: Draft,
   specs: readonly IndexSpec[],
@@ -459,7 +459,7 @@ function buildIndex(
   return index;
 }
 
-/** A prefix as long as the column is none; one of a column that has no prefixes is dropped. */
+/** Drops a prefix that covers the whole column, or whose type does not support prefixes. */
 export function fitPrefix(part: Mutable<IndexPart>, type: ColumnType): void {
   if (part.prefixLength === undefined) return;
   if (/text$|blob$/.test(type.name)) {

@@ -1,4 +1,4 @@
-/** A tracked structure → the CREATE TABLE that makes its equal in a target of this or another family. */
+/** Builds the CREATE TABLE that reproduces a tracked table in a target of any family. */
 import { quoteIdentifier } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
@@ -16,20 +16,20 @@ export interface TargetTable {
 
 export interface TargetOptions {
   readonly dialect: DdlDialect;
-  /** Of the target, as in versioned comments (101100); for types that came late. Default: newer than all known. */
+  /** The target's version, as in versioned comments (101100). Default: newer than all known. */
   readonly version?: number;
   /** Default: true. */
   readonly ifNotExists?: boolean;
-  /** AUTO_INCREMENT as the statement says it: no part of a table's structure. */
+  /** The statement's AUTO_INCREMENT option, which is not part of a tracked structure. */
   readonly nextNumber?: TableOption;
 }
 
-/** MariaDB 11.7 brought the type VECTOR, MySQL 9.0 too. */
+/** VECTOR was added in MariaDB 11.7 and MySQL 9.0. */
 const vectorSince: Record<DdlDialect, number> = { mariadb: 110_700, mysql: 90_000, tidb: 0 };
 
 /**
  * Charsets and collations are spelled out for every column, so that the target's defaults make no difference. Throws 44020 for
- * what has no equal there.
+ * features that the target has no equivalent for.
  */
 export function targetCreateTable(table: TableDefinition, options: TargetOptions): TargetTable {
   const vector = table.columns.find((column) => column.type.name === "vector");
@@ -195,7 +195,7 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
     }
     return index.using === "hash" && dialect === "tidb" ? { ...index, using: "btree" as const } : index;
   });
-  // MariaDB numbers checks by table, the other families want names that are unique in the schema: the target makes up its own.
+  // MariaDB numbers checks per table, but the others need names unique in the schema, so let the target generate them.
   const checks = statement.checks.map((check): CheckSpec => {
     const { name, ...unnamed } = check;
     if (name === undefined || !/^CONSTRAINT_\d+$/.test(name)) return check;
