@@ -1,4 +1,5 @@
 import { connect as connectTcp } from "node:net";
+import { nodeWorld } from "@skein/base";
 import { expect, test } from "vitest";
 import { newCertificate, serve } from "./served.ts";
 
@@ -41,6 +42,16 @@ test("a refused login says why", async () => {
   expect(await administrator.rows("SHOW STATUS LIKE 'Ssl_version'")).toEqual([["Ssl_version", "TLSv1.3"]]);
   await administrator.query("SET GLOBAL require_secure_transport = ON");
   await expect(connect()).rejects.toMatchObject({ errno: 3159 });
+});
+
+test("without TLS, MariaDB's client logs in with caching_sha2_password or is told how to", async () => {
+  const { root, port } = await serve();
+  await root.execute("CREATE USER bo IDENTIFIED WITH caching_sha2_password BY 'secret'");
+  const logIn = (...flags: string[]) =>
+    nodeWorld().processes.run("mariadb", ["--no-defaults", "-h127.0.0.1", `-P${port}`, "-ubo", "-psecret", "-eDO 1", ...flags]);
+  // What it does by default depends on its release.
+  expect((await logIn()).stderr).not.toContain("using password: YES");
+  expect(await logIn("--skip-ssl")).toMatchObject({ code: 0 });
 });
 
 test("the most specific matching host decides", async () => {

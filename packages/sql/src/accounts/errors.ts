@@ -15,6 +15,11 @@ export const accountErrors = {
     (account: Ast.Account, hasPassword: boolean) =>
       `Access denied for user ${nameOf(account)} (using password: ${hasPassword ? "YES" : "NO"})`,
   ),
+  passwordInClear: defineSqlError(
+    1045,
+    "28000",
+    () => "Access denied: the client sent its password unencrypted. Give the server a certificate, or run the client with --skip-ssl",
+  ),
   noSuchGrant: defineSqlError(
     1141,
     "42000",

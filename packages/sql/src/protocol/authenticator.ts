@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import type { Random } from "@skein/base";
 import type { ByteString } from "@skein/mysql";
 import type { Account } from "../accounts/account.ts";
+import { accountErrors } from "../accounts/errors.ts";
 import { isNativeProof, isSha2Password, isSha2Proof, sha2Digest, xor } from "../accounts/passwords.ts";
 import { byteString } from "./fields.ts";
 import type { PacketStream } from "./packet-stream.ts";
@@ -20,6 +21,7 @@ export interface Exchange {
 const cachedLoginAccepted = "\x01\x03";
 const passwordWanted = "\x01\x04";
 const publicKeyWanted = 2;
+const keyBytes = 256;
 
 /** Printable, because clients treat it as a terminated string. */
 export const newNonce = (random: Random): Uint8Array => random.bytes(20).map((byte) => 0x30 + (byte % 64));
@@ -59,9 +61,11 @@ export class Authenticator {
 
   /** Null unless the client encrypts with this server's key. */
   async #receiveEncrypted(answer: Uint8Array, exchange: Exchange): Promise<Uint8Array | null> {
-    this.#keyPair ??= promisify(generateKeyPair)("rsa", { modulusLength: 2048 });
+    this.#keyPair ??= promisify(generateKeyPair)("rsa", { modulusLength: keyBytes * 8 });
     const { publicKey, privateKey } = await this.#keyPair;
     const needsKey = answer.length === 1 && answer[0] === publicKeyWanted;
+    // MariaDB's client does this when it would have liked TLS, even if it did not get it.
+    if (!needsKey && answer.length < keyBytes) throw accountErrors.passwordInClear();
     const encrypted = needsKey ? await ask(exchange, `\x01${publicKey.export({ type: "spki", format: "pem" })}`) : answer;
     try {
       return xor(privateDecrypt({ key: privateKey, padding: constants.RSA_PKCS1_OAEP_PADDING }, encrypted), exchange.nonce);

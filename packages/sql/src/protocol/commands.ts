@@ -4,6 +4,7 @@ import { decodeUtf8, fromCharset, notSupported, stringType, toCharset } from "@s
 import { type ByteString, quoteIdentifier } from "@skein/mysql";
 import { ok } from "../context/result.ts";
 import type { Login, Peer } from "../session/activity.ts";
+import { largeRequestBytes } from "../session/large-requests.ts";
 import type { Request } from "../session/request.ts";
 import { Session } from "../session/session.ts";
 import type { SqlService } from "../session/sql-service.ts";
@@ -61,6 +62,8 @@ export class Commands implements AsyncDisposable {
   /** Writes the answer, which may be an error. */
   async answer(packet: Buffer): Promise<void> {
     try {
+      using _turn =
+        packet.length > largeRequestBytes ? await this.#service.largeRequests.admit(this.session.settings.schemaLockWaitMs) : null;
       if (packet[0] === command.query) await this.#query(packet.toString("latin1", 1));
       else await this.#dispatch(new FieldReader(packet));
     } catch (error) {

@@ -37,6 +37,11 @@ export const sessionErrors = {
     "HY000",
     (table: string) => `Lock wait timeout exceeded; another session holds LOCK TABLES ${table} WRITE`,
   ),
+  largeRequestTimeout: defineSqlError(
+    1205,
+    "HY000",
+    (bytes: number) => `Timed out behind other statements of more than ${bytes} bytes; retry, or send smaller ones`,
+  ),
   wrongArguments: defineSqlError(1210, "HY000", (command: string) => `Incorrect arguments to ${command}`),
   columnCount: defineSqlError(1222, "21000", () => "The used SELECT statements have a different number of columns"),
   limitReached: defineSqlError(1226, "42000", (what: string, countMax: number) => `A session can have at most ${countMax} ${what}`),

@@ -32,6 +32,7 @@ export async function show(state: SessionState, statement: Ast.Show, context: Se
     case "privileges":
       return listing(globalPrivileges, { Privilege: text(String), Context: text(""), Comment: text("") });
     case "masterStatus":
+      if (!context.access.has("SUPER")) context.access.require("REPLICATION CLIENT");
       return listing([await snapshots.issue(engine.storage, catalog)], {
         File: text("tidb-binlog"),
         Position: integer(BigInt),

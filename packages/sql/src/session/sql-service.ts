@@ -7,6 +7,7 @@ import { type Ddl, startDdl } from "../ddl/ddl.ts";
 import type { Engine } from "../engine/engine.ts";
 import { Activities } from "./activity.ts";
 import { type Kills, openKills } from "./kills.ts";
+import { LargeRequests } from "./large-requests.ts";
 import { SnapshotPositions } from "./snapshot-positions.ts";
 import { StatementCache } from "./statement-cache.ts";
 import { Statistics } from "./statistics.ts";
@@ -29,6 +30,7 @@ export interface SqlService extends Surroundings, AsyncDisposable {
   readonly globals: GlobalVariables;
   readonly sessions: Activities;
   readonly kills: Kills;
+  readonly largeRequests: LargeRequests;
   readonly statements: StatementCache;
   readonly snapshots: SnapshotPositions;
   readonly statistics: Statistics;
@@ -53,6 +55,7 @@ export async function openSqlService(options: Surroundings & CatalogOptions & Ac
     globals,
     sessions,
     kills,
+    largeRequests: new LargeRequests(world.clock),
     statements: new StatementCache(),
     snapshots: new SnapshotPositions(),
     statistics: new Statistics(world.clock),
