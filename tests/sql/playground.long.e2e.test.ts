@@ -36,7 +36,7 @@ async function connect(port = 0) {
     rowsAsArray: true,
   });
   const closed = new Promise((resolve) => connection.on("error", resolve).on("end", resolve));
-  return { closed, run: async (sql: string) => (await connection.query(sql))[0] };
+  return { id: connection.threadId, closed, run: async (sql: string) => (await connection.query(sql))[0] };
 }
 
 test("the quick start works, and outlives a store, a killed SQL server and a restart in mid-transaction", async () => {
@@ -46,6 +46,12 @@ test("the quick start works, and outlives a store, a killed SQL server and a res
   await first.run(/```sql\n(.*?)```/s.exec(page)?.[1] ?? "");
   expect(await first.run("SELECT GET_LOCK('job', 60)")).toEqual([[1]]);
   expect(await second.run("SELECT GET_LOCK('job', 0), GET_LOCK('job', 0.1)")).toEqual([[0, 0]]);
+
+  const holder = await connect(ports[0]);
+  await holder.run("LOCK TABLES account WRITE; SET autocommit = 0; DELETE FROM account");
+  await expect(second.run("SET lock_wait_timeout = 1; LOCK TABLES account WRITE")).rejects.toMatchObject({ errno: 1205 });
+  await second.run(`KILL ${holder.id}; SET lock_wait_timeout = DEFAULT; LOCK TABLES account WRITE; UNLOCK TABLES`);
+  await holder.closed;
 
   await ctl("kill", "store-1");
   expect(await second.run("SELECT owner, balance FROM account WHERE balance > 60")).toEqual([["Ann", "70.00"]]);

@@ -9,16 +9,16 @@ import { build, type ClientProgram, inCache, once, runClient, toolchain } from "
 const world = nodeWorld();
 const source = (path: string) => join(import.meta.dirname, path);
 
-export async function pythonProgram(): Promise<ClientProgram> {
+export async function pythonProgram(script: string, requirementsFile: string): Promise<ClientProgram> {
   const python = await toolchain(world, "python3", "Python 3 with pip");
-  const requirements = source("python/requirements.txt");
-  const target = inCache("sql-python");
-  await once(world, "sql-python", requirements, async () => {
+  const requirements = source(`python/${requirementsFile}`);
+  const target = inCache(`sql-${script}`);
+  await once(world, `sql-${script}`, requirements, async () => {
     const install = ["-m", "pip", "install", "-q", "--upgrade", "--no-deps", "--no-compile", "--target", target, "-r", requirements];
     const { code, stderr } = await world.processes.run(python, install);
-    if (code !== 0) throw serverErrors.programMissing([`PyMySQL and SQLAlchemy (${stderr.trim().split("\n").at(-1)})`]);
+    if (code !== 0) throw serverErrors.programMissing([`the packages in ${requirements} (${stderr.trim().split("\n").at(-1)})`]);
   });
-  return { command: "env", args: [`PYTHONPATH=${target}`, python, source("python/client.py")] };
+  return { command: "env", args: [`PYTHONPATH=${target}`, python, "-B", source(`python/${script}.py`)] };
 }
 
 export async function goProgram(): Promise<ClientProgram> {
@@ -36,6 +36,15 @@ export async function javaProgram(): Promise<ClientProgram> {
   const fetch = ["-q", "-B", `-Dmaven.repo.local=${inCache("maven")}`, "dependency:copy-dependencies", `-DoutputDirectory=${archives}`];
   await once(world, "sql-java", source("java/pom.xml"), () => build(world, "Connector/J", maven, fetch, source("java")));
   return { command: java, args: ["-XX:TieredStopAtLevel=1", "-cp", `${archives}/*`, source("java/Client.java")] };
+}
+
+/** Debian's `mysql` is MariaDB's client, so MySQL's own comes from conda-forge. */
+export async function mysqlClient(): Promise<string> {
+  const micromamba = await toolchain(world, "micromamba", "micromamba");
+  const [prefix, packages] = [inCache("mysql-client"), source("mysql-client.txt")];
+  const create = ["create", "-qy", "-r", inCache("mamba"), "-p", prefix, "--override-channels", "-c", "conda-forge", "-f", packages];
+  await once(world, "mysql-client", packages, () => build(world, "MySQL's client", micromamba, create, source(".")));
+  return join(prefix, "bin", "mysql");
 }
 
 /** Runs a program against a new server, and returns the names of its checks, all of which must pass. */

@@ -2,5 +2,13 @@ import { expect, test } from "vitest";
 import { passedChecks, pythonProgram } from "./programs.ts";
 
 test("PyMySQL and SQLAlchemy", async () => {
-  expect(await passedChecks(await pythonProgram())).toEqual(["batch", "values", "join", "json", "savepoint", "cascade", "reflection"]);
+  expect(await passedChecks(await pythonProgram("client", "requirements.txt"))).toEqual([
+    "batch",
+    "values",
+    "join",
+    "json",
+    "savepoint",
+    "cascade",
+    "reflection",
+  ]);
 });

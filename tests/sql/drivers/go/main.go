@@ -1,4 +1,4 @@
-// go-sql-driver against the server on the given port. Prints "ok NAME" for each check.
+// go-sql-driver and GORM against the server on the given port. Prints "ok NAME" for each check.
 package main
 
 import (
@@ -56,4 +56,6 @@ func main() {
 	_, err := db.Exec("INSERT INTO go (id) VALUES (1)")
 	var failure *mysql.MySQLError
 	check("error", errors.As(err, &failure) && failure.Number == 1062)
+
+	useOrm(db)
 }

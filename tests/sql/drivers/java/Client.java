@@ -10,6 +10,7 @@ public class Client {
     try (Connection connection = DriverManager.getConnection(url, "sha2", "secret")) {
       connection.createStatement().execute(
           "CREATE TABLE j (id INT AUTO_INCREMENT PRIMARY KEY, d DECIMAL(9,2), s VARCHAR(20), at DATETIME(6), flag BOOLEAN, KEY (s))");
+      connection.createStatement().execute("CREATE TABLE k (j_id INT, CONSTRAINT owner FOREIGN KEY (j_id) REFERENCES j (id))");
       writeAndRead(connection);
       rollBack(connection);
       describe(connection.getMetaData());
@@ -46,10 +47,15 @@ public class Client {
   }
 
   static void describe(DatabaseMetaData metadata) throws SQLException {
-    check("tables", column(metadata.getTables("test", null, "%", null), "TABLE_NAME"), List.of("j"));
+    check("tables", column(metadata.getTables("test", null, "%", null), "TABLE_NAME"), List.of("j", "k"));
     check("columns", column(metadata.getColumns("test", null, "j", "%"), "COLUMN_NAME"), List.of("id", "d", "s", "at", "flag"));
     check("indexes", column(metadata.getIndexInfo("test", null, "j", false, false), "INDEX_NAME"), List.of("PRIMARY", "s"));
-    check("references", column(metadata.getImportedKeys("test", null, "j"), "FK_NAME"), List.of());
+    check("references", column(metadata.getImportedKeys("test", null, "k"), "FK_NAME"), List.of("owner"));
+    check("referrers", column(metadata.getExportedKeys("test", null, "j"), "FKTABLE_NAME"), List.of("k"));
+    check("primary key", column(metadata.getPrimaryKeys("test", null, "j"), "COLUMN_NAME"), List.of("id"));
+    check("routines", column(metadata.getProcedures("test", null, "%"), "PROCEDURE_NAME"), List.of());
+    // Hibernate asks at every start.
+    check("keywords", metadata.getSQLKeywords().contains("STRAIGHT_JOIN"), true);
   }
 
   static void cancel(Connection connection) throws SQLException {

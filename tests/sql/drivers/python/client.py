@@ -7,11 +7,9 @@ import pymysql
 import sqlalchemy as sa
 from sqlalchemy import orm
 
+from checks import check
+
 port = int(sys.argv[1])
-
-
-def check(name, actual, expected):
-    print(f"ok {name}" if actual == expected else f"FAIL {name}: {actual!r} instead of {expected!r}")
 
 
 def use_driver():

@@ -1,0 +1,2 @@
+def check(name, actual, expected):
+    print(f"ok {name}" if actual == expected else f"FAIL {name}: {actual!r} instead of {expected!r}")
