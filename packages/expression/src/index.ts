@@ -32,9 +32,10 @@ export {
   aggregate,
   compileAggregate,
   isAggregateName,
+  preciseAggregate,
 } from "./functions/aggregates.ts";
 export { call, canPushDown, isDeterministic, isVolatile } from "./functions/call.ts";
-export { cast, collate, explicitCast, withFullPrecision } from "./functions/casts.ts";
+export { cast, collate, explicitCast, withFullPrecision, withHiddenDigits } from "./functions/casts.ts";
 export { compile, compilePredicate } from "./functions/compile.ts";
 export {
   type CallExpression,
@@ -48,6 +49,7 @@ export {
   parameter,
   someNode,
 } from "./functions/expression.ts";
+export { jsonCell, jsonElements, jsonMatches } from "./functions/json-table.ts";
 export { bitsLiteral, numberLiteral, stringLiteral, temporalLiteral } from "./functions/literals.ts";
 export { printExpression } from "./functions/print-expression.ts";
 export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";

@@ -20,6 +20,7 @@ import {
 import { type Integer, type PresentValue, type Row, resultBytesMax, type Value } from "../values/value.ts";
 import { bitwiseType, divisionDigits, finite, quotientScale } from "./arithmetic.ts";
 import { call } from "./call.ts";
+import { fullPrecisionType, withFullPrecision } from "./casts.ts";
 import { compile, compileOperand } from "./compile.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { asJsonMember, asJsonText } from "./json-readers.ts";
@@ -62,6 +63,15 @@ export function aggregate(writtenName: string, args: readonly Expression[], opti
   const { arity, type } = aggregateNamed(name);
   if (args.length < arity[0] || args.length > arity[1]) throw valueErrors.argumentCount(writtenName);
   return { ...options, name, args, type: typeof type === "function" ? type(args, name) : type };
+}
+
+/** The same aggregate with the hidden digits of its result, if it has any: `AVG(x) * 100` must not multiply a rounded average. */
+export function preciseAggregate(described: Aggregate): Aggregate {
+  const { name, type } = described;
+  if (type.kind !== "decimal") return described;
+  const precise = withFullPrecision(argument(described.args, 0));
+  if (precise === described.args[0] && name !== "avg") return described;
+  return { ...described, args: name === "avg" || name === "sum" ? described.args : [precise], type: fullPrecisionType };
 }
 
 export function compileAggregate(described: Aggregate): Accumulator {

@@ -28,9 +28,12 @@ import {
 import type { Integer } from "../values/value.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { asDocument } from "./json-readers.ts";
+import { compileCell } from "./json-table.ts";
 import { asCount, asDouble, asMoment, asWord, converted, unrounded } from "./readers.ts";
 import { fitsResult } from "./result-size.ts";
 import type { Operand } from "./sql-function.ts";
+
+export const fullPrecisionType = decimalType(decimalDigitsMax, decimalScaleMax);
 
 /** An implicit conversion. */
 export function cast(expression: Expression, type: SqlType): Expression {
@@ -52,11 +55,18 @@ export function explicitCast(expression: Expression, target: ColumnType, connect
 /** Exposes the hidden digits of quotients, for comparing and storing them: `1 / 3` shows as 0.3333 but is 0.333333333. */
 export function withFullPrecision(expression: Expression): Expression {
   if (expression.type.scale === decimalScaleMax || !hasQuotient(expression)) return expression;
-  return { kind: "call", name: "unrounded", args: [expression], type: decimalType(decimalDigitsMax, decimalScaleMax) };
+  return { kind: "call", name: "unrounded", args: [expression], type: fullPrecisionType };
+}
+
+/** The inverse of `withFullPrecision`: shows a value in this type, and keeps its other digits hidden. */
+export function withHiddenDigits(precise: Expression, type: SqlType): Expression {
+  return precise.type.scale === type.scale ? precise : { kind: "call", name: "rounded", args: [precise], type };
 }
 
 function hasQuotient(node: Expression): boolean {
-  return node.kind === "call" && node.type.kind === "decimal" && (node.name === "/" || node.args.some(hasQuotient));
+  return (
+    node.kind === "call" && node.type.kind === "decimal" && (node.name === "/" || node.name === "rounded" || node.args.some(hasQuotient))
+  );
 }
 
 export function collate(expression: Expression, collationName: string): Expression {
@@ -66,10 +76,14 @@ export function collate(expression: Expression, collationName: string): Expressi
   return cast(expression, stringType(printedLength(type), name, coercibility.explicit));
 }
 
-export const casts: ReadonlyMap<string, (operand: Operand, type: SqlType) => Evaluator> = new Map([
-  ["convert", (operand: Operand, type: SqlType): Evaluator => converted(operand, type)],
+type Cast = (operand: Operand, type: SqlType) => Evaluator | Operand;
+
+export const casts: ReadonlyMap<string, Cast> = new Map<string, Cast>([
+  ["rounded", (operand) => operand],
+  ["convert", converted],
   ["unrounded", (operand, type) => converted(unrounded(operand), type)],
   ["cast", compileCast],
+  ["cell", compileCell],
   ["resize", (operand, type) => followedBy(castToString(operand, type), (text, context) => resize(text, type, context))],
 ]);
 

@@ -1,20 +1,23 @@
 /** Functions that read JSON documents. */
 import type { ByteString } from "@skein/mysql";
 import { valueErrors } from "../errors.ts";
+import { characterPrefix } from "../values/assign.ts";
 import { largest } from "../values/common-type.ts";
-import { type Json, JsonNumber, parseJson, readJson, sortedEntries, writeJson } from "../values/json.ts";
+import { type Json, JsonNumber, parseJson, readJson, sortedEntries, unquoteJson, writeJson } from "../values/json.ts";
 import { jsonKey } from "../values/order.ts";
 import { bigintType, booleanType, coercibility, isString, jsonType, longTextLength, stringType } from "../values/sql-type.ts";
 import { encodeUtf8 } from "../values/value.ts";
 import type { Evaluator } from "./expression.ts";
 import { asArray, distinct, findMatches, isExactPath, type JsonPath, valueAt } from "./json-path.ts";
 import { asDocument, asExactPath, asPath } from "./json-readers.ts";
+import { jsonTable } from "./json-table.ts";
 import { asText, converted, mapped } from "./readers.ts";
 import { limited } from "./result-size.ts";
 import { likeMatcher } from "./search.ts";
 import { argument, type FunctionTable, type Operand, optional, scalar, specialized, withRest } from "./sql-function.ts";
 
 const jsonText = stringType(longTextLength, jsonType.collation, coercibility.literal);
+const valueText = stringType(512, "utf8mb4_0900_bin", coercibility.literal);
 
 function typeName(json: Json): string {
   if (json instanceof JsonNumber) return !json.isInteger ? "DOUBLE" : BigInt(json.text) < 2n ** 63n ? "INTEGER" : "UNSIGNED INTEGER";
@@ -81,6 +84,13 @@ export const jsonQueryFunctions: FunctionTable = {
   json_extract: withRest([asDocument], asPath, jsonType, ([{ root }, ...paths]) => {
     const found = extract(root, paths);
     return found === undefined ? null : writeJson(found);
+  }),
+  json_table: jsonTable,
+  json_value: scalar([asDocument, asPath], valueText, ([{ root }, path]) => {
+    const [found, another] = findMatches(root, path);
+    if (found === undefined || found.value === null || another !== undefined) return null;
+    const text = unquoteJson(writeJson(found.value));
+    return characterPrefix(text, valueText, valueText.length) === text ? text : null;
   }),
   json_unquote: scalar([asText], jsonText, ([text]) => {
     if (text.length < 2 || !text.startsWith('"') || !text.endsWith('"')) return text;

@@ -15,7 +15,7 @@ export function printExpression(expression: Expression, columnName: (index: numb
   if (expression.kind === "constant") return printConstant(expression);
   const { name, type } = expression;
   const args = expression.args.map((arg) => printExpression(arg, columnName));
-  if (name === "unrounded") return args.join();
+  if (name === "unrounded" || name === "rounded") return args.join();
   if (casts.has(name)) return `cast(${args[0]} as ${printType(type)})`;
   const isInfix = infix.test(name) && (name === "like" ? args.length === 2 : args.length >= 2);
   return isInfix ? `(${args.join(` ${name} `)})` : `${name}(${args.join(", ")})`;

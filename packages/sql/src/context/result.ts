@@ -16,6 +16,8 @@ export interface RowsResult {
   readonly columns: readonly ResultColumn[];
   /** Read once, while the statement's transaction is open. */
   readonly batches: Batches;
+  /** After the last batch: what FOUND_ROWS() reports, if that is not the number of rows sent. */
+  readonly foundRows?: () => number | undefined;
 }
 
 export type Batches = AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;

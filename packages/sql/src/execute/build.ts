@@ -12,6 +12,7 @@ import { buildFetch, buildScan } from "./scan.ts";
 import {
   buildBranch,
   buildEffect,
+  buildElements,
   buildFilter,
   buildLimit,
   buildRepeat,
@@ -20,7 +21,7 @@ import {
   buildVirtual,
   withComputed,
 } from "./simple-operators.ts";
-import { buildApply, buildLet } from "./subqueries.ts";
+import { buildApply, buildLateral, buildLet } from "./subqueries.ts";
 import { buildWindow } from "./window.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -58,6 +59,8 @@ function buildOperator(node: Plan, builder: Builder): Operator {
       return { layout: node.columns, open: () => [node.rows.map((row) => [...row])] };
     case "virtual":
       return buildVirtual(node, [], builder);
+    case "elements":
+      return buildElements(node, builder);
     case "previousRound":
       return { layout: node.columns, open: (run) => run.previousRound?.() ?? [] };
     case "filter":
@@ -83,7 +86,7 @@ function buildOperator(node: Plan, builder: Builder): Operator {
     case "recursive":
       return buildRecursive(node, builder);
     case "apply":
-      return buildApply(node, builder);
+      return node.join === undefined ? buildApply(node, builder) : buildLateral(node, builder);
     case "let":
       return buildLet(node, builder);
     case "lock":

@@ -5,7 +5,7 @@
 import { crc32 } from "node:zlib";
 import type { Evaluator, Expression, Row, Value } from "@skein/expression";
 import type { JoinType } from "../plan/nodes.ts";
-import type { HashJoinNode } from "../plan/plan.ts";
+import type { HashJoinNode, JoinKey } from "../plan/plan.ts";
 import { type Batch, batchRowsMax, growingBatches, inBatches, type Rows } from "./batches.ts";
 import { type Builder, hashKey, type Layout, type Operator, type Run } from "./operator.ts";
 import { RowBuffer } from "./row-buffer.ts";
@@ -13,7 +13,7 @@ import { Reservation, rowBytes } from "./workspace.ts";
 
 interface JoinShape {
   readonly type: JoinType;
-  /** Null if a value is NULL, which matches nothing. */
+  /** Null if a value is NULL, unless `<=>` compares it. */
   readonly leftKey: Evaluator;
   readonly rightKey: Evaluator;
   readonly matches: Evaluator<boolean>;
@@ -21,8 +21,8 @@ interface JoinShape {
   readonly returnsPairs: boolean;
   /** Only the presence of a key matters. */
   readonly needsOneMatch: boolean;
-  /** A unique lookup is bounded by its batch of left rows, whose order spilling would lose. */
-  readonly maySpill: boolean;
+  /** A null key may match any row. */
+  readonly hasWildcards: boolean;
 }
 
 const partitionCount = 32;
@@ -33,33 +33,41 @@ export function buildJoin(node: HashJoinNode, builder: Builder): Operator {
   const right = builder.build(node.right, left.layout);
   const pairLayout = [...left.layout, ...right.layout];
   const returnsPairs = node.type === "inner" || node.type === "left";
-  const keysOf = (side: "left" | "right") => node.keys.map((key) => key[side]);
   const shape: JoinShape = {
     type: node.type,
-    leftKey: compileKey(keysOf("left"), left.layout, builder),
-    rightKey: compileKey(keysOf("right"), right.layout, builder),
+    leftKey: compileKey(node.keys, "left", left.layout, builder),
+    rightKey: compileKey(node.keys, "right", right.layout, builder),
     matches: builder.expressions.predicate(node.conditions, pairLayout),
-    padding: right.layout.map(() => null),
+    padding: right.layout.map((id) => (node.counts?.includes(id) ? 0 : null)),
     returnsPairs,
     needsOneMatch: !returnsPairs && node.conditions.length === 0,
-    maySpill: node.lookup !== "unique",
+    hasWildcards: node.keys.some((key) => key.nullMatches === "anything"),
   };
+  /** Spilling loses the order of the left rows, so a batch with too many matches is halved instead. */
+  async function* lookUp(lookupRows: Batch, run: Run): AsyncGenerator<Batch> {
+    const maySpill = !node.keepsOrder || lookupRows.length === 1;
+    if (yield* new HashJoin(shape, run).join([lookupRows], right.open({ ...run, lookupRows }), maySpill)) return;
+    for (const half of inBatches(lookupRows, Math.ceil(lookupRows.length / 2))) yield* lookUp(half, run);
+  }
   return {
     layout: returnsPairs ? pairLayout : left.layout.concat(node.mark ?? []),
     async *open(run) {
-      if (node.lookup === undefined) return yield* new HashJoin(shape, run).join(left.open(run), right.open(run));
-      for await (const lookupRows of growingBatches(left.open(run)))
-        yield* new HashJoin(shape, run).join([lookupRows], right.open({ ...run, lookupRows }));
+      if (node.lookup === undefined) yield* new HashJoin(shape, run).join(left.open(run), right.open(run), true);
+      else for await (const lookupRows of growingBatches(left.open(run))) yield* lookUp(lookupRows, run);
     },
   };
 }
 
-function compileKey(expressions: readonly Expression[], layout: Layout, builder: Builder): Evaluator {
+function compileKey(keys: readonly JoinKey[], side: "left" | "right", layout: Layout, builder: Builder): Evaluator {
+  const expressions = keys.map((key) => key[side]);
   const valuesOf = builder.expressions.row(expressions, layout);
   const keyOf = hashKey(expressions.map(({ type }) => type));
+  const isUnknown = (value: Value, at: number) => value === null && keys[at]?.nullMatches !== "null";
   return (row, context) => {
     const values = valuesOf(row, context);
-    return values.includes(null) ? null : keyOf(values);
+    if (values.some(isUnknown)) return null;
+    // No SQL value is infinite, so that can stand for a NULL that matches.
+    return keyOf(values) ?? Number.POSITIVE_INFINITY;
   };
 }
 
@@ -77,22 +85,27 @@ class HashJoin {
     this.#memory = new Reservation(run.workspace);
   }
 
-  async *join(left: Rows, right: Rows): AsyncGenerator<Batch> {
-    const { type, leftKey, maySpill } = this.#shape;
+  /** Returns false, before any row, if it would have to spill but may not. */
+  async *join(left: Rows, right: Rows, maySpill: boolean): AsyncGenerator<Batch, boolean> {
+    const { type } = this.#shape;
     using memory = this.#memory;
     await using rightParts = new RowBuffer(this.#run.workspace);
     let isSpilled = false;
     for await (const batch of right) {
       this.#insert(batch);
-      isSpilled ||= maySpill && memory.isFull;
+      isSpilled ||= memory.isFull;
+      if (isSpilled && !maySpill) return false;
       if (isSpilled) await this.#moveTable(rightParts);
     }
-    if (!this.#hasRightRows && (type === "inner" || type === "semi")) return;
-    if (!isSpilled) return yield* this.#probe(left, undefined, true);
+    if (isSpilled) yield* this.#joinPartitions(left, rightParts);
+    else if (this.#hasRightRows || (type !== "inner" && type !== "semi")) yield* this.#probe(left, undefined, true);
+    return true;
+  }
 
+  async *#joinPartitions(left: Rows, rightParts: RowBuffer): AsyncGenerator<Batch> {
     await rightParts.spill();
     await using leftParts = new RowBuffer(this.#run.workspace);
-    for await (const batch of left) await this.#partition(batch, leftKey, leftParts);
+    for await (const batch of left) await this.#partition(batch, this.#shape.leftKey, leftParts);
     await leftParts.spill();
     for (let part = 0; part < partitionCount; part++)
       if (leftParts.has(part)) yield* this.#joinBlocks(() => leftParts.read(part), rightParts.read(part));
@@ -131,7 +144,7 @@ class HashJoin {
     let comparisons = 0;
     for (const [at, row] of batch.entries()) {
       const key = leftKey(row, evaluation);
-      for (const candidate of this.#table.get(key) ?? []) {
+      for (const candidate of this.#candidates(key)) {
         if (++comparisons % comparisonsPerPause === 0 || output.length >= batchRowsMax) yield output.splice(0);
         const pair = row.concat(candidate);
         if (!matches(pair, evaluation)) continue;
@@ -143,6 +156,11 @@ class HashJoin {
       if (last !== undefined) output.push(last);
     }
     yield output;
+  }
+
+  #candidates(key: Value): Iterable<Value[]> {
+    if (!this.#shape.hasWildcards) return this.#table.get(key) ?? [];
+    return (key === null ? this.#table.keys() : [key, null].values()).flatMap((each) => this.#table.get(each) ?? []);
   }
 
   #afterAllMatches(row: Value[], key: Value, isMatched: boolean): Value[] | undefined {
@@ -168,7 +186,7 @@ class HashJoin {
       const key = this.#shape.rightKey(row, this.#run.evaluation);
       this.#hasNullKey ||= key === null;
       const bucket = this.#table.get(key);
-      if (key === null || (bucket !== undefined && this.#shape.needsOneMatch)) continue;
+      if ((key === null && !this.#shape.hasWildcards) || (bucket !== undefined && this.#shape.needsOneMatch)) continue;
       if (bucket === undefined) this.#table.set(key, [row]);
       else bucket.push(row);
       this.#memory.add(rowBytes(row) + (bucket === undefined ? rowBytes([key]) : 0));
@@ -187,7 +205,7 @@ class HashJoin {
   }
 
   async #partition(batch: Batch, keyOf: Evaluator, parts: RowBuffer): Promise<void> {
-    const partOf = (row: Row) => crc32(String(keyOf(row, this.#run.evaluation))) % partitionCount;
+    const partOf = (row: Row) => (this.#shape.hasWildcards ? 0 : crc32(String(keyOf(row, this.#run.evaluation))) % partitionCount);
     for (const [part, rows] of Map.groupBy(batch, partOf)) await parts.add(rows, part);
     await this.#run.workspace.pause();
   }

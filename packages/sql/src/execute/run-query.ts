@@ -16,7 +16,12 @@ export function runQuery(query: PreparedQuery, parameters: readonly Value[], con
   const workspace = new Workspace(context);
   const all = readRows(query.plan, parameters, context, workspace);
   const rows = selectRowsMax === null || query.hasLimit ? all : sliceRows(all, 0, selectRowsMax);
-  return { kind: "rows", columns: query.columns, batches: query.isLocking ? readToEndFirst(rows, workspace) : rows };
+  return {
+    kind: "rows",
+    columns: query.columns,
+    batches: query.isLocking ? readToEndFirst(rows, workspace) : rows,
+    foundRows: () => workspace.foundRows,
+  };
 }
 
 /** The rows do not reflect writes that are made after this call. The caller may change them. */

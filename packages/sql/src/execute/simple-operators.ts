@@ -1,5 +1,5 @@
 /** The operators that need no more than a few lines each. */
-import { cast, constant, decodeUtf8, doubleType, type Expression, isVolatile, type Row, type Value } from "@skein/expression";
+import { cast, constant, decodeUtf8, doubleType, type Expression, isVolatile, jsonElements, type Row, type Value } from "@skein/expression";
 import { planErrors } from "../plan/errors.ts";
 import { type ColumnId, integer, usesAny } from "../plan/expressions.ts";
 import type * as Node from "../plan/nodes.ts";
@@ -26,6 +26,14 @@ export function buildVirtual({ table, columns }: Node.VirtualNode, conditions: r
       const isWanted = (values: Row) => matches(values, evaluation);
       for await (const rows of table.rows(context, isWanted)) yield* inBatches(rows.map((row) => [...row]));
     },
+  };
+}
+
+export function buildElements({ array, columns }: Node.ElementsNode, builder: Builder): Operator {
+  const evaluate = builder.expressions.value(array, []);
+  return {
+    layout: columns,
+    open: (run) => inBatches(jsonElements(String(evaluate([], run.evaluation) ?? "[]")).map((element, at) => [at + 1, element])),
   };
 }
 
@@ -109,6 +117,17 @@ export function buildSort(node: Node.SortNode<Plan>, builder: Builder): Operator
 export function buildLimit({ input: plan, limit }: Node.LimitNode<Plan>, builder: Builder): Operator {
   const input = builder.build(plan);
   const [count, offset] = [compileCount(limit.count, "LIMIT"), compileCount(limit.offset ?? integer(0), "LIMIT")];
+  async function* countingAll(run: Run): AsyncGenerator<Batch> {
+    const [start, end] = [offset(run.evaluation), offset(run.evaluation) + count(run.evaluation)];
+    let seen = 0;
+    for await (const batch of input.open(run)) {
+      const kept = batch.slice(Math.max(start - seen, 0), Math.max(end - seen, 0));
+      seen += batch.length;
+      if (kept.length > 0) yield kept;
+    }
+    run.workspace.foundRows = seen;
+  }
+  if (limit.countsAllRows) return { layout: input.layout, open: countingAll };
   return { layout: input.layout, open: (run) => sliceRows(input.open(run), offset(run.evaluation), count(run.evaluation)) };
 }
 

@@ -51,6 +51,8 @@ test.each([
   "SELECT id, SUM(n) OVER (PARTITION BY s ORDER BY id DESC) FROM t",
   "WITH RECURSIVE r (i) AS (SELECT id FROM t UNION ALL SELECT i + 3000 FROM r WHERE i < 5000) SELECT COUNT(*), SUM(i) FROM r",
   "SELECT * FROM t FOR UPDATE",
+  "SELECT id FROM t WHERE id < 120 AND (n, s) NOT IN (SELECT n + 1, s FROM t)",
+  "SELECT a.id, b.id FROM t a JOIN t b ON a.n <=> b.n WHERE a.id < 20",
 ])("gives the same rows from disk: %s", async (sql) => {
   const isOrdered = /ORDER BY [^)]*$/.test(sql);
   const expected = comparable(await roomy.query(sql), isOrdered);
@@ -62,6 +64,11 @@ test.each([
 test("a sort with a small limit needs no disk", async () => {
   expect(await tight.query("SELECT id FROM t ORDER BY -id LIMIT 2")).toEqual([["2999"], ["2998"]]);
   expect(files.opened).toEqual([]);
+});
+
+test("an index join keeps its order when the matches do not fit in memory", async () => {
+  const sql = "SELECT a.id FROM t a JOIN t b ON a.s = b.s WHERE a.id < 200 ORDER BY a.id DESC";
+  expect(await tight.query(sql)).toEqual(await roomy.query(sql));
 });
 
 test("a full disk fails the query and names the folder", async () => {

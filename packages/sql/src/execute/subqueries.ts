@@ -2,7 +2,7 @@ import type { Row, Value } from "@skein/expression";
 import { indexesOf } from "../plan/logical.ts";
 import type { ApplyNode, LetNode } from "../plan/nodes.ts";
 import type { Plan } from "../plan/plan.ts";
-import { inBatches } from "./batches.ts";
+import { type Batch, inBatches } from "./batches.ts";
 import { executeErrors } from "./errors.ts";
 import type { Builder, Operator, Run } from "./operator.ts";
 import { buildBranch } from "./simple-operators.ts";
@@ -26,9 +26,7 @@ export function buildLet(node: LetNode<Plan>, builder: Builder): Operator {
 
 export function buildApply(node: ApplyNode<Plan>, builder: Builder): Operator {
   const input = builder.build(node.input);
-  const supplied = node.outer.filter((id) => input.layout.includes(id));
-  const positions = supplied.map((id) => input.layout.indexOf(id));
-  const slots = supplied.map((id) => builder.expressions.declareOuter(id));
+  const { slots, valuesIn } = declareOuterValues(node, input, builder);
   const evaluate = buildSingleRow(node, builder);
   const applies = builder.expressions.predicate(node.guards, input.layout);
   const nulls = node.columns.map(() => null);
@@ -37,8 +35,7 @@ export function buildApply(node: ApplyNode<Plan>, builder: Builder): Operator {
     async *open(run) {
       const inner = { ...run, isRepeated: true };
       using results = new Results(run, (outer) => evaluate(withOuterValues(inner, slots, outer)));
-      const extend = async (row: Value[]) =>
-        row.concat(applies(row, run.evaluation) ? await results.of(positions.map((at) => row[at] ?? null)) : nulls);
+      const extend = async (row: Value[]) => row.concat(applies(row, run.evaluation) ? await results.of(valuesIn(row)) : nulls);
       for await (const batch of input.open(run)) {
         for (const rows of inBatches(batch, node.isPure && !run.isRepeated ? concurrentMax : 1)) {
           if (!node.isPure || results.isFull) results.clear();
@@ -50,6 +47,37 @@ export function buildApply(node: ApplyNode<Plan>, builder: Builder): Operator {
         }
       }
     },
+  };
+}
+
+export function buildLateral(node: ApplyNode<Plan>, builder: Builder): Operator {
+  const input = builder.build(node.input);
+  const { slots, valuesIn } = declareOuterValues(node, input, builder);
+  const open = buildBranch({ input: node.subquery, values: node.columns }, builder);
+  const nulls = node.columns.map(() => null);
+  async function* joined(row: Value[], run: Run): AsyncGenerator<Batch> {
+    await run.workspace.pause();
+    let needsPadding = node.join === "left";
+    for await (const matches of open(withOuterValues(run, slots, valuesIn(row)))) {
+      needsPadding = false;
+      yield matches.map((match) => row.concat(match));
+    }
+    if (needsPadding) yield [row.concat(nulls)];
+  }
+  return {
+    layout: [...input.layout, ...indexesOf(node.columns)],
+    async *open(run) {
+      for await (const batch of input.open(run)) for (const row of batch) yield* joined(row, run);
+    },
+  };
+}
+
+function declareOuterValues({ outer }: ApplyNode<Plan>, { layout }: Operator, builder: Builder) {
+  const supplied = outer.filter((id) => layout.includes(id));
+  const positions = supplied.map((id) => layout.indexOf(id));
+  return {
+    slots: supplied.map((id) => builder.expressions.declareOuter(id)),
+    valuesIn: (row: Row) => positions.map((at) => row[at] ?? null),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   type Row,
   type Value,
 } from "@skein/expression";
+import { planErrors } from "../plan/errors.ts";
 import { sqlNull } from "../plan/expressions.ts";
 import type { FrameEdge, OrderKey, WindowCall } from "../plan/nodes.ts";
 import { compileCount, type ExpressionCompiler, type Layout } from "./operator.ts";
@@ -95,7 +96,7 @@ function compilePick({ function: { name, args } }: WindowCall, { expressions, la
 }
 
 /**
- * Both edges of a frame only move forward, so the frame is a queue. Rows enter `back`. For the rows before them, `fronts` holds the state
+ * The edges of a frame rarely move back, so the frame is a queue. Rows enter `back`. For the rows before them, `fronts` holds the state
  * of each suffix, the longest last. Every row is added twice at most, however wide the frame is.
  */
 function slidingAggregate(accumulator: Accumulator): FrameFunction {
@@ -104,7 +105,7 @@ function slidingAggregate(accumulator: Accumulator): FrameFunction {
     let back = accumulator.start();
     let [backStart, backEnd] = [0, 0];
     return (start, end) => {
-      if (start > backStart) {
+      if (start > backStart || start < backStart - fronts.length || end < backEnd) {
         fronts.length = 0;
         for (let at = end - 1; at >= start; at--) {
           const [state, later] = [accumulator.start(), fronts.at(-1)];
@@ -148,13 +149,18 @@ function compileValueEdge(edge: Expression, isEnd: boolean, { expressions, layou
   const [edgeOf, keyOf] = [expressions.value(edge, layout), expressions.value(cast(expression, edge.type), layout)];
   const compare = comparator(edge.type);
   return (rows, context) => {
+    const isBefore = (at: number, limit: Value) => {
+      const side = compare(keyOf(rows[at] as Row, context), limit) * (descending ? -1 : 1);
+      return isEnd ? side <= 0 : side < 0;
+    };
     let position = 0;
     return ({ at }) => {
       const limit = edgeOf(rows[at] as Row, context);
-      for (; position < rows.length; position++) {
-        const side = compare(keyOf(rows[position] as Row, context), limit) * (descending ? -1 : 1);
-        if (isEnd ? side > 0 : side >= 0) break;
-      }
+      if (limit === null && keyOf(rows[at] as Row, context) !== null)
+        throw planErrors.wrongArguments("RANGE: the edge of the frame is not a valid date or time");
+      // Months differ in length, so an edge can move back: a month before 31 March 09:00 is earlier than one before 30 March 17:00.
+      while (position > 0 && !isBefore(position - 1, limit)) position--;
+      while (position < rows.length && isBefore(position, limit)) position++;
       return position;
     };
   };

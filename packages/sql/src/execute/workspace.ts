@@ -9,6 +9,8 @@ export class Workspace {
   readonly context: SessionContext;
   usedBytes = 0;
   spilledBytes = 0;
+  /** The count of SQL_CALC_FOUND_ROWS. */
+  foundRows: number | undefined;
   #turnEndsMs: number | undefined;
 
   constructor(context: SessionContext) {

@@ -48,7 +48,11 @@ export const planErrors = {
   circularWindow: defineSqlError(3580, "HY000", (name: string) => `Window '${name}' refers to itself`),
   windowOverride: defineSqlError(3583, "HY000", (name: string) => `A window based on '${name}' may only add ORDER BY or a frame`),
   invalidFrame: defineSqlError(3586, "HY000", () => "A window frame must not end before it starts, and its offsets must be numbers from 0"),
-  rangeNeedsNumber: defineSqlError(3587, "HY000", () => "A RANGE frame with an offset needs exactly one numeric ORDER BY expression"),
+  rangeNeedsNumber: defineSqlError(
+    3587,
+    "HY000",
+    () => "A RANGE frame with an offset needs one ORDER BY expression: a number, or a date or time for INTERVAL",
+  ),
   duplicateWindow: defineSqlError(3591, "HY000", (name: string) => `Window '${name}' is defined twice`),
   misplacedWindow: defineSqlError(3593, "HY000", (name: string) => `Window function '${name}' belongs in the select list or ORDER BY`),
   groupingArgument: defineSqlError(3602, "HY000", () => "The arguments of GROUPING() must appear in GROUP BY … WITH ROLLUP"),

@@ -21,15 +21,33 @@ export const allOf = (conditions: readonly Expression[]): Expression =>
 export const anyOf = (conditions: readonly Expression[]): Expression =>
   conditions.length > 1 ? call("or", conditions) : (conditions[0] ?? sqlFalse);
 
+/** The argument, if the expression is a call of this function. */
+export const operandOf = (name: string, expression: Expression | undefined): Expression | undefined =>
+  expression?.kind === "call" && expression.name === name ? expression.args[0] : undefined;
+
 /** The operands of nested ANDs or ORs. */
 export function termsOf(expression: Expression, operator: "and" | "or"): Expression[] {
   if (expression.kind !== "call" || expression.name !== operator) return [expression];
   return expression.args.flatMap((arg) => termsOf(arg, operator));
 }
 
+const sharedTermsMax = 16;
+
+/** The conjuncts of a condition. An equality of columns that every alternative of an OR repeats is added, since it can be a join key. */
+export function conjunctsWithImplied(condition: Expression): Expression[] {
+  return termsOf(condition, "and").flatMap((term) => {
+    const [first = [], ...others] = termsOf(term, "or").map((alternative) => termsOf(alternative, "and"));
+    if (others.length === 0) return term;
+    const links = first.filter((part) => sidesOfEquality(part)[0]?.every(({ kind }) => kind === "column")).slice(0, sharedTermsMax);
+    return [...links.filter((link) => others.every((parts) => parts.some((part) => isSame(link, part)))), term];
+  });
+}
+
 /** Both readings of `a = b`; none for any other condition. */
-export function sidesOfEquality(condition: Expression): [Expression, Expression][] {
-  if (condition.kind !== "call" || condition.name !== "=") return [];
+export const sidesOfEquality = (condition: Expression): [Expression, Expression][] => sidesOf("=", condition);
+
+export function sidesOf(operator: "=" | "<=>", condition: Expression): [Expression, Expression][] {
+  if (condition.kind !== "call" || condition.name !== operator) return [];
   const [left, right] = condition.args as [Expression, Expression];
   return [
     [left, right],

@@ -10,6 +10,7 @@ export type Logical =
   | JoinNode
   | Node.ValuesNode
   | Node.VirtualNode
+  | Node.ElementsNode
   | Node.PreviousRoundNode
   | Node.FilterNode<Logical>
   | Node.ComputeNode<Logical>
@@ -65,6 +66,7 @@ export function outputsOf(node: Logical): readonly ColumnId[] {
       return indexesOf([...node.columns, node.handle]);
     case "values":
     case "virtual":
+    case "elements":
     case "previousRound":
     case "union":
       return node.columns;
@@ -115,6 +117,8 @@ export function ownExpressions(node: Logical): readonly Expression[] {
       return [node.start, ...node.steps].flatMap((branch) => branch.values);
     case "repeat":
       return [node.count];
+    case "elements":
+      return [node.array];
     case "apply":
       return node.guards;
     case "lock":

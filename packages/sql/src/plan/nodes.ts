@@ -21,6 +21,8 @@ export interface OrderKey {
 export interface RowLimit {
   readonly count: Expression;
   readonly offset?: Expression | undefined;
+  /** SQL_CALC_FOUND_ROWS: the rows beyond the limit are counted too. */
+  readonly countsAllRows?: boolean | undefined;
 }
 
 export interface ValuesNode {
@@ -34,6 +36,13 @@ export interface VirtualNode {
   readonly name: string;
   readonly table: VirtualTable;
   readonly columns: readonly ColumnId[];
+}
+
+/** One row for each element of a JSON array: its number, from 1, and its value. */
+export interface ElementsNode {
+  readonly kind: "elements";
+  readonly array: Expression;
+  readonly columns: readonly [number: ColumnId, value: ColumnId];
 }
 
 /** The rows that the previous round of a recursive table produced. */
@@ -147,7 +156,7 @@ export interface RecursiveNode<Input> {
   readonly distinct: boolean;
 }
 
-/** Runs a subquery of at most one row for each input row, and adds its columns. */
+/** Runs a subquery for each input row, and adds its columns. */
 export interface ApplyNode<Input> {
   readonly kind: "apply";
   readonly input: Input;
@@ -159,6 +168,8 @@ export interface ApplyNode<Input> {
   readonly guards: readonly Expression[];
   /** Equal outer values give equal results, and running it changes nothing. */
   readonly isPure: boolean;
+  /** For a lateral table. Without it, the subquery may return one row at most. */
+  readonly join?: "inner" | "left";
 }
 
 /** Runs a subquery of at most one row first. Its columns are outer values for the input, so they can bound an index scan. */
@@ -190,6 +201,8 @@ export interface JoinOf<Input> {
   readonly right: Input;
   readonly conditions: readonly Expression[];
   readonly mark?: ColumnId | undefined;
+  /** Columns that a left join pads with 0 instead of NULL. */
+  readonly counts?: readonly ColumnId[] | undefined;
 }
 
 export const expressionsOf = (items: readonly { readonly expression: Expression }[]): Expression[] => items.map((item) => item.expression);

@@ -16,6 +16,7 @@ export type Plan =
   | HashJoinNode
   | Node.ValuesNode
   | Node.VirtualNode
+  | Node.ElementsNode
   | Node.PreviousRoundNode
   | Node.FilterNode<Plan>
   | Node.ComputeNode<Plan>
@@ -84,14 +85,18 @@ export interface FetchNode {
 export interface JoinKey {
   readonly left: Expression;
   readonly right: Expression;
+  /** What a NULL matches: another NULL for `<=>`, anything for NOT IN. Otherwise nothing. */
+  readonly nullMatches?: "null" | "anything" | undefined;
 }
 
 export interface HashJoinNode extends Node.JoinOf<Plan> {
   readonly kind: "hashJoin";
   /** Equalities, in addition to `conditions`. */
   readonly keys: readonly JoinKey[];
-  /** An index join: the right side is read for each batch of left rows. `unique` keeps the order of the left rows. */
+  /** An index join: the right side is read for each batch of left rows. */
   readonly lookup: "unique" | "many" | undefined;
+  /** The result must follow the order of the left rows. Only an index join can promise that. */
+  readonly keepsOrder: boolean;
 }
 
 export const isRecordGet = (plan: Plan): plan is ScanNode =>

@@ -57,6 +57,8 @@ class Printer {
         return ["Values"];
       case "virtual":
         return ["VirtualTable", node.name];
+      case "elements":
+        return ["JsonTable", this.#text(node.array)];
       case "previousRound":
         return ["PreviousRound", node.name];
       case "recursive":
@@ -84,8 +86,9 @@ class Printer {
       case "repeat":
         return ["Repeat", this.#text(node.count)];
       case "apply":
+        return node.join ? ["LateralJoin", node.join] : ["SubqueryPerRow", list("", node.columns, this.#text)];
       case "let":
-        return [node.kind === "let" ? "SubqueryOnce" : "SubqueryPerRow", list("", node.columns, this.#text)];
+        return ["SubqueryOnce", list("", node.columns, this.#text)];
       case "lock":
         return [
           "Lock",
@@ -127,7 +130,12 @@ class Printer {
     return [
       lookup === undefined ? withoutIndex : "IndexJoin",
       mark === undefined ? type : `${this.#name(mark)} = ${type}`,
-      list("", keys, ({ left, right }) => `${this.#text(left)} = ${this.#text(right)}`, " and "),
+      list(
+        "",
+        keys,
+        ({ left, right, nullMatches }) => `${this.#text(left)} ${nullMatches === "null" ? "<=>" : "="} ${this.#text(right)}`,
+        " and ",
+      ),
       this.#conditions("filter ", conditions),
     ];
   }

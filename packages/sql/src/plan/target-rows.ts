@@ -12,7 +12,7 @@ import { type Field, findField } from "./bind/scope.ts";
 import { bindOrder } from "./bind/select-list.ts";
 import type { BindOptions } from "./bind-expression.ts";
 import { type ColumnId, columnsIn, substitute } from "./expressions.ts";
-import { columnsUsedBy, limited, sorted } from "./logical.ts";
+import { columnsUsedBy, limited, nodesOf, sorted } from "./logical.ts";
 import { expressionsOf } from "./nodes.ts";
 import type { QueryPlan } from "./plan.ts";
 import { prepareRelation } from "./prepare-query.ts";
@@ -57,8 +57,9 @@ export function planTargetRows(request: TargetRequest, planning: PlanningContext
   });
   const values = bound.map((value) => substitute(value, (node) => (node.kind === "column" ? placeIn(row, node) : undefined)));
   const fields = row.map((expression) => ({ name: "", expression }));
+  const hasLateralTable = nodesOf(source.node).some(({ kind }) => kind === "apply");
   const relation = block.finish(
-    { kind: "lock", input: chosen, targets: source.tables, wait: "wait", mustBeUnchanged: !block.steps.isEmpty },
+    { kind: "lock", input: chosen, targets: source.tables, wait: "wait", mustBeUnchanged: !block.steps.isEmpty || hasLateralTable },
     fields,
   );
 

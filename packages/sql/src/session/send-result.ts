@@ -17,6 +17,6 @@ export async function sendResult(state: SessionState, result: StatementResult, s
     await sink.write(result.columns, rows);
   }
   if (count === 0) await sink.write(result.columns, []);
-  state.foundRows = count;
+  state.foundRows = result.foundRows?.() ?? count;
   return rowsSent;
 }

@@ -22,7 +22,7 @@ export interface Candidate {
 export function candidatesOf({ from, with: common }: Ast.RowSelection, planning: PlanningContext): Candidate[] {
   const visit = (reference: Ast.TableReference): Candidate[] => {
     if (reference.kind === "join") return [...visit(reference.left), ...visit(reference.right)];
-    if (reference.kind === "derived") return [{ alias: reference.alias, name: undefined }];
+    if (reference.kind !== "table") return [{ alias: reference.alias, name: undefined }];
     const { schema, name } = reference.table;
     const isCommon = schema === undefined && common?.tables.some((table) => sameName(table.name, name));
     return [{ alias: reference.alias ?? name, name: isCommon ? undefined : { schema: databaseOf(reference.table, planning), name } }];

@@ -3,6 +3,7 @@ import type { TypeSpec } from "../../ddl/core/ast.ts";
 import { parseType } from "../../ddl/core/parse-column.ts";
 import type { Call, Expression, Literal } from "./ast.ts";
 import { parseBytes, parseColumnReference, stringLiteral } from "./parse-atoms.ts";
+import { parseInterval, parseUnit, simpleUnits } from "./parse-interval.ts";
 import { parseOrderBy, parseWindow } from "./parse-window.ts";
 import { bareFunctions, reservedFunctions } from "./reserved-words.ts";
 import type { SqlCursor } from "./sql-cursor.ts";
@@ -88,24 +89,6 @@ function parseAggregate(cursor: SqlCursor, name: string): Call {
 function after(cursor: SqlCursor, keyword: string): Expression {
   cursor.expect(keyword);
   return cursor.expression();
-}
-
-const simpleUnits = "MICROSECOND SECOND MINUTE HOUR DAY WEEK MONTH QUARTER YEAR".split(" ");
-const allUnits = [
-  ...simpleUnits,
-  ..."SECOND_MICROSECOND MINUTE_MICROSECOND MINUTE_SECOND HOUR_MICROSECOND HOUR_SECOND HOUR_MINUTE".split(" "),
-  ..."DAY_MICROSECOND DAY_SECOND DAY_MINUTE DAY_HOUR YEAR_MONTH".split(" "),
-];
-
-export function parseUnit(cursor: SqlCursor, units = allUnits): Literal {
-  const unit = cursor.peek().keyword.replace(/^SQL_TSI_/, "");
-  if (!units.includes(unit)) cursor.fail("expected a unit of time, such as DAY");
-  cursor.take();
-  return stringLiteral(unit.toLowerCase());
-}
-
-export function parseInterval(cursor: SqlCursor): [amount: Expression, unit: Literal] {
-  return [after(cursor, "INTERVAL"), parseUnit(cursor)];
 }
 
 function parseDateArithmetic(cursor: SqlCursor, name: string, acceptsDays: boolean): Call {

@@ -1,7 +1,8 @@
 /** Operators, from the loosest to the tightest, in the layers of MySQL's grammar. */
 import type { Case, Comparison, Expression, Operation, Operator } from "./ast.ts";
 import { numberLiteral, parseColumnReference, parseLiteral, parseVariable, stringLiteral } from "./parse-atoms.ts";
-import { call, parseCall, parseInterval, parseUnit } from "./parse-call.ts";
+import { call, parseCall } from "./parse-call.ts";
+import { parseInterval, parseUnit } from "./parse-interval.ts";
 import type { SqlCursor } from "./sql-cursor.ts";
 
 const operation = (operator: Operator, ...args: Expression[]): Operation => ({ kind: "operation", operator, args });

@@ -1,6 +1,18 @@
 /** Tables and joins. */
-import type { DerivedTable, IndexHint, Join, NamedTable, Query, TableReference } from "./ast.ts";
+
+import { parseType } from "../../ddl/core/parse-column.ts";
+import {
+  type DerivedTable,
+  type IndexHint,
+  type Join,
+  type JsonTable,
+  type JsonTableColumn,
+  type NamedTable,
+  type Query,
+  type TableReference,
+} from "./ast.ts";
 import { parseErrors } from "./errors.ts";
+import { parseBytes } from "./parse-atoms.ts";
 import type { SqlCursor } from "./sql-cursor.ts";
 
 export function parseTableReferences(cursor: SqlCursor, first = parseFactor(cursor)): TableReference {
@@ -65,8 +77,11 @@ function parseCondition(cursor: SqlCursor): Pick<Join, "on" | "using"> | undefin
 }
 
 function parseFactor(cursor: SqlCursor): TableReference {
-  cursor.refuse("LATERAL");
-  cursor.refuse("JSON_TABLE");
+  if (cursor.eat("JSON_TABLE")) return parseJsonTable(cursor);
+  if (cursor.eat("LATERAL")) {
+    const query = cursor.inParentheses(() => cursor.subquery());
+    return { ...parseDerived(cursor, query), lateral: true };
+  }
   return cursor.at("(") ? asFactor(cursor, cursor.inParentheses(parseTablesOrQuery)) : parseNamedTable(cursor);
 }
 
@@ -88,6 +103,31 @@ function parseDerived(cursor: SqlCursor, query: Query): DerivedTable {
   const alias = parseTableAlias(cursor);
   if (alias === undefined) throw parseErrors.derivedWithoutAlias();
   return { kind: "derived", query, alias, columns: cursor.columnNames() };
+}
+
+function parseJsonTable(cursor: SqlCursor): JsonTable {
+  cursor.expect("(");
+  const document = cursor.expression();
+  cursor.expect(",");
+  const path = parseBytes(cursor, "a JSON path");
+  cursor.expect("COLUMNS");
+  const columns = cursor.inParentheses(() => cursor.list(parseJsonTableColumn));
+  cursor.expect(")");
+  return { kind: "jsonTable", document, path, columns, alias: parseTableAlias(cursor) ?? cursor.fail("expected an alias") };
+}
+
+function parseJsonTableColumn(cursor: SqlCursor): JsonTableColumn {
+  if (cursor.at("NESTED", "PATH")) cursor.unsupported("NESTED PATH; join a second JSON_TABLE to a JSON column of the first");
+  const name = cursor.identifier("a column name");
+  if (cursor.eat("FOR", "ORDINALITY")) return { kind: "ordinality", name };
+  const type = { ...parseType(cursor).type, ...(cursor.eat("COLLATE") && { collation: cursor.lowerCaseName("a collation") }) };
+  const kind = cursor.eat("EXISTS") ? "exists" : "value";
+  cursor.expect("PATH");
+  const path = parseBytes(cursor, "a JSON path");
+  // These spell out the default.
+  while (cursor.eat("NULL", "ON")) cursor.expectOneOf("EMPTY", "ERROR");
+  if (cursor.atOneOf("DEFAULT", "ERROR")) cursor.unsupported("DEFAULT or ERROR in a column of JSON_TABLE; use COALESCE()");
+  return { kind, name, type, path };
 }
 
 export function parseTableAlias(cursor: SqlCursor): string | undefined {

@@ -16,7 +16,8 @@ export function parseQuery(cursor: SqlCursor, first?: Query): Query {
 export function parseQueryAfterWith(cursor: SqlCursor, common: With | undefined, first = parseOperand(cursor)): Query {
   const body = parseUnions(cursor, first);
   const orderBy = parseOrderBy(cursor);
-  const limit = parseLimit(cursor);
+  const written = parseLimit(cursor);
+  const limit = written && first.kind === "select" && first.countsAllRows ? { ...written, countsAllRows: true } : written;
   parseInto(cursor);
   const locking = parseLocking(cursor);
   parseInto(cursor);
@@ -67,14 +68,23 @@ const parseAll = (cursor: SqlCursor) => cursor.eatOneOf("ALL", "DISTINCT") === "
 
 function parseOperand(cursor: SqlCursor): QueryBody {
   if (cursor.at("(")) return unwrap(cursor.inParentheses(() => cursor.subquery()));
-  if (cursor.at("VALUES")) cursor.unsupported("VALUES as a table; use SELECT with UNION ALL");
+  if (cursor.eat("VALUES")) return parseValues(cursor);
   if (!cursor.eat("TABLE")) return parseSelect(cursor);
   return simpleQuery([{ kind: "star" }], { kind: "table", table: cursor.table(), alias: undefined, indexHints: [] }).body;
 }
 
+function parseValues(cursor: SqlCursor): QueryBody {
+  const rows = cursor.list(() => {
+    cursor.expect("ROW");
+    const values = cursor.inParentheses(() => cursor.list(parseExpression));
+    return simpleQuery(values.map((expression, at) => ({ kind: "expression", expression, alias: undefined, label: `column_${at}` }))).body;
+  });
+  return rows.reduce((left, right) => cursor.chained({ kind: "setOperation", operator: "union", all: true, left, right }));
+}
+
 function parseSelect(cursor: SqlCursor): Select {
   cursor.expect("SELECT");
-  const { distinct, straightJoin } = parseSelectOptions(cursor);
+  const options = parseSelectOptions(cursor);
   const items = cursor.list(parseSelectItem);
   parseInto(cursor);
   const from = cursor.eat("FROM") && !cursor.eat("DUAL") ? parseTableReferences(cursor) : undefined;
@@ -83,15 +93,16 @@ function parseSelect(cursor: SqlCursor): Select {
   const rollup = groupBy.length > 0 && cursor.eat("WITH", "ROLLUP");
   const having = cursor.eat("HAVING") ? parseExpression(cursor) : undefined;
   const windows = cursor.eat("WINDOW") ? cursor.list(parseNamedWindow) : [];
-  return { kind: "select", distinct, straightJoin, items, from, where, groupBy, rollup, having, windows };
+  return { kind: "select", ...options, items, from, where, groupBy, rollup, having, windows };
 }
 
-function parseSelectOptions(cursor: SqlCursor): Pick<Select, "distinct" | "straightJoin"> {
-  const options = { distinct: false, straightJoin: false };
+function parseSelectOptions(cursor: SqlCursor): Pick<Select, "distinct" | "straightJoin" | "countsAllRows"> {
+  const options: { distinct: boolean; straightJoin: boolean; countsAllRows?: boolean } = { distinct: false, straightJoin: false };
   for (;;) {
-    if (cursor.at("SQL_CALC_FOUND_ROWS")) cursor.unsupported("SQL_CALC_FOUND_ROWS; use a second query with COUNT(*)");
+    if (cursor.isNested && cursor.at("SQL_CALC_FOUND_ROWS")) cursor.unsupported("SQL_CALC_FOUND_ROWS inside parentheses");
     if (cursor.eat("DISTINCT") || cursor.eat("DISTINCTROW")) options.distinct = true;
     else if (cursor.eat("STRAIGHT_JOIN")) options.straightJoin = true;
+    else if (cursor.eat("SQL_CALC_FOUND_ROWS")) options.countsAllRows = true;
     // Both ask for what happens anyway: results are never cached.
     else if (cursor.eat("ALL") || cursor.eat("SQL_NO_CACHE")) continue;
     else if (!cursor.skipOneOf("HIGH_PRIORITY", "SQL_SMALL_RESULT", "SQL_BIG_RESULT", "SQL_BUFFER_RESULT")) return options;

@@ -1,5 +1,6 @@
 /** ORDER BY lists and window specifications. */
 import type { Frame, FrameBound, OrderItem, Window } from "./ast.ts";
+import { parseInterval } from "./parse-interval.ts";
 import type { SqlCursor } from "./sql-cursor.ts";
 
 export function parseOrderBy(cursor: SqlCursor): OrderItem[] {
@@ -33,8 +34,11 @@ function parseBound(cursor: SqlCursor): FrameBound {
   if (cursor.eat("CURRENT", "ROW")) return { kind: "currentRow" };
   if (cursor.eat("UNBOUNDED", "PRECEDING")) return { kind: "unboundedPreceding" };
   if (cursor.eat("UNBOUNDED", "FOLLOWING")) return { kind: "unboundedFollowing" };
-  if (cursor.at("INTERVAL")) cursor.unsupported("INTERVAL in a window frame");
-  if (cursor.peek().kind !== "number" && !cursor.at("?")) cursor.fail("expected a frame boundary");
-  const offset = cursor.expression();
-  return { kind: cursor.expectOneOf("PRECEDING", "FOLLOWING") === "PRECEDING" ? "preceding" : "following", offset };
+  if (cursor.peek().kind !== "number" && !cursor.atOneOf("?", "INTERVAL")) cursor.fail("expected a frame boundary");
+  const [offset, intervalUnit] = cursor.at("INTERVAL") ? parseInterval(cursor) : [cursor.expression()];
+  return {
+    kind: cursor.expectOneOf("PRECEDING", "FOLLOWING") === "PRECEDING" ? "preceding" : "following",
+    offset,
+    ...(intervalUnit && { intervalUnit }),
+  };
 }

@@ -137,7 +137,7 @@ export interface OrderItem {
 
 export type FrameBound =
   | { readonly kind: "unboundedPreceding" | "currentRow" | "unboundedFollowing" }
-  | { readonly kind: "preceding" | "following"; readonly offset: Expression };
+  | { readonly kind: "preceding" | "following"; readonly offset: Expression; readonly intervalUnit?: Literal };
 
 export interface Frame {
   readonly unit: "rows" | "range";
@@ -167,10 +167,23 @@ export interface NamedTable {
 
 export interface DerivedTable {
   readonly kind: "derived";
+  readonly lateral?: boolean;
   readonly query: Query;
   readonly alias: string;
   readonly columns: readonly string[] | undefined;
 }
+
+export interface JsonTable {
+  readonly kind: "jsonTable";
+  readonly document: Expression;
+  readonly path: ByteString;
+  readonly columns: readonly JsonTableColumn[];
+  readonly alias: string;
+}
+
+export type JsonTableColumn =
+  | { readonly kind: "ordinality"; readonly name: string }
+  | { readonly kind: "value" | "exists"; readonly name: string; readonly type: TypeSpec; readonly path: ByteString };
 
 /** A comma and CROSS JOIN are inner joins. */
 export interface Join {
@@ -184,7 +197,7 @@ export interface Join {
   readonly straight?: true;
 }
 
-export type TableReference = NamedTable | DerivedTable | Join;
+export type TableReference = NamedTable | DerivedTable | JsonTable | Join;
 
 export type SelectItem =
   | { readonly kind: "star"; readonly schema?: string; readonly table?: string }
@@ -195,6 +208,8 @@ export interface Select {
   readonly kind: "select";
   readonly distinct: boolean;
   readonly straightJoin: boolean;
+  /** SQL_CALC_FOUND_ROWS. */
+  readonly countsAllRows?: boolean;
   readonly items: readonly SelectItem[];
   /** Undefined for `FROM DUAL` too. */
   readonly from: TableReference | undefined;
@@ -230,6 +245,8 @@ export interface With {
 export interface Limit {
   readonly count: Literal | Parameter;
   readonly offset: Literal | Parameter | undefined;
+  /** Copied from the first SELECT of its query. */
+  readonly countsAllRows?: boolean;
 }
 
 export interface Locking {

@@ -1,7 +1,8 @@
-import { bigintType, type Expression, isVolatile } from "@skein/expression";
-import type { Ast } from "@skein/mysql";
+import { bigintType, type Expression, isAggregateName, isVolatile, withFullPrecision } from "@skein/expression";
+import { type Ast, subexpressions } from "@skein/mysql";
+import { sameName } from "../../catalog/table.ts";
 import { planErrors } from "../errors.ts";
-import { type ColumnId, columnsIn, not, termsOf } from "../expressions.ts";
+import { type ColumnId, columnsIn, conjunctsWithImplied, not } from "../expressions.ts";
 import { filtered, heightOf, type Logical, outputsOf } from "../logical.ts";
 import type { Computed, EffectNode, RowLimit } from "../nodes.ts";
 import type { Environment, Relation } from "./environment.ts";
@@ -27,7 +28,20 @@ export class Block implements Host, Parent {
 
   site(fields: readonly Field[], clause: string): Site {
     const { planning, outer } = this.environment;
-    return { planning, scope: scopeOf(fields, outer), clause, host: this };
+    return { planning, scope: scopeOf(fields, outer), clause, host: this, resolve: (ast) => this.outerAggregate(ast, fields) };
+  }
+
+  /** An aggregate that names only columns of a surrounding query belongs to that query. */
+  outerAggregate(ast: Ast.Expression, own: readonly Pick<Field, "name" | "table">[]): Expression | undefined {
+    const { bindInOuter } = this.environment;
+    if (bindInOuter === undefined || ast.kind !== "call" || ast.over || !isAggregateName(ast.name) || ast.name === "any_value")
+      return undefined;
+    const parts: Ast.Expression[] = [ast];
+    for (const part of parts) for (const child of subexpressions(part)) parts.push(child);
+    const references = parts.filter((part) => part.kind === "column");
+    const isOwn = ({ name, table }: Ast.ColumnReference) =>
+      own.some((field) => sameName(field.name, name) && (table === undefined || sameName(field.table ?? "", table)));
+    return references.length === 0 || references.some(isOwn) || parts.some((part) => "query" in part) ? undefined : bindInOuter(ast);
   }
 
   subquery(ast: Subquery, site: Site): readonly Expression[] {
@@ -79,13 +93,13 @@ export class Block implements Host, Parent {
   }
 
   filter(input: Logical, conditions: readonly Expression[]): Logical {
-    const terms = conditions.flatMap((condition) => termsOf(condition, "and"));
+    const terms = conditions.flatMap(conjunctsWithImplied);
     return filtered(this.steps.provide(input, terms), terms);
   }
 
   limit(ast: Ast.Limit | undefined): RowLimit | undefined {
     const site = this.site([], "LIMIT");
-    return ast && { count: bindScalar(ast.count, site), offset: ast.offset && bindScalar(ast.offset, site) };
+    return ast && { ...ast, count: bindScalar(ast.count, site), offset: ast.offset && bindScalar(ast.offset, site) };
   }
 
   /** A selected column keeps its id, so conditions on a simple view or derived table reach the table under it unchanged. */
@@ -97,11 +111,15 @@ export class Block implements Host, Parent {
     if (heightOf(input) > planHeightMax) throw planErrors.tooComplex(`its plan is more than ${planHeightMax} steps deep`);
     const available = new Set(outputsOf(input));
     const values: Computed[] = [];
-    const fields = selected.map(({ name, origin, expression }) => {
-      if (expression.kind === "column" && available.has(expression.index)) return { name, origin, expression };
+    const columnFor = (expression: Expression) => {
+      if (expression.kind === "column" && available.has(expression.index)) return expression;
       const result = this.environment.statement.newColumn(expression.type);
       values.push({ id: result.index, expression });
-      return { name, origin, expression: result };
+      return result;
+    };
+    const fields = selected.map(({ name, origin, expression }) => {
+      const precise = withFullPrecision(expression);
+      return { name, origin, expression: columnFor(expression), precise: precise === expression ? undefined : columnFor(precise) };
     });
     return { node: this.steps.finish(values.length === 0 ? input : { kind: "compute", input, values }), fields };
   }

@@ -95,6 +95,7 @@ function bindStep(body: Ast.QueryBody, name: string, start: Relation, environmen
   const recurses = (node: Logical) => nodesOf(node).some((each) => each === previous);
   for (const node of nodesOf(step.node)) {
     if (["aggregate", "window", "limit"].includes(node.kind) && recurses(node)) throw planErrors.recursiveAggregate(name);
+    if (node.kind === "apply" && node.join === "left" && recurses(node.subquery)) throw planErrors.recursiveReference(name);
     if (node.kind === "join" && node.type === "left" && recurses(node.right)) throw planErrors.recursiveReference(name);
   }
   return { input: step.node, values: valuesOf(step) };

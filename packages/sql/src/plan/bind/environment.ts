@@ -1,5 +1,5 @@
 /** What is passed down while a statement is bound. */
-import { type ColumnExpression, column, notSupported, type SqlType } from "@skein/expression";
+import { type ColumnExpression, column, type Expression, notSupported, type SqlType } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { PlanningContext } from "../../context/context.ts";
 import { planErrors } from "../errors.ts";
@@ -18,6 +18,8 @@ export interface Environment {
   readonly statement: StatementState;
   /** The names of the surrounding queries. */
   readonly outer: Scope;
+  /** Within a subquery: binds an expression where the subquery stands. */
+  readonly bindInOuter?: ((ast: Ast.Expression) => Expression) | undefined;
   /** By lower-case name. Each use gets its own copy, with its own column ids. */
   readonly commonTables: ReadonlyMap<string, (user: Environment) => Relation>;
   /** The ids of the views that are being expanded. */

@@ -2,11 +2,13 @@ import { call, type Expression, notSupported } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { sameName } from "../../catalog/table.ts";
 import { planErrors } from "../errors.ts";
-import { termsOf } from "../expressions.ts";
-import { type Logical, oneRow, outputsOf } from "../logical.ts";
+import { type ColumnId, conjunctsWithImplied, operandOf } from "../expressions.ts";
+import { columnsUsedBy, filtered, isPure, type Logical, oneRow, outputsOf } from "../logical.ts";
+import { expressionsOf } from "../nodes.ts";
 import { type Block, conjunctsOf } from "./block.ts";
+import { bindJsonTable } from "./json-table.ts";
 import { bindScalar } from "./scalar.ts";
-import { type Field, findField } from "./scope.ts";
+import { type Field, findField, scopeOf } from "./scope.ts";
 import { bindNamedTable, renamed, type Source, type SourceOptions, sourceOf } from "./table.ts";
 
 const joinedTablesMax = 61;
@@ -35,7 +37,10 @@ function checkAliases(from: Ast.TableReference, currentDatabase: string | null, 
 }
 
 function bindReference(ast: Ast.TableReference, block: Block, options: SourceOptions): Source {
-  const { environment } = block;
+  const isLateral = ast.kind === "jsonTable" || (ast.kind === "derived" && ast.lateral);
+  const environment = isLateral
+    ? { ...block.environment, bindInOuter: undefined, outer: scopeOf(options.preceding ?? [], block.environment.outer) }
+    : block.environment;
   switch (ast.kind) {
     case "table":
       return bindNamedTable(ast, environment, options);
@@ -44,6 +49,8 @@ function bindReference(ast: Ast.TableReference, block: Block, options: SourceOpt
       const locking = ast.query.locking ?? (environment.views.length > 0 ? options.locking : undefined);
       return sourceOf(renamed(environment.bindQuery({ ...ast.query, locking }, environment), ast.columns, ast.alias), ast.alias);
     }
+    case "jsonTable":
+      return sourceOf(bindJsonTable(ast, environment), ast.alias);
     case "join":
       return bindJoin(ast, block, options);
   }
@@ -51,13 +58,16 @@ function bindReference(ast: Ast.TableReference, block: Block, options: SourceOpt
 
 function bindJoin(ast: Ast.Join, block: Block, options: SourceOptions): Source {
   const left = bindSide(ast.left, ast.type === "right", block, options);
-  const right = bindSide(ast.right, ast.type === "left", block, options);
+  const preceding = [...(options.preceding ?? []), ...(ast.type === "right" ? [] : left.fields)];
+  const right = bindSide(ast.right, ast.type === "left", block, { ...options, preceding });
   const [kept, other] = ast.type === "right" ? [right, left] : [left, right];
   const sharedNames = ast.natural ? commonNames(kept.fields, other.fields) : ast.using;
   const { fields, conditions } =
     sharedNames === undefined ? bindOn(ast, [...left.fields, ...right.fields], block) : bindUsing(sharedNames, kept.fields, other.fields);
   const tables = [...left.tables, ...right.tables];
-  if (ast.type !== "inner") return { node: outerJoin(kept.node, other.node, conditions, block), fields, tables };
+  if (ast.type !== "inner") return { node: outerJoin(kept.node, other, conditions, block), fields, tables };
+  if (outerValues(right.node, left.node).length > 0)
+    return { node: block.filter(lateralJoin("inner", left.node, right), conditions), fields, tables };
   const isStraight = ast.straight ?? options.isStraight ?? false;
   const product: Logical = { kind: "join", type: "inner", left: left.node, right: right.node, conditions: [], isStraight };
   return { node: block.filter(product, conditions), fields, tables };
@@ -77,7 +87,7 @@ interface JoinCondition {
 function bindOn({ on, type }: Ast.Join, fields: readonly Field[], block: Block): JoinCondition {
   // A guard could tie a subquery to both sides of an outer join.
   const site = { ...block.site(fields, "on clause"), isEager: type !== "inner" };
-  return { fields, conditions: conjunctsOf(on).flatMap((term) => termsOf(bindScalar(term, site), "and")) };
+  return { fields, conditions: conjunctsOf(on).flatMap((term) => conjunctsWithImplied(bindScalar(term, site))) };
 }
 
 function commonNames(left: readonly Field[], right: readonly Field[]): string[] {
@@ -102,14 +112,24 @@ function bindUsing(names: readonly string[], kept: readonly Field[], other: read
   return { fields: [...shared, ...own], conditions };
 }
 
-/** A subquery in ON is evaluated before the join, on the side whose columns it uses. */
-function outerJoin(kept: Logical, optional: Logical, conditions: readonly Expression[], block: Block): Logical {
-  let [left, right] = [kept, optional];
+/** A subquery in ON is evaluated before the join, on the side whose columns it uses. If it uses both, the join is lateral. */
+function outerJoin(kept: Logical, optional: Source, conditions: readonly Expression[], block: Block): Logical {
+  let [left, right] = [kept, optional.node];
   for (const step of block.steps.take(conditions)) {
-    const uses = (side: Logical) => outputsOf(side).some((id) => step.needs.has(id));
-    if (!uses(right)) left = step.attach(left);
-    else if (!uses(left)) right = step.attach(right);
-    else throw notSupported("a subquery in the ON clause of an outer join that uses columns of both sides");
+    if (outputsOf(right).some((id) => step.needs.has(id))) right = step.attach(right);
+    else left = step.attach(left);
   }
-  return { kind: "join", type: "left", left, right, conditions };
+  if (outerValues(right, left).length === 0) return { kind: "join", type: "left", left, right, conditions };
+  return lateralJoin("left", left, { ...optional, node: filtered(right, conditions) });
+}
+
+function outerValues(user: Logical, supplier: Logical): ColumnId[] {
+  const used = new Set(columnsUsedBy(user));
+  return outputsOf(supplier).filter((id) => used.has(id));
+}
+
+function lateralJoin(join: "inner" | "left", input: Logical, { node, fields, tables }: Source): Logical {
+  const all = new Set([...expressionsOf(fields), ...tables.flatMap((table) => [...table.columns, table.handle])]);
+  const columns = [...all].map((value) => operandOf("rounded", value) ?? value).filter((value) => value.kind === "column");
+  return { kind: "apply", join, input, subquery: node, columns, outer: outerValues(node, input), guards: [], isPure: isPure(node) };
 }

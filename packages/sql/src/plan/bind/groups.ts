@@ -1,4 +1,15 @@
-import { aggregate, bigintType, type ColumnExpression, call, cast, column, type Expression, notSupported } from "@skein/expression";
+import {
+  aggregate,
+  bigintType,
+  type ColumnExpression,
+  call,
+  cast,
+  column,
+  type Expression,
+  notSupported,
+  preciseAggregate,
+  withHiddenDigits,
+} from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { planErrors } from "../errors.ts";
 import { areSame, type ColumnId, columnsIn, integer, isSame, sqlNull } from "../expressions.ts";
@@ -68,6 +79,7 @@ export class Groups {
   /** What a column of FROM means after grouping. */
   column(input: Expression): Expression {
     const key = this.#keys.find((each) => isSame(each.input, input));
+    if (key === undefined && input.kind === "call") return { ...input, args: input.args.map((arg) => this.column(arg)) };
     if (key !== undefined || input.kind !== "column") return key?.output ?? input;
     this.#loose.set(input.index, input);
     if (this.#anyValueDepth === 0) this.#mustBeDetermined.add(input.index);
@@ -93,14 +105,14 @@ export class Groups {
       descending,
     }));
     const distinct = ast.distinct === true && ast.name !== "min" && ast.name !== "max";
+    const shown = aggregate(ast.name, args, { separator: ast.separator ?? ",", lengthMax: site.planning.settings.groupConcatBytesMax });
+    const bound = preciseAggregate(shown);
     const isRepeat = (other: AggregateCall) =>
-      other.aggregate.name === ast.name && other.distinct === distinct && areSame(other.aggregate.args, args);
+      other.aggregate.name === ast.name && other.distinct === distinct && areSame(other.aggregate.args, bound.args);
     const earlier = ast.name === "group_concat" ? undefined : this.#calls.find(isRepeat);
-    if (earlier !== undefined) return column(earlier.id, earlier.aggregate.type);
-    const bound = aggregate(ast.name, args, { separator: ast.separator ?? ",", lengthMax: site.planning.settings.groupConcatBytesMax });
-    const result = this.#block.environment.statement.newColumn(bound.type);
-    this.#calls.push({ id: result.index, aggregate: bound, distinct, order });
-    return result;
+    const id = earlier?.id ?? this.#block.environment.statement.newColumn(bound.type).index;
+    if (earlier === undefined) this.#calls.push({ id, aggregate: bound, distinct, order });
+    return withHiddenDigits(column(id, bound.type), shown.type);
   }
 
   /** GROUPING(): one bit for each argument, set if it is rolled up. */
@@ -148,7 +160,7 @@ export class Groups {
     return JSON.stringify(ast, (_name, node?: Ast.Expression | Ast.Query) => {
       if (node?.kind === "query") return JSON.stringify(node);
       const found = node?.kind === "column" ? findField(this.#fields, node, "field list")?.expression : undefined;
-      return found?.kind === "column" ? found.index : node;
+      return found === undefined ? node : [...columnsIn([found])];
     });
   }
 }

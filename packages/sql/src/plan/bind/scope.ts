@@ -1,5 +1,5 @@
 /** The names that an expression can see. */
-import type { Expression } from "@skein/expression";
+import type { ColumnExpression, Expression } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { sameName } from "../../catalog/table.ts";
 import type { ColumnOrigin } from "../../context/result.ts";
@@ -9,6 +9,8 @@ import { isSame } from "../expressions.ts";
 export interface Field<Value extends Expression = Expression> {
   readonly name: string;
   readonly expression: Value;
+  /** For a selected quotient: the same value with its hidden digits. */
+  readonly precise?: ColumnExpression | undefined;
   readonly table?: string;
   readonly database?: string | undefined;
   readonly origin?: ColumnOrigin | undefined;

@@ -146,7 +146,9 @@ class Clauses {
       if (ast.kind !== "call" || ast.over !== undefined) return groups.keyLike(ast);
       if (ast.name === "grouping") return groups.rolledUpBits(bindAll(ast.args, site));
       if (ast.name === "any_value") return groups.withAnyValues(() => single(bindAll(ast.args, site)));
-      return isAggregateName(ast.name) ? groups.aggregate(ast, ungrouped) : groups.keyLike(ast);
+      if (!isAggregateName(ast.name)) return groups.keyLike(ast);
+      const own = clause === "field list" ? this.#fields : [...this.#fields, ...this.#items];
+      return this.#block.outerAggregate(ast, own) ?? groups.aggregate(ast, ungrouped);
     };
     return { ...ungrouped, scope: (reference, usedIn) => preferred(reference, usedIn) ?? ofSource(reference, usedIn), resolve };
   }

@@ -8,6 +8,8 @@ import {
   comparisonType,
   type Expression,
   notSupported,
+  withFullPrecision,
+  withHiddenDigits,
 } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { planErrors } from "../errors.ts";
@@ -31,7 +33,7 @@ import { columnsUsedBy, filtered, isPure, type JoinNode, type Logical, limited }
 import { plainCall } from "../nodes.ts";
 import { compareRows } from "./compare-rows.ts";
 import { type Environment, valuesOf } from "./environment.ts";
-import { bindRow, reusable, type Site, type Subquery, single } from "./scalar.ts";
+import { bindRow, bindScalar, reusable, type Site, type Subquery, single } from "./scalar.ts";
 import type { Steps } from "./steps.ts";
 
 /** The query that contains a subquery. */
@@ -46,6 +48,8 @@ export interface BoundSubquery {
   readonly ast: Subquery;
   readonly node: Logical;
   readonly values: readonly ColumnExpression[];
+  /** `values`, with the extra digits of quotients hidden. */
+  readonly shown: readonly Expression[];
   /** The left side of IN, ANY or ALL. */
   readonly operand: readonly Expression[];
   /** The columns of the parent that it uses. */
@@ -60,19 +64,36 @@ const opposites = { "=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=":
 export function bindSubquery(ast: Subquery, site: Site, { environment, firstId }: Parent): BoundSubquery {
   const operand = ast.kind === "quantified" ? bindRow(ast.operand, site).map((value) => reusable(value, 2, site)) : [];
   const ownFirstId = environment.statement.nextId;
-  const relation = environment.bindQuery(ast.query, { ...environment, outer: site.subqueryScope ?? site.scope });
-  const values = valuesOf(relation);
+  // The parent's aggregates that are written inside the subquery get their ids late.
+  const aggregates = new Set<ColumnId>();
+  const bindInOuter = (written: Ast.Expression) => {
+    const value = bindScalar(written, site);
+    columnsIn([value], aggregates);
+    return value;
+  };
+  const query = ast.kind === "subquery" ? ast.query : withoutDistinct(ast.query);
+  const relation = environment.bindQuery(query, { ...environment, outer: site.subqueryScope ?? site.scope, bindInOuter });
+  const values = relation.fields.map((field) => field.precise ?? field.expression);
+  const shown = relation.fields.map(({ precise, expression }) => withHiddenDigits(precise ?? expression, expression.type));
   if (ast.kind === "quantified" && operand.length !== values.length) throw planErrors.operandWidth(operand.length);
-  const outer = new Set(columnsUsedBy(relation.node).filter((id) => id >= firstId && id < ownFirstId));
+  const outer = new Set(columnsUsedBy(relation.node).filter((id) => aggregates.has(id) || (id >= firstId && id < ownFirstId)));
   const guards = site.isEager ? [] : (site.guards?.() ?? []);
-  const mayHaveManyRows = ast.kind === "subquery" && !(relation.node.kind === "aggregate" && relation.node.keys.length === 0);
+  const top = relation.node.kind === "compute" ? relation.node.input : relation.node;
+  const mayHaveManyRows = ast.kind === "subquery" && !(top.kind === "aggregate" && top.keys.length === 0);
   const isLazy = mayHaveManyRows && (guards.length > 0 || site.clause === "field list");
-  return { ast, node: relation.node, values, operand, outer, guards, isLazy };
+  return { ast, node: relation.node, values, shown, operand, outer, guards, isLazy };
 }
+
+/** Duplicates do not matter to IN and EXISTS, and removing them would hide the indexes. */
+const withoutDistinct = (query: Ast.Query): Ast.Query =>
+  query.body.kind === "select" && query.limit === undefined ? { ...query, body: { ...query.body, distinct: false } } : query;
 
 export function subqueryValues(subquery: BoundSubquery, parent: Parent): readonly Expression[] {
   const { ast } = subquery;
-  if (ast.kind === "subquery") return evaluate(subquery, parent);
+  if (ast.kind === "subquery") {
+    evaluate(subquery, parent);
+    return subquery.shown;
+  }
   if (ast.kind === "exists") return [exists(subquery, parent)];
   if (ast.operator === "<=>") throw notSupported("<=> with ANY or ALL");
   return [
@@ -92,8 +113,8 @@ export function asSemiJoin(subquery: BoundSubquery, isNegated: boolean): Omit<Jo
   const right = withoutCorrelation(subquery.node, outer, conditions);
   if (columnsUsedBy(right).some((id) => outer.has(id))) return undefined;
   if (isIn) {
-    const equal = compareRows("=", operand, values);
-    conditions.push(...(isNegated ? [isNotFalse(equal)] : termsOf(equal, "and")));
+    const equalities = termsOf(compareRows("=", operand, values), "and");
+    conditions.push(...(isNegated ? equalities.map(isNotFalse) : equalities));
   }
   return { kind: "join", type: isNegated ? "anti" : "semi", right, conditions };
 }
@@ -138,7 +159,7 @@ function matchesAny(subquery: BoundSubquery, operator: Ast.Comparison, parent: P
 
 /** An inequality holds for some value exactly if it holds for the least or the greatest. */
 function matchesExtremes(subquery: BoundSubquery, operator: Ast.Comparison, parent: Parent): Expression {
-  const [operand, value] = [single(subquery.operand), single(subquery.values)];
+  const [operand, value] = [withFullPrecision(single(subquery.operand)), single(subquery.values)];
   const type = comparisonType(operand.type, value.type);
   const compare = (extreme: Expression) => call(operator, [cast(operand, type), extreme]);
   return summarize(subquery, cast(value, type), parent, (least, greatest) => [compare(least), compare(greatest)]);

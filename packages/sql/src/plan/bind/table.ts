@@ -1,5 +1,5 @@
 /** Resolves a name in FROM: a common table, a virtual table, a view or a table. */
-import { stringType } from "@skein/expression";
+import { stringType, withHiddenDigits } from "@skein/expression";
 import { type Ast, parseSqlQuery } from "@skein/mysql";
 import { type Column, type Index, publicKeys, sameName, type Table, type View } from "../../catalog/table.ts";
 import type { VirtualTable } from "../../context/context.ts";
@@ -22,6 +22,8 @@ export interface Source {
 export interface SourceOptions {
   readonly locking?: Ast.Locking | undefined;
   readonly isStraight?: boolean;
+  /** The columns that a lateral table may use. */
+  readonly preceding?: readonly Field[];
   /** The caller checks the SELECT privilege of `Source.tables`. */
   readonly defersPrivileges?: boolean;
 }
@@ -58,7 +60,16 @@ export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { 
 export function sourceOf({ node, fields }: Relation, alias: string, database?: string): Source {
   const repeated = repeatedName(fields.map((field) => field.name));
   if (repeated !== undefined) throw planErrors.duplicateColumn(repeated);
-  const qualify = (field: Field) => ({ ...field, table: alias, database, origin: field.origin && { ...field.origin, tableAlias: alias } });
+  // MySQL stores the rows of such queries in a temporary table, which rounds quotients.
+  const isStored = (part: Logical): boolean =>
+    ["aggregate", "window", "limit", "values"].includes(part.kind) || ("input" in part && isStored(part.input));
+  const qualify = ({ name, expression, precise, origin }: Field): Field => ({
+    name,
+    expression: precise === undefined || isStored(node) ? expression : withHiddenDigits(precise, expression.type),
+    table: alias,
+    database,
+    origin: origin && { ...origin, tableAlias: alias },
+  });
   return { node, fields: fields.map(qualify), tables: [] };
 }
 
@@ -78,7 +89,14 @@ function bindView(view: View, user: Environment, locking: Ast.Locking | undefine
   if (user.views.includes(view.id)) throw planErrors.recursiveView(name);
   const access = view.security === "definer" ? user.planning.access.of(view.definer) : user.planning.access;
   const planning = { ...user.planning, access, database: view.defaultDatabase ?? null };
-  const environment = { ...user, planning, outer: emptyScope, commonTables: new Map(), views: [...user.views, view.id] };
+  const environment = {
+    ...user,
+    planning,
+    outer: emptyScope,
+    bindInOuter: undefined,
+    commonTables: new Map(),
+    views: [...user.views, view.id],
+  };
   const query = parseSqlQuery(view.querySql);
   try {
     return renamed(user.bindQuery({ ...query, locking: locking ?? query.locking }, environment), view.columnNames, name);

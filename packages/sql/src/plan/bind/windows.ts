@@ -9,6 +9,7 @@ import {
   type Expression,
   isAggregateName,
   isNumeric,
+  isTemporal,
   notSupported,
   unsignedType,
 } from "@skein/expression";
@@ -139,12 +140,20 @@ function bindEdge(bound: Ast.FrameBound, unit: Ast.Frame["unit"], order: readonl
   if (bound.kind === "currentRow") return unit === "range" ? { kind: "peers" } : { kind: "rows", direction: 1, expression: integer(0) };
   if (!("offset" in bound)) return { kind: "unbounded" };
   const offset = bindScalar(bound.offset, site);
-  if (!isFixed(offset) || (offset.kind === "constant" && (!isNumeric(offset.type) || Number(offset.value) < 0)))
+  const interval = bound.intervalUnit && bindScalar(bound.intervalUnit, site);
+  const hasWrongType = interval === undefined ? offset.kind === "constant" && !isNumeric(offset.type) : unit === "rows";
+  if (!isFixed(offset) || hasWrongType || (offset.kind === "constant" && (offset.value === null || `${offset.value}`.startsWith("-"))))
     throw planErrors.invalidFrame();
   const isFollowing = bound.kind === "following";
   if (unit === "rows") return { kind: "rows", direction: isFollowing ? 1 : -1, expression: offset };
   const [key] = order;
-  if (key === undefined || order.length > 1 || !isNumeric(key.expression.type)) throw planErrors.rangeNeedsNumber();
+  if (key === undefined || order.length > 1 || !(interval ? isTemporal : isNumeric)(key.expression.type))
+    throw planErrors.rangeNeedsNumber();
+  if (interval !== undefined)
+    return {
+      kind: "value",
+      expression: call(isFollowing === key.descending ? "date_sub" : "date_add", [key.expression, offset, interval]),
+    };
   // The edge may lie outside the range of an integer column, such as below an unsigned 0.
   const current = key.expression.type.kind === "integer" ? cast(key.expression, decimalType(20, 0)) : key.expression;
   return { kind: "value", expression: call(isFollowing === key.descending ? "-" : "+", [current, offset]) };

@@ -1,23 +1,27 @@
 import { type Expression, isVolatile } from "@skein/expression";
 import { integer, isNotNull, split, usesAny } from "../expressions.ts";
 import { indexesOf, type Logical, outputsOf, ownExpressions } from "../logical.ts";
-import type { AggregateNode, Branch } from "../nodes.ts";
+import { type AggregateNode, type Branch, expressionsOf } from "../nodes.ts";
 import type { Plan } from "../plan.ts";
 import { assumed, columnsOnly, type Demand, demandOf, type Optimize, type Planned, withConditions } from "./demand.ts";
 import { tableUnder } from "./join-step.ts";
 
 export function planAggregate(node: AggregateNode<Logical>, demand: Demand, optimize: Optimize): Planned {
-  const [below, above] = split(demand.conditions, (condition) => selectsWholeGroups(condition, node));
+  const keys = expressionsOf(node.keys.filter(({ id, expression }) => expression.kind === "column" && expression.index === id));
+  const passes = (condition: Expression) => node.keys.length > 0 && selectsWholeGroups(condition, keys, node);
+  const [conditions, above] = split(demand.conditions, passes);
+  const lookup = demand.lookup && { ...demand.lookup, conditions: demand.lookup.conditions.filter(passes) };
   const { columns } = columnsOnly(demand);
   const grouping = { keys: node.keys, calls: node.calls.filter(({ id }) => columns.has(id)) };
-  const planned = planExtremes({ ...node, ...grouping }, optimize) ?? planGroups({ ...node, ...grouping }, below, optimize);
+  const planned =
+    planExtremes({ ...node, ...grouping }, optimize) ?? planGroups({ ...node, ...grouping }, { conditions, lookup }, optimize);
   return withConditions({ ...planned, isOrdered: demand.order.length === 0 || node.keys.length === 0 }, above);
 }
 
-function planGroups(node: AggregateNode<Logical>, conditions: readonly Expression[], optimize: Optimize): Planned {
+function planGroups(node: AggregateNode<Logical>, passed: Pick<Demand, "conditions" | "lookup">, optimize: Optimize): Planned {
   const { keys, calls } = node;
   const expressions = ownExpressions(node);
-  const { plan, rows, cost } = optimize(node.input, { ...demandOf(expressions), conditions });
+  const { plan, rows, cost, lookup } = optimize(node.input, { ...demandOf(expressions), ...passed });
   const mergesStates = !expressions.some(isVolatile) && calls.every((call) => !call.distinct && call.order.length === 0);
   // DISTINCT over a short range would mostly compare every row twice.
   const savesRows = calls.length > 0 || (keys.length > 0 && cost >= assumed.tableRows * assumed.boundShare);
@@ -27,20 +31,21 @@ function planGroups(node: AggregateNode<Logical>, conditions: readonly Expressio
     rows: keys.length === 0 ? 1 : Math.max(1, rows / assumed.rowsPerValue),
     cost: cost + rows,
     isOrdered: false,
+    lookup,
   };
 }
 
 /** Values that group together can still differ ('a' and 'A'), so most functions of a string key could split a group. */
-function selectsWholeGroups(condition: Expression, node: AggregateNode<Logical>): boolean {
+export function selectsWholeGroups(condition: Expression, keys: readonly Expression[], node: Logical): boolean {
   const unsafe = new Set(outputsOf(node));
-  for (const { id, expression } of node.keys) {
-    if (expression.kind !== "column" || expression.index !== id) continue;
+  for (const expression of keys) {
+    if (expression.kind !== "column") continue;
     const { kind, collation } = expression.type;
     const isPlainText = ({ kind: form, type }: Expression) => form !== "call" && type.kind === "string" && type.collation === collation;
     const isPlainEquality = condition.kind === "call" && ["=", "in"].includes(condition.name) && condition.args.every(isPlainText);
-    if (isPlainEquality || !["string", "json", "double"].includes(kind)) unsafe.delete(id);
+    if (isPlainEquality || !["string", "json", "double"].includes(kind)) unsafe.delete(expression.index);
   }
-  return node.keys.length > 0 && !usesAny(condition, unsafe);
+  return !usesAny(condition, unsafe);
 }
 
 /** MIN and MAX need only the rows at the ends of an index. ENUM is an exception: it sorts by number, but these compare its names. */

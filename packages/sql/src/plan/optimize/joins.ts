@@ -3,6 +3,7 @@ import { type ColumnExpression, type Expression, isVolatile } from "@skein/expre
 import { type ColumnId, isSame, sidesOfEquality, split, usesAny } from "../expressions.ts";
 import { type JoinNode, type Logical, outputsOf } from "../logical.ts";
 import { alsoNeeding, assumed, type Demand, type Optimize, type Planned, withConditions } from "./demand.ts";
+import { drivenBySubquery, flatten, outerJoinLast, rejectsNull } from "./join-rewrites.ts";
 import { type JoinInput, joinInput, joinStep, type Side, tableUnder } from "./join-step.ts";
 
 /** A condition on several inputs of an inner join. */
@@ -11,25 +12,17 @@ interface Link {
   readonly inputs: readonly JoinInput[];
 }
 
-/** Views can merge into larger joins than one FROM clause allows. */
-const reorderedInputsMax = 64;
 const firstInputsTriedMax = 5;
 /** The part of an ordered join that is assumed to run before its limit is reached. */
 const limitedShare = 0.003;
 
 export function planJoin(node: JoinNode, demand: Demand, optimize: Optimize): Planned {
   const rightOutputs = new Set(outputsOf(node.right));
-  const rejectsPadding = node.type === "left" && demand.conditions.some((condition) => rejectsNull(condition, rightOutputs));
+  const rejectsPadding =
+    node.type === "left" && node.counts === undefined && demand.conditions.some((condition) => rejectsNull(condition, rightOutputs));
   const isInner = node.type === "inner" || (rejectsPadding && !node.conditions.some(isVolatile));
   const planned = isInner ? planInner({ ...node, type: "inner" }, demand, optimize) : planOneSided(node, demand, optimize);
   return { ...planned, isOrdered: planned.isOrdered || demand.order.length === 0 };
-}
-
-function rejectsNull(condition: Expression, columns: ReadonlySet<ColumnId>): boolean {
-  if (condition.kind !== "call") return false;
-  const isAmong = (arg: Expression | undefined) => arg?.kind === "column" && columns.has(arg.index);
-  if (["=", "<>", "<", "<=", ">", ">="].includes(condition.name)) return condition.args.some(isAmong);
-  return ["in", "between", "like"].includes(condition.name) && isAmong(condition.args[0]);
 }
 
 /** Left, semi, anti and IN joins, whose left side is read first. */
@@ -45,54 +38,19 @@ function planOneSided(node: JoinNode, demand: Demand, optimize: Optimize): Plann
   const isOrderOfLeft = !demand.order.some(({ expression }) => usesAny(expression, added) || isVolatile(expression));
   // Every left row gives at least one row, so the first rows of the result come from the first rows of the left side.
   const limit = node.type === "left" && above.length === 0 && isOrderOfLeft ? demand.limit : undefined;
-  const left = optimize(node.left, { columns, conditions: ofLeft, order: isOrderOfLeft ? demand.order : [], limit });
-  const reversed = node.type === "semi" && left.cost >= assumed.tableRows ? drivenBySubquery({ ...node, conditions }, ofRight) : undefined;
-  if (reversed !== undefined) return planInner(reversed, demand, optimize);
+  const reversed = node.type === "semi" ? drivenBySubquery({ ...node, conditions }, ofRight) : undefined;
+  const stopsEarly = reversed === undefined && (demand.limit !== undefined || demand.stopsEarly === true);
+  const order = isOrderOfLeft ? demand.order : [];
+  const left = optimize(node.left, { columns, conditions: ofLeft, order, limit, stopsEarly });
+  if (reversed !== undefined && left.cost >= assumed.tableRows) return planInner(reversed, demand, optimize);
   const right = joinInput(node.right, { columns, conditions: ofRight, order: [] }, optimize);
-  const planned = { ...left, isOrdered: left.isOrdered && isOrderOfLeft };
+  const planned = { ...left, isOrdered: left.isOrdered && order.length > 0 };
   return withConditions(joinStep({ planned, outputs }, right, { ...node, conditions }), above);
 }
 
-/** `indexed IN (subquery)` looks up the distinct values of the subquery instead of reading the whole table. */
-function drivenBySubquery({ left, right, conditions }: JoinNode, ofRight: readonly Expression[]): JoinNode | undefined {
-  const source = tableUnder(left);
-  const isWholeTable = right.kind === "table" && ofRight.length === 0;
-  if (source === undefined || conditions.length !== 1 || isWholeTable) return undefined;
-  const leadsKey = (side: Expression) => source.keys.some(({ parts: [part] }) => part && isSame(side, source.columns[part.column.offset]));
-  const isOfRight = (side: Expression): side is ColumnExpression => side.kind === "column" && outputsOf(right).includes(side.index);
-  for (const [own, value] of conditions.flatMap(sidesOfEquality)) {
-    // Under another type or collation, two distinct values could match the same row.
-    if (!leadsKey(own) || !isOfRight(value) || own.type.kind !== value.type.kind || own.type.collation !== value.type.collation) continue;
-    const input: Logical = { kind: "filter", input: right, conditions: ofRight };
-    const values: Logical = { kind: "aggregate", input, keys: [{ id: value.index, expression: value }], calls: [] };
-    return { kind: "join", type: "inner", left: values, right: left, conditions, isStraight: true };
-  }
-  return undefined;
-}
-
-interface InnerJoin {
-  readonly nodes: readonly Logical[];
-  readonly conditions: readonly Expression[];
-  readonly isStraight: boolean;
-}
-
-function flatten(node: Logical): InnerJoin {
-  if (node.kind === "filter" && !node.conditions.some(isVolatile)) {
-    const inner = flatten(node.input);
-    return { ...inner, conditions: [...inner.conditions, ...node.conditions] };
-  }
-  if (node.kind !== "join" || node.type !== "inner") return { nodes: [node], conditions: [], isStraight: false };
-  const [left, right] = [flatten(node.left), flatten(node.right)];
-  if (left.nodes.length + right.nodes.length > reorderedInputsMax)
-    return { nodes: [node.left, node.right], conditions: node.conditions, isStraight: node.isStraight === true };
-  return {
-    nodes: [...left.nodes, ...right.nodes],
-    conditions: [...left.conditions, ...right.conditions, ...node.conditions],
-    isStraight: node.isStraight === true || left.isStraight || right.isStraight,
-  };
-}
-
 function planInner(node: JoinNode, demand: Demand, optimize: Optimize): Planned {
+  const lifted = outerJoinLast(node, demand.conditions);
+  if (lifted !== undefined) return optimize(lifted, demand);
   const { nodes, conditions, isStraight } = flatten(node);
   const outputs = nodes.map((each) => new Set(outputsOf(each)));
   const placed = [...conditions, ...demand.conditions].map((condition) => ({
@@ -124,12 +82,14 @@ function planInner(node: JoinNode, demand: Demand, optimize: Optimize): Planned 
 const conditionsOf = (items: readonly { readonly condition: Expression }[]): Expression[] => items.map(({ condition }) => condition);
 
 /** The input in the order that the whole join should have, if one of its keys gives it. */
-function orderedStart(first: JoinInput, { order, limit }: Demand): Planned[] {
+function orderedStart(first: JoinInput, demand: Demand): Planned[] {
+  const { order } = demand;
+  const stopsEarly = demand.limit !== undefined || demand.stopsEarly === true;
   if (order.length === 0 || !order.every(({ expression }) => expression.kind === "column" && first.outputs.has(expression.index)))
     return [];
-  const planned = first.replan({ order, stopsEarly: limit !== undefined });
+  const planned = first.replan({ order, stopsEarly });
   if (!planned?.isOrdered) return [];
-  return [{ ...planned, rows: limit === undefined ? planned.rows : Math.ceil(planned.rows * limitedShare) }];
+  return [{ ...planned, rows: stopsEarly ? Math.ceil(planned.rows * limitedShare) : planned.rows }];
 }
 
 /** Always adds the input that is cheapest to add, and forms a cross product only when no condition links the rest. */

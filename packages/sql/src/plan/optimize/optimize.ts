@@ -5,8 +5,9 @@ import { indexesOf, type Logical, ownExpressions } from "../logical.ts";
 import type * as Node from "../nodes.ts";
 import { expressionsOf, idsOf } from "../nodes.ts";
 import { hasOneKey, isRecordGet, type Plan } from "../plan.ts";
-import { planAggregate } from "./aggregates.ts";
+import { planAggregate, selectsWholeGroups } from "./aggregates.ts";
 import { alsoNeeding, assumed, columnsOnly, type Demand, demandOf, type Planned, withConditions } from "./demand.ts";
+import { asGroupedJoin, beforeCrossProduct } from "./join-rewrites.ts";
 import { planJoin } from "./joins.ts";
 import { planTable } from "./table-access.ts";
 
@@ -25,6 +26,7 @@ function optimize(node: Logical, demand: Demand): Planned {
     case "values":
       return opaque({ ...node }, node.rows.length, demand);
     case "virtual":
+    case "elements":
     case "previousRound":
       return opaque(node, assumed.rowsPerValue, demand);
     case "recursive":
@@ -44,10 +46,11 @@ function optimize(node: Logical, demand: Demand): Planned {
     case "sort":
       return planSort(node, demand);
     case "limit": {
-      const input = optimize(node.input, { ...columnsOnly(demand), limit: node.limit });
+      const input = optimize(node.input, { ...columnsOnly(demand), limit: node.limit.countsAllRows ? undefined : node.limit });
       return opaque({ ...node, input: input.plan }, Math.min(input.rows, assumed.rowsPerValue), demand);
     }
     case "window":
+      return planWindow(node, demand);
     case "repeat": {
       const input = optimize(node.input, alsoNeeding(columnsOnly(demand), ownExpressions(node)));
       return opaque({ ...node, input: input.plan }, input.rows, demand);
@@ -103,10 +106,22 @@ function planCompute(node: Node.ComputeNode<Logical>, demand: Demand): Planned {
 function planApply(node: Node.ApplyNode<Logical>, demand: Demand): Planned {
   const ids = indexesOf(node.columns);
   const { columns } = columnsOnly(demand);
-  if (node.isPure && !ids.some((id) => columns.has(id))) return optimize(node.input, demand);
-  const subquery = optimize(node.subquery, demandOf(node.columns)).plan;
+  if (node.isPure && node.join === undefined && !ids.some((id) => columns.has(id))) return optimize(node.input, demand);
   const uses = [...node.guards, ...node.outer.map((id) => column(id, nullType))];
-  return addingColumns(node.input, ids, uses, demand, (input) => ({ ...node, input, subquery }));
+  const earlier = beforeCrossProduct(node, uses, demand.conditions);
+  if (earlier !== undefined) return optimize(earlier, demand);
+  const added = node.join === undefined ? node.columns : node.columns.filter(({ index }) => columns.has(index));
+  const subquery = optimize(node.subquery, demandOf(added));
+  const join = subquery.cost >= assumed.tableRows ? asGroupedJoin(node) : undefined;
+  if (join !== undefined) return optimize(join, demand);
+  const passed = node.join === "inner" ? { ...demand, limit: undefined } : demand;
+  return addingColumns(node.input, ids, uses, passed, (input) => ({ ...node, input, columns: added, subquery: subquery.plan }));
+}
+
+function planWindow(node: Node.WindowNode<Logical>, demand: Demand): Planned {
+  const [conditions, above] = split(demand.conditions, (condition) => selectsWholeGroups(condition, node.partition, node));
+  const input = optimize(node.input, { ...alsoNeeding(columnsOnly(demand), ownExpressions(node)), conditions });
+  return opaque({ ...node, input: input.plan }, input.rows, { ...demand, conditions: above });
 }
 
 function planSort({ input, order }: Node.SortNode<Logical>, demand: Demand): Planned {
