@@ -14,6 +14,7 @@ import {
   buildEffect,
   buildElements,
   buildFilter,
+  buildFirstGroups,
   buildLimit,
   buildRepeat,
   buildSort,
@@ -73,6 +74,8 @@ function buildOperator(node: Plan, builder: Builder): Operator {
       return buildSort(node, builder);
     case "limit":
       return buildLimit(node, builder);
+    case "firstGroups":
+      return buildFirstGroups(node, builder);
     case "aggregate":
       return buildAggregate(node, builder);
     case "window":

@@ -4,7 +4,7 @@ import { planErrors } from "../plan/errors.ts";
 import { type ColumnId, integer, usesAny } from "../plan/expressions.ts";
 import type * as Node from "../plan/nodes.ts";
 import { expressionsOf, idsOf } from "../plan/nodes.ts";
-import type { Plan } from "../plan/plan.ts";
+import { type FirstGroupsNode, type Plan } from "../plan/plan.ts";
 import { type Batch, inBatches, mapBatches, sliceRows } from "./batches.ts";
 import { type Builder, compileCount, compileRowsNeeded, type Operator, type Run, rowComparator } from "./operator.ts";
 import { Sorter } from "./sorter.ts";
@@ -129,6 +129,29 @@ export function buildLimit({ input: plan, limit }: Node.LimitNode<Plan>, builder
   }
   if (limit.countsAllRows) return { layout: input.layout, open: countingAll };
   return { layout: input.layout, open: (run) => sliceRows(input.open(run), offset(run.evaluation), count(run.evaluation)) };
+}
+
+export function buildFirstGroups({ input: plan, keys, limit }: FirstGroupsNode, builder: Builder): Operator {
+  const input = builder.build(plan);
+  const compare = rowComparator(keys.map((key) => ({ position: positionOf(key, input), type: key.type })));
+  const groupsNeeded = compileRowsNeeded(limit);
+  return {
+    layout: input.layout,
+    async *open(run) {
+      let remaining = groupsNeeded(run.evaluation);
+      let previous: Value[] | undefined;
+      const isNeeded = (row: Value[]) => {
+        if (previous === undefined || compare(previous, row) !== 0) remaining--;
+        previous = row;
+        return remaining >= 0;
+      };
+      for await (const batch of input.open(run)) {
+        const kept = batch.filter(isNeeded);
+        if (kept.length > 0) yield kept;
+        if (remaining < 0) return;
+      }
+    },
+  };
 }
 
 export function buildRepeat(node: Node.RepeatNode<Plan>, builder: Builder): Operator {

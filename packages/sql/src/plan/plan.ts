@@ -14,6 +14,7 @@ export type Plan =
   | ScanNode
   | FetchNode
   | HashJoinNode
+  | FirstGroupsNode
   | Node.ValuesNode
   | Node.VirtualNode
   | Node.ElementsNode
@@ -80,6 +81,14 @@ export interface FetchNode {
   readonly source: TableNode;
   readonly index: Index;
   readonly columns: readonly ColumnExpression[];
+}
+
+/** Its input is sorted by `keys`. It ends once they have had as many different values as the limit needs rows. */
+export interface FirstGroupsNode {
+  readonly kind: "firstGroups";
+  readonly input: Plan;
+  readonly keys: readonly Expression[];
+  readonly limit: Node.RowLimit;
 }
 
 export interface JoinKey {

@@ -73,6 +73,8 @@ class Printer {
         return [node.limit ? "TopN" : "Sort", this.#order("", node.order), this.#limit(node.limit)];
       case "limit":
         return ["Limit", this.#limit(node.limit)];
+      case "firstGroups":
+        return ["FirstGroups", list("", node.keys, this.#text), this.#limit(node.limit)];
       case "aggregate":
         return ["Aggregate", list("group by ", node.keys, this.#computed), list("", node.calls, this.#aggregate)];
       case "window": {

@@ -1,5 +1,5 @@
 import { type Expression, isVolatile } from "@skein/expression";
-import { integer, isNotNull, split, usesAny } from "../expressions.ts";
+import { integer, isNotNull, isSame, split, usesAny } from "../expressions.ts";
 import { indexesOf, type Logical, outputsOf, ownExpressions } from "../logical.ts";
 import { type AggregateNode, type Branch, expressionsOf } from "../nodes.ts";
 import type { Plan } from "../plan.ts";
@@ -13,15 +13,21 @@ export function planAggregate(node: AggregateNode<Logical>, demand: Demand, opti
   const lookup = demand.lookup && { ...demand.lookup, conditions: demand.lookup.conditions.filter(passes) };
   const { columns } = columnsOnly(demand);
   const grouping = { keys: node.keys, calls: node.calls.filter(({ id }) => columns.has(id)) };
+  // A single table is better aggregated on the stores.
+  const isPage = demand.limit !== undefined && above.length === 0 && tableUnder(node.input) === undefined;
+  const order = isPage && demand.order.every(({ expression }) => keys.some((key) => isSame(key, expression))) ? demand.order : [];
   const planned =
-    planExtremes({ ...node, ...grouping }, optimize) ?? planGroups({ ...node, ...grouping }, { conditions, lookup }, optimize);
+    planExtremes({ ...node, ...grouping }, optimize) ??
+    planGroups({ ...node, ...grouping }, { conditions, lookup, order, limit: demand.limit }, optimize);
   return withConditions({ ...planned, isOrdered: demand.order.length === 0 || node.keys.length === 0 }, above);
 }
 
-function planGroups(node: AggregateNode<Logical>, passed: Pick<Demand, "conditions" | "lookup">, optimize: Optimize): Planned {
+function planGroups(node: AggregateNode<Logical>, { limit, ...passed }: Omit<Demand, "columns">, optimize: Optimize): Planned {
   const { keys, calls } = node;
   const expressions = ownExpressions(node);
-  const { plan, rows, cost, lookup } = optimize(node.input, { ...demandOf(expressions), ...passed });
+  const stopsEarly = passed.order.length > 0;
+  const { plan: input, rows, cost, lookup, isOrdered } = optimize(node.input, { ...demandOf(expressions), ...passed, stopsEarly });
+  const plan: Plan = limit && stopsEarly && isOrdered ? { kind: "firstGroups", input, keys: expressionsOf(passed.order), limit } : input;
   const mergesStates = !expressions.some(isVolatile) && calls.every((call) => !call.distinct && call.order.length === 0);
   // DISTINCT over a short range would mostly compare every row twice.
   const savesRows = calls.length > 0 || (keys.length > 0 && cost >= assumed.tableRows * assumed.boundShare);

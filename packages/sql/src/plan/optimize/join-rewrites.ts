@@ -61,6 +61,21 @@ export function outerJoinLast(join: JoinNode, above: readonly Expression[]): Log
   return undefined;
 }
 
+/** `a.id = 7 AND v.id = a.id` implies `v.id = 7`. That matters for a view or derived table that cannot be looked up. */
+export function impliedFor(node: Logical, links: readonly Expression[], known: readonly Expression[]): Expression[] {
+  if (tableUnder(node) !== undefined) return [];
+  const isOwn = usesColumnOf([node]);
+  const pairs = links.flatMap(sidesOfEquality).filter(([own, other]) => own.kind === "column" && isOwn(own) && areAlike(own, other));
+  return known.flatMap((condition) => {
+    if (condition.kind !== "call" || (condition.name !== "=" && condition.name !== "in")) return [];
+    const [subject, ...values] = condition.args;
+    const [own] = pairs.find(([, other]) => !isOwn(other) && isSame(other, subject)) ?? [];
+    if (own === undefined || !values.every(({ kind }) => kind === "constant" || kind === "parameter")) return [];
+    const comparesAlike = own.type.kind === "integer" || (own.type.kind === "string" && values.every((value) => areAlike(own, value)));
+    return comparesAlike ? { ...condition, args: [own, ...values] } : [];
+  });
+}
+
 /** `indexed IN (subquery)` looks up the distinct values of the subquery instead of reading the whole table. */
 export function drivenBySubquery({ left, right, conditions }: JoinNode, ofRight: readonly Expression[]): JoinNode | undefined {
   const sources = tablesJoinedIn(left);

@@ -1,6 +1,6 @@
 /** Joins one more input to a planned left side, through an index if one helps. */
-import { cast, comparisonType, type Expression, isVolatile } from "@skein/expression";
-import { type ColumnId, operandOf, sidesOf, usesAny } from "../expressions.ts";
+import { cast, column, comparisonType, type Expression, isVolatile, nullType } from "@skein/expression";
+import { type ColumnId, columnsIn, operandOf, sidesOf, usesAny } from "../expressions.ts";
 import { type Logical, outputsOf, ownExpressions, type TableNode } from "../logical.ts";
 import { type AggregateNode, type JoinOf } from "../nodes.ts";
 import type { JoinKey } from "../plan.ts";
@@ -12,6 +12,7 @@ export interface Side {
 }
 
 export interface JoinInput extends Side {
+  readonly demand: Demand;
   readonly isGrouped: boolean;
   /** Plans it for another demand. Only tables and their groups can: planning whole queries repeatedly would take exponential time. */
   replan(changes: Partial<Demand>): Planned | undefined;
@@ -19,8 +20,8 @@ export interface JoinInput extends Side {
 
 /** Holding a row in a hash table, compared with reading it. */
 const hashCost = 4;
-/** Each batch of left rows computes its groups anew, so only a few rows may look groups up. */
-const groupLookupsMax = 1000;
+/** Lookups of groups, and lookups that are not batched, pay off only for this many left rows. */
+const fewRowsMax = 1000;
 
 /** The table that a node reads row by row, as a simple view does. */
 export function tableUnder(node: Logical): TableNode | undefined {
@@ -39,7 +40,7 @@ export function joinInput(node: Logical, demand: Demand, optimize: Optimize): Jo
   const groups = groupsUnder(node);
   const isTable = tableUnder(groups?.input ?? node) !== undefined;
   const replan = (changes: Partial<Demand>) => (isTable ? optimize(node, { ...demand, ...changes }) : undefined);
-  return { planned: optimize(node, demand), outputs: new Set(outputsOf(node)), isGrouped: groups !== undefined, replan };
+  return { planned: optimize(node, demand), outputs: new Set(outputsOf(node)), demand, isGrouped: groups !== undefined, replan };
 }
 
 export function joinStep(
@@ -57,6 +58,9 @@ export function joinStep(
   if (keys.length === 0 && type === "anti") keys.push(...others.flatMap((condition) => notInKeyOf(condition, left, right)));
   // The result of IN also depends on NULLs, which a lookup would not find.
   const lookup = type === "in" ? undefined : planLookup(left, right, conditions);
+  const isLoop = lookup === undefined && keys.length === 0 && (type === "inner" || type === "left");
+  const lateral = isLoop ? planLateral(left, right, type, conditions) : undefined;
+  if (lateral !== undefined) return lateral;
   const { rows: leftRows, cost: leftCost, isOrdered } = left.planned;
   const matches = lookup?.rows ?? (keys.length > 0 ? Math.min(right.planned.rows, assumed.rowsPerValue) : right.planned.rows);
   const cost = lookup === undefined ? right.planned.cost + right.planned.rows * hashCost + leftRows * matches : leftRows * lookup.cost;
@@ -70,10 +74,25 @@ export function joinStep(
   };
 }
 
+/** `ON b.sender = a.id OR b.receiver = a.id` can use both indexes, but only for one left row at a time. */
+function planLateral(left: Side, right: JoinInput, join: "inner" | "left", conditions: readonly Expression[]): Planned | undefined {
+  const { plan: input, rows, cost, isOrdered } = left.planned;
+  if (conditions.length === 0 || rows > fewRowsMax || right.isGrouped || conditions.some(isVolatile)) return undefined;
+  const each = right.replan({ conditions: [...right.demand.conditions, ...conditions] });
+  if (each === undefined || rows * each.cost >= right.planned.cost) return undefined;
+  const columns = [...right.outputs].filter((id) => right.demand.columns.has(id)).map((id) => column(id, nullType));
+  return {
+    plan: { kind: "apply", join, input, subquery: each.plan, columns, outer: [...columnsIn(conditions)], guards: [], isPure: true },
+    rows: rows * each.rows,
+    cost: cost + rows * each.cost,
+    isOrdered,
+  };
+}
+
 function planLookup(left: Side, right: JoinInput, conditions: readonly Expression[]): Planned | undefined {
   const { cost } = right.planned;
   const isCheaperAlone = cost < assumed.tableRows * assumed.boundShare && cost < left.planned.rows;
-  if (conditions.length === 0 || isCheaperAlone || (right.isGrouped && left.planned.rows > groupLookupsMax)) return undefined;
+  if (conditions.length === 0 || isCheaperAlone || (right.isGrouped && left.planned.rows > fewRowsMax)) return undefined;
   const planned = right.replan({ lookup: { columns: left.outputs, conditions: conditions.filter((condition) => !isVolatile(condition)) } });
   return planned?.lookup === undefined ? undefined : planned;
 }

@@ -3,7 +3,7 @@ import { type ColumnExpression, type Expression, isVolatile } from "@skein/expre
 import { type ColumnId, isSame, sidesOfEquality, split, usesAny } from "../expressions.ts";
 import { type JoinNode, type Logical, outputsOf } from "../logical.ts";
 import { alsoNeeding, assumed, type Demand, type Optimize, type Planned, withConditions } from "./demand.ts";
-import { drivenBySubquery, flatten, outerJoinLast, rejectsNull } from "./join-rewrites.ts";
+import { drivenBySubquery, flatten, impliedFor, outerJoinLast, rejectsNull } from "./join-rewrites.ts";
 import { type JoinInput, joinInput, joinStep, type Side, tableUnder } from "./join-step.ts";
 
 /** A condition on several inputs of an inner join. */
@@ -43,7 +43,8 @@ function planOneSided(node: JoinNode, demand: Demand, optimize: Optimize): Plann
   const order = isOrderOfLeft ? demand.order : [];
   const left = optimize(node.left, { columns, conditions: ofLeft, order, limit, stopsEarly });
   if (reversed !== undefined && left.cost >= assumed.tableRows) return planInner(reversed, demand, optimize);
-  const right = joinInput(node.right, { columns, conditions: ofRight, order: [] }, optimize);
+  const implied = node.type === "in" ? [] : impliedFor(node.right, conditions, ofLeft);
+  const right = joinInput(node.right, { columns, conditions: [...ofRight, ...implied], order: [] }, optimize);
   const planned = { ...left, isOrdered: left.isOrdered && order.length > 0 };
   return withConditions(joinStep({ planned, outputs }, right, { ...node, conditions }), above);
 }
@@ -61,7 +62,8 @@ function planInner(node: JoinNode, demand: Demand, optimize: Optimize): Planned 
   const { columns } = alsoNeeding(demand, conditionsOf(shared));
   const inputs = nodes.map((each, at) => {
     const own = local.filter(({ positions }) => (positions[0] ?? at) === at);
-    return joinInput(each, { columns, conditions: conditionsOf(own), order: [] }, optimize);
+    const implied = impliedFor(each, conditionsOf(shared), conditionsOf(local));
+    return joinInput(each, { columns, conditions: [...conditionsOf(own), ...implied], order: [] }, optimize);
   });
   const links = shared.map(({ condition, positions }) => ({ condition, inputs: positions.map((at) => inputs[at] as JoinInput) }));
   const firsts = isStraight ? inputs.slice(0, 1) : inputs.toSorted((a, b) => a.planned.rows - b.planned.rows).slice(0, firstInputsTriedMax);
