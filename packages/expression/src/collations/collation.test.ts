@@ -24,6 +24,6 @@ test.each(collations)("$name: comparisons, keys and key prefixes agree", ({ comp
 test("the weights and the key format, on which stored indexes depend, have not changed", () => {
   const keys = collations.map(({ key }) => key(characters.join("").repeat(300)));
   expect(hexDigest("sha1", Buffer.from([...Object.values(measured).sort(), ...keys].join()))).toMatchInlineSnapshot(
-    `"6737af36a9b91883c06dd974aea59cf0e07d3a33"`,
+    `"c6fc3a63135fe626dabb6152ce6530c1ce855562"`,
   );
 });

@@ -16,6 +16,7 @@ export interface Collation extends TextOrder {
 
 const general = paddedWeightOrder(codePointTable(measured.general));
 const unicode4 = paddedWeightOrder(codePointTable(measured.unicode4));
+const unicode5 = paddedWeightOrder(codePointTable(measured.unicode5));
 const letters = codePointTable(measured.unicode9Letters);
 const accents = codePointTable(measured.unicode9Accents);
 
@@ -33,10 +34,13 @@ export const collations: readonly Collation[] = [
   ...ofCharset("latin1", 1, [
     ["latin1_swedish_ci", 8, paddedWeightOrder(codePointTable(measured.latin1Swedish))],
     ["latin1_bin", 47, paddedWeightOrder(latin1Bytes)],
+    ["latin1_general_ci", 48, paddedWeightOrder(codePointTable(measured.latin1General))],
+    ["latin1_general_cs", 49, paddedWeightOrder(codePointTable(measured.latin1GeneralCase))],
   ]),
   ...ofCharset("utf8mb3", 3, [
     ["utf8mb3_general_ci", 33, general],
     ["utf8mb3_bin", 83, paddedByteOrder],
+    ["utf8mb3_unicode_520_ci", 214, unicode5],
     ["utf8mb3_unicode_ci", 192, unicode4],
   ]),
   ...ofCharset("utf8mb4", 4, [
@@ -46,6 +50,7 @@ export const collations: readonly Collation[] = [
     ["utf8mb4_0900_bin", 309, byteOrder],
     ["utf8mb4_bin", 46, paddedByteOrder],
     ["utf8mb4_general_ci", 45, general],
+    ["utf8mb4_unicode_520_ci", 246, unicode5],
     ["utf8mb4_unicode_ci", 224, unicode4],
   ]),
 ];
