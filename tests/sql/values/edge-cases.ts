@@ -40,6 +40,7 @@ export const edgeCases = list`
   j -> '$.a[1]' + 1; j -> '$.a[2].b' = 'x'; j ->> '$.a[2].b' = 'X'; j -> '$."é"' = TRUE; j -> '$.bb' IS NULL; j ->> '$.a[2].b' = s
   CAST(j -> '$.a[1]' AS SIGNED); JSON_ARRAY(bin, 1.50, 1 = 1); JSON_SEARCH(j, 'one', 'X')
   EXTRACT(DAY_SECOND FROM dt); GREATEST(0.5 / 1.005, 4 / 1.5); NULLIF(1 / 100000, 0) * 100000; INSERT('é', 2, 1, 'x'); INSERT('e', 2, 1, 'x')
+  SUBSTRING_INDEX('a:::b', '::', -1); 'M' BETWEEN 'a' AND 'z' COLLATE utf8mb4_bin; SUM(-0e0); JSON_VALUE(j, '$.a[1]')
   ABS(); ABS(1, 2); nothing(1); SHA2('a', 1); FROM_BASE64('a'); TO_BASE64(REPEAT('a', 60)); CONV('-1', 10, 16); HEX(-1.5)
   NOW() = CURRENT_TIMESTAMP; CURDATE() = DATE(NOW()); TIMEDIFF(NOW(), UTC_TIMESTAMP())`;
 

@@ -20,7 +20,7 @@ import {
 import { type Integer, type PresentValue, type Row, resultBytesMax, type Value } from "../values/value.ts";
 import { bitwiseType, divisionDigits, finite, quotientScale } from "./arithmetic.ts";
 import { call } from "./call.ts";
-import { cast, fullPrecisionType, withFullPrecision } from "./casts.ts";
+import { fullPrecisionType, withFullPrecision } from "./casts.ts";
 import { compile, compileOperand } from "./compile.ts";
 import type { Evaluator, Expression } from "./expression.ts";
 import { asJsonMember, asJsonText } from "./json-readers.ts";
@@ -138,7 +138,7 @@ function summing(name: "sum" | "avg"): AggregateFunction {
         return folding(
           asDouble(operand),
           (a, b) => finite(a + b, name),
-          (sum, count) => (name === "avg" ? sum / count : sum),
+          (sum, count) => (name === "avg" ? sum / count : sum) + 0,
         );
       const inputType = numericType(operand.type);
       const scale = name === "avg" ? quotientScale(inputType.scale, 0) : inputType.scale;
@@ -228,9 +228,7 @@ function spread(of: "population" | "sample", finish: (variance: number) => numbe
 function concatenating({ args, type, separator = ",", lengthMax = 1024 }: Aggregate): Accumulator {
   const bytesMax = Math.min(lengthMax, resultBytesMax);
   const append = (head: ByteString, tail: ByteString) => (head.length > bytesMax ? head : head + separator + tail);
-  // Unlike CONCAT, it prints BIT values as numbers.
-  const parts = args.map((arg) => (arg.type.name === "bit" ? cast(arg, numericType(arg.type)) : arg));
-  return folding(compile(call("concat", parts)) as Evaluator<ByteString | null>, append, (text, _count, context) => {
+  return folding(compile(call("concat", args)) as Evaluator<ByteString | null>, append, (text, _count, context) => {
     if (text.length <= bytesMax) return text;
     complain(context, valueErrors.concatCut());
     return text.slice(0, type.collation === "binary" ? bytesMax : characterStart(text, bytesMax));

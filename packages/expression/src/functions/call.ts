@@ -1,6 +1,8 @@
 import { valueErrors } from "../errors.ts";
+import { mergedStringType } from "../values/common-type.ts";
+import { coercibility, isString } from "../values/sql-type.ts";
 import { arithmeticFunctions } from "./arithmetic.ts";
-import { withFullPrecision } from "./casts.ts";
+import { cast, withFullPrecision } from "./casts.ts";
 import { comparisonFunctions } from "./comparison.ts";
 import { dateArithmeticFunctions } from "./date-arithmetic.ts";
 import { datePatternFunctions } from "./date-patterns.ts";
@@ -14,7 +16,7 @@ import { logicFunctions } from "./logic.ts";
 import { mathFunctions } from "./math.ts";
 import { regexpFunctions } from "./regexp.ts";
 import { searchFunctions } from "./search.ts";
-import type { SqlFunction } from "./sql-function.ts";
+import { argument, type SqlFunction, typesOf } from "./sql-function.ts";
 import { strToDate } from "./str-to-date.ts";
 import { stringFunctions } from "./strings.ts";
 
@@ -85,7 +87,16 @@ export function call(writtenName: string, args: readonly Expression[]): Expressi
   const resultType = typeof type === "function" ? type(args, name) : type;
   // Widened here, not in compile, so that index lookups and joins compare the same digits as a filter.
   const isComparison = resultType.origin === "boolean" && Object.hasOwn(comparisonFunctions, name);
-  return { kind: "call", name, args: isComparison ? args.map(withFullPrecision) : args, type: resultType };
+  return { kind: "call", name, args: isComparison ? inOneCollation(args, name).map(withFullPrecision) : args, type: resultType };
+}
+
+/** A COLLATE on one operand of BETWEEN or IN applies to all of its comparisons. */
+function inOneCollation(args: readonly Expression[], name: string): readonly Expression[] {
+  if (args.length < 3 || !args.every(({ type }) => isString(type))) return args;
+  const [subject, type] = [argument(args, 0), mergedStringType(typesOf(args), name)];
+  return type.coercibility !== coercibility.explicit || type.collation === subject.type.collation
+    ? args
+    : args.with(0, cast(subject, type));
 }
 
 export function functionNamed(name: string): SqlFunction {

@@ -56,14 +56,15 @@ function repeat(text: ByteString, count: number, context: EvalContext): ByteStri
   return fitsResult(text.length * count, context) ? text.repeat(count) : null;
 }
 
+/** Delimiters are always found from the left, which matters if they can overlap. */
 function substringIndex(text: ByteString, delimiter: ByteString, count: number): ByteString {
   if (delimiter === "" || count === 0) return "";
   const width = delimiter.length;
-  let at = count > 0 ? -width : text.length;
-  for (let left = Math.abs(count); left > 0; left--) {
-    at = count > 0 ? text.indexOf(delimiter, at + width) : text.slice(0, at).lastIndexOf(delimiter);
-    if (at === -1) return text;
-  }
+  let total = 0;
+  for (let at = text.indexOf(delimiter); at !== -1; at = text.indexOf(delimiter, at + width)) total++;
+  if (Math.abs(count) > total) return text;
+  let at = -width;
+  for (let left = count > 0 ? count : total + count + 1; left > 0; left--) at = text.indexOf(delimiter, at + width);
   return count > 0 ? text.slice(0, at) : text.slice(at + width);
 }
 

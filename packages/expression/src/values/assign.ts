@@ -91,12 +91,14 @@ function readNumber(from: SqlType, to: SqlType, column: string): Assign<Integer>
   };
 }
 
+const hasOver64Bits = (bytes: ByteString): boolean => bytes.slice(0, -8).replaceAll("\0", "") !== "";
+
 function assignExact(from: SqlType, to: SqlType, column: string): Assign {
   const read = readNumber(from, to, column);
   const range = rangeOf(to);
   const mayRound = to.kind === "decimal" && from.kind === "decimal" && from.scale > to.scale;
   return (value, context, row) => {
-    const number = read(value, context, row);
+    const number = from.origin === "bits" && hasOver64Bits(value as ByteString) ? Number.POSITIVE_INFINITY : read(value, context, row);
     const stored = clamp(number, range);
     if (stored !== number) complain(context, valueErrors.outOfRange(column, row));
     else if (mayRound && rescale(number, to.scale, from.scale) !== value) context.warn(valueErrors.dataTruncated(column, row), "Note");
@@ -126,8 +128,7 @@ function assignBits(from: SqlType, to: SqlType, column: string): Assign {
   return (value, context, row) => {
     const given = read(value, context, row);
     const bits = typeof given === "string" ? integerOfBytes(given) : wrapTo64Bits(given, true);
-    const exceeds64Bits =
-      typeof given === "string" ? given.slice(0, -8).replaceAll("\0", "") !== "" : given >= 2 ** 64 || given < -(2 ** 63);
+    const exceeds64Bits = typeof given === "string" ? hasOver64Bits(given) : given >= 2 ** 64 || given < -(2 ** 63);
     if (bits <= max && !exceeds64Bits) return bits;
     complain(context, valueErrors.tooLong(column, row));
     return max;

@@ -1,3 +1,4 @@
+import { assert } from "@skein/base";
 import type { ByteString } from "@skein/mysql";
 import { compareNatively } from "../collations/text-order.ts";
 import { valueErrors } from "../errors.ts";
@@ -31,14 +32,20 @@ export function jsonDouble(value: number): JsonNumber {
 }
 
 /** Reads a value of the JSON type. */
-export const readJson = (value: ByteString): Json => parse(decodeUtf8(value), (text) => new JsonNumber(text));
+export function readJson(value: ByteString): Json {
+  const text = decodeUtf8(value);
+  checkSize(text);
+  return readValid(text, (source) => new JsonNumber(source));
+}
 
 /** Reads a user's text, or returns what is wrong with it. */
 export function parseJson(bytes: ByteString): Json | SyntaxError {
   const text = decodeUtf8(bytes);
   if (encodeUtf8(text) !== bytes) return new SyntaxError("it is not valid UTF-8");
+  checkSize(text);
   try {
-    return parse(text, normalNumber);
+    JSON.parse(text);
+    return readValid(text, normalNumber);
   } catch (error) {
     if (error instanceof SyntaxError) return error;
     throw error;
@@ -62,14 +69,44 @@ export function unquoteJson(value: ByteString): ByteString {
   return value.startsWith('"') ? encodeUtf8(readJson(value) as string) : value;
 }
 
-function parse(text: string, readNumber: (source: string) => JsonNumber): Json {
-  checkSize(text);
-  return JSON.parse(text, (key, value: unknown, context?: { source?: string }) => {
-    if (!key.isWellFormed() || (typeof value === "string" && !value.isWellFormed()))
-      throw new SyntaxError("a surrogate pair is incomplete");
-    if (typeof value === "number") return readNumber(context?.source ?? `${value}`);
-    return typeof value !== "object" || value === null || Array.isArray(value) ? value : new Map(Object.entries(value));
-  });
+/** Keeps the digits of numbers. JSON.parse can do that only with a reviver, which is several times slower. */
+function readValid(text: string, readNumber: (source: string) => JsonNumber): Json {
+  let at = 0;
+  const peek = () => {
+    while (text.charCodeAt(at) <= 32 || text[at] === "," || text[at] === ":") at++;
+    assert(at < text.length, "a JSON value is complete");
+    return text[at];
+  };
+  const readString = () => {
+    const start = ++at;
+    while (at < text.length && text[at] !== '"') at += text[at] === "\\" ? 2 : 1;
+    return unescaped(text.slice(start, at++));
+  };
+  const readWord = () => {
+    const start = at++;
+    while (text.charCodeAt(at) > 32 && text[at] !== "," && text[at] !== "]" && text[at] !== "}") at++;
+    const word = text.slice(start, at);
+    return word >= "a" ? (JSON.parse(word) as boolean | null) : readNumber(word);
+  };
+  const read = (): Json => {
+    const first = peek();
+    if (first === '"') return readString();
+    if (first !== "[" && first !== "{") return readWord();
+    at++;
+    const container: Json[] | JsonObject = first === "[" ? [] : new Map();
+    if (Array.isArray(container)) while (peek() !== "]") container.push(read());
+    else while (peek() !== "}") container.set(readString(), read());
+    at++;
+    return container;
+  };
+  return read();
+}
+
+function unescaped(written: string): string {
+  if (!written.includes("\\")) return written;
+  const text = JSON.parse(`"${written}"`) as string;
+  if (!text.isWellFormed()) throw new SyntaxError("a surrogate pair is incomplete");
+  return text;
 }
 
 function normalNumber(source: string): JsonNumber {
