@@ -25,9 +25,11 @@ const errnoOf = (statement: Promise<unknown>) =>
   );
 const resetMysql = () => mysql.executeAll(["DROP DATABASE IF EXISTS test", "CREATE DATABASE test", "USE test", "SET sql_mode = DEFAULT"]);
 
+/** DEFAULT_GENERATED is left out of information_schema on purpose, and compared through SHOW COLUMNS. */
 const structure = [
   `SELECT table_name, column_name, ordinal_position, is_nullable, column_type, collation_name, character_maximum_length, numeric_precision,
-    numeric_scale, datetime_precision, extra, column_comment, IF(data_type LIKE '%binary', NULL, column_default)
+    numeric_scale, datetime_precision, TRIM(REPLACE(extra, 'DEFAULT_GENERATED', '')), column_comment,
+    IF(data_type LIKE '%binary', NULL, column_default)
     FROM information_schema.columns WHERE table_schema = 'test'`,
   `SELECT table_name, index_name, non_unique, seq_in_index, column_name, sub_part, nullable
     FROM information_schema.statistics WHERE table_schema = 'test'`,

@@ -61,7 +61,8 @@ export const columnFields = {
   COLLATION_NAME: text(({ column }) => column.type.collation ?? undefined),
   COLUMN_TYPE: text(({ column }) => typeSql(column.type)),
   COLUMN_KEY: text(keyRole),
-  EXTRA: text(({ column }) => extra(column)),
+  // Without DEFAULT_GENERATED: mydumper 0.10 takes such a column for a generated one, and silently leaves its values out of the dump.
+  EXTRA: text(({ column }) => extra(column, { marksDefault: false })),
   PRIVILEGES: text(({ privileges }) => privileges),
   COLUMN_COMMENT: text(({ column }) => column.comment ?? ""),
   GENERATION_EXPRESSION: text(({ column }) => column.generated?.expression ?? ""),
@@ -76,7 +77,7 @@ export function showColumnFields(isFull: boolean): Fields<ColumnItem> {
     Null: columnFields.IS_NULLABLE,
     Key: columnFields.COLUMN_KEY,
     Default: columnFields.COLUMN_DEFAULT,
-    Extra: columnFields.EXTRA,
+    Extra: text(({ column }) => extra(column, { marksDefault: true })),
     ...(isFull ? { Privileges: columnFields.PRIVILEGES, Comment: columnFields.COLUMN_COMMENT } : {}),
   };
 }
@@ -113,10 +114,13 @@ function keyRole({ table, column }: ColumnItem): string {
   return led.length > 0 ? "MUL" : "";
 }
 
-function extra({ autoIncrement, defaultSql = "", onUpdateSql, generated, invisible }: ColumnDefinition): string {
+function extra(
+  { autoIncrement, defaultSql = "", onUpdateSql, generated, invisible }: ColumnDefinition,
+  { marksDefault }: { marksDefault: boolean },
+): string {
   const parts = [
     autoIncrement && "auto_increment",
-    /^(\(|CURRENT_TIMESTAMP)/.test(defaultSql) && "DEFAULT_GENERATED",
+    marksDefault && /^(\(|CURRENT_TIMESTAMP)/.test(defaultSql) && "DEFAULT_GENERATED",
     onUpdateSql !== undefined && `on update ${onUpdateSql}`,
     generated !== undefined && `${generated.stored ? "STORED" : "VIRTUAL"} GENERATED`,
     invisible && "INVISIBLE",
