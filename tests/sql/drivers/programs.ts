@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { serverErrors } from "@skein/servers";
-import { openDatabase } from "@skein/sql/testing";
 import { expect } from "vitest";
 import { build, type ClientProgram, inCache, once, runClient, toolchain } from "../../clients/stock-client.ts";
+import { serve } from "./served.ts";
 
 const world = nodeWorld();
 const source = (path: string) => join(import.meta.dirname, path);
@@ -49,11 +49,10 @@ export async function mysqlClient(): Promise<string> {
 
 /** Runs a program against a new server, and returns the names of its checks, all of which must pass. */
 export async function passedChecks(program: ClientProgram, ...args: string[]): Promise<readonly string[]> {
-  await using database = await openDatabase();
-  const root = await database.connect();
+  const { root, port } = await serve();
   await root.execute(`CREATE USER app IDENTIFIED BY 'secret', sha2 IDENTIFIED WITH caching_sha2_password BY 'secret';
     GRANT ALL ON test.* TO app, sha2`);
-  const { code, failed, passed, text } = await runClient(world, program, [String(await database.listen()), ...args]);
+  const { code, failed, passed, text } = await runClient(world, program, [String(port), ...args]);
   expect({ code, failed }, text).toEqual({ code: 0, failed: [] });
   return passed;
 }

@@ -89,7 +89,7 @@ test("a value that fills a packet exactly is continued, and max_allowed_packet i
   const { root, connect } = await serve();
   const value = "x".repeat(0xff_ffff - 4);
   const [rows] = await (await connect()).query("SELECT ? AS v", [value]);
-  expect(String(rows) === value).toBe(true);
+  expect((rows as unknown[][])[0]?.[0] === value).toBe(true);
   await root.execute("SET GLOBAL max_allowed_packet = 1024");
   await expect((await connect()).query("SELECT ?", [value.slice(0, 500_000)])).rejects.toMatchObject({ errno: 1153 });
 });

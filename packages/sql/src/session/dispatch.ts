@@ -33,21 +33,12 @@ export function dispatch(state: SessionState, request: Request, sink: RowSink): 
   if (statement.kind === "do") return runInTransaction(state, request, discard).then(() => ok);
   if (statement.kind === "query" && executionMsMax > 0) return runWithTimeLimit(state, request, sink, executionMsMax);
   if (isPlanned(statement)) return runInTransaction(state, request, sink);
-  switch (statement.kind) {
-    case "selectInto":
-      return selectInto(state, request, statement.query, statement.variables);
-    case "execute":
-      return dispatch(state, boundRequest(state, statement), sink);
-    case "ddl":
-    case "createView":
-    case "dropViews":
-      return changeSchema(state, request, statement, sink);
-    case "admin":
-    case "maintainTables":
-      return administer(state, request, statement, sink);
-    default:
-      return runCommand(state, request, statement).then(() => ok);
-  }
+  if (statement.kind === "selectInto") return selectInto(state, request, statement.query, statement.variables);
+  if (statement.kind === "execute") return dispatch(state, boundRequest(state, statement), sink);
+  if (statement.kind === "ddl" || statement.kind === "createView" || statement.kind === "dropViews")
+    return changeSchema(state, request, statement, sink);
+  if (statement.kind === "admin" || statement.kind === "maintainTables") return administer(state, request, statement, sink);
+  return runCommand(state, request, statement).then(() => ok);
 }
 
 async function runCommand(state: SessionState, request: Request, statement: Command): Promise<void> {

@@ -79,7 +79,10 @@ function prepare(state: SessionState, statement: PlannedStatement, planning: Pla
       return { columns: [], effect: "read", run: (context) => show(state, statement, context) };
     case "explain":
       return runnableExplain(statement, planning);
-    default: {
+    case "insert":
+    case "update":
+    case "delete":
+    case "loadData": {
       const prepared = prepareWrite(statement, planning);
       return { columns: [], effect: "write", run: (context) => runWrite(prepared, context) };
     }

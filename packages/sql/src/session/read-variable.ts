@@ -26,25 +26,20 @@ export function readVariable(state: SessionState, variable: Ast.UserVariable | A
   return constant(isNullable && text === "" ? null : encodeUtf8(text), textType);
 }
 
+const currentDatabase = ({ service, database }: SessionState) => service.catalog.schema.database(database ?? "");
+
+const computedValues: Partial<Record<VariableName, (state: SessionState) => string>> = {
+  character_set_database: (state) => currentDatabase(state)?.charset ?? state.variables.get("character_set_server"),
+  collation_database: (state) => currentDatabase(state)?.collation ?? state.variables.get("collation_server"),
+  error_count: (state) => String(state.previousDiagnostics.errorCount),
+  warning_count: (state) => String(state.previousDiagnostics.count),
+  last_insert_id: (state) => String(state.lastInsertId),
+  timestamp: (state) => (nowMicros(state) / 1e6).toFixed(6),
+};
+
 /** As SHOW VARIABLES prints it. */
 export function sessionValue(state: SessionState, name: VariableName): string {
-  const currentDatabase = () => state.service.catalog.schema.database(state.database ?? "");
-  switch (name) {
-    case "character_set_database":
-      return currentDatabase()?.charset ?? state.variables.get("character_set_server");
-    case "collation_database":
-      return currentDatabase()?.collation ?? state.variables.get("collation_server");
-    case "error_count":
-      return String(state.previousDiagnostics.errorCount);
-    case "warning_count":
-      return String(state.previousDiagnostics.count);
-    case "last_insert_id":
-      return String(state.lastInsertId);
-    case "timestamp":
-      return (nowMicros(state) / 1e6).toFixed(6);
-    default:
-      return state.variables.get(name);
-  }
+  return computedValues[name]?.(state) ?? state.variables.get(name);
 }
 
 export function nowMicros({ variables, service }: SessionState): number {

@@ -125,7 +125,11 @@ export class Session implements AsyncDisposable {
     const state = this.#state;
     this.prepared.clear();
     state.service.sessions.delete(state.peer.id);
-    await endTransaction(state, "rollback").finally(() => Promise.all([state.namedLocks.releaseAll(), state.tableLocks.releaseAll()]));
+    try {
+      await endTransaction(state, "rollback");
+    } finally {
+      await Promise.all([state.namedLocks.releaseAll(), state.tableLocks.releaseAll()]);
+    }
   }
 
   #start(statement: Ast.Statement, text: ByteString): void {

@@ -42,7 +42,22 @@ export async function show(state: SessionState, statement: Ast.Show, context: Se
       });
     case "replicaStatus":
       return listing([], emptyFields("Replica_IO_State Source_Host Source_User Source_Port"));
-    default:
+    case "charsets":
+    case "collations":
+    case "columns":
+    case "createDatabase":
+    case "createTable":
+    case "createView":
+    case "databases":
+    case "engines":
+    case "events":
+    case "functionStatus":
+    case "indexes":
+    case "plugins":
+    case "procedureStatus":
+    case "tableStatus":
+    case "tables":
+    case "triggers":
       return runShow(statement, context);
   }
 }

@@ -87,7 +87,11 @@ export async function lockTables(
 export async function unlockTables(state: SessionState): Promise<void> {
   if (!state.hasLockedTables) return;
   state.hasLockedTables = false;
-  await endTransaction(state, "commit").finally(() => state.tableLocks.releaseAll());
+  try {
+    await endTransaction(state, "commit");
+  } finally {
+    await state.tableLocks.releaseAll();
+  }
 }
 
 /** All or none, and in a fixed order, which rules out deadlocks. */
