@@ -4,6 +4,7 @@ import { copyBytes } from "@skein/base";
 import { keyOfHex } from "../core/keys.ts";
 import type { RegionId, RegionView } from "../core/model.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpAnswer, type PdHttpRequest, refusal } from "../server/http-routes.ts";
+import { compilePattern } from "../server/pattern.ts";
 import type { PdServices } from "../server/services.ts";
 import {
   batch,
@@ -21,7 +22,6 @@ import {
 import type { CheckerContext } from "./core/checker.ts";
 import { fitRegion, type RegionFit } from "./core/fit.ts";
 import { findingText, lintRules } from "./core/lint.ts";
-import { compilePattern, PatternError } from "./core/pattern.ts";
 import { type LabelRule, labelJson, labelOf, labelRuleJson, labelsOf, sortedLabelRules } from "./core/region-labels.ts";
 import { groupOf, type RuleInput } from "./core/rule.ts";
 import {
@@ -213,7 +213,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
       "/config/placement-rule/:group",
       changing("Delete group and rules successfully.", ({ params, query }) => {
         const id = params["group"] ?? "";
-        const isWanted = query.has("regexp") ? patternOf(id) : (group: string) => group === id;
+        const isWanted = query.has("regexp") ? compilePattern(id) : (group: string) => group === id;
         return (before, facts) => deleteBundles(before, isWanted, facts);
       }),
     ),
@@ -272,15 +272,6 @@ function dryRunChange(request: PdHttpRequest): (before: RuleSet, facts: ChangeFa
     }
     default:
       throw refusal(400, "operation should be one of bundles, bundle, batch, group");
-  }
-}
-
-function patternOf(text: string): (groupId: string) => boolean {
-  try {
-    return compilePattern(text);
-  } catch (error) {
-    if (error instanceof PatternError) throw refusal(500, error.message);
-    throw error;
   }
 }
 

@@ -7,6 +7,7 @@
  * What cannot be done is skipped and reported as a block.
  */
 import type { ClusterView, Peer, PeerId, RegionView, StoreId, StoreView } from "../../core/model.ts";
+import { currentTarget } from "../../schedule/core/builder.ts";
 import { leaderOf } from "../../schedule/core/regions.ts";
 import { applyTarget } from "./apply.ts";
 import { compareRegionFit, extraCount, fitOfPeer, fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from "./fit.ts";
@@ -89,12 +90,6 @@ export function isTooNear(store: StoreView, others: readonly StoreView[], labels
 }
 
 type Target = Map<StoreId, "voter" | "learner">;
-
-function targetOf(region: RegionView): Target {
-  return new Map(
-    region.meta.peers.map((peer) => [peer.storeId, peer.role === "learner" || peer.role === "demotingVoter" ? "learner" : "voter"]),
-  );
-}
 
 interface Choice {
   readonly store: StoreView | null;
@@ -194,7 +189,7 @@ class RegionCheck {
         if (removed !== null) return removed;
         continue;
       }
-      const target = targetOf(this.#region);
+      const target = currentTarget(this.#region);
       target.delete(down.storeId);
       target.set(orphan.storeId, down.role === "learner" ? "learner" : "voter");
       const made = this.#suggest("replace-down-peer-with-orphan-peer", null, target, {
@@ -209,7 +204,7 @@ class RegionCheck {
   }
 
   #remove(kind: SuggestionKind, peer: Peer, reason: string): RuleSuggestion | null {
-    const target = targetOf(this.#region);
+    const target = currentTarget(this.#region);
     target.delete(peer.storeId);
     return this.#suggest(kind, null, target, { from: peer.storeId, peerId: peer.id, reason });
   }
@@ -245,7 +240,7 @@ class RegionCheck {
     const kind = "add-rule-peer";
     const choice = this.#chooseStore(fit, null);
     if (choice.store !== null) {
-      const target = targetOf(this.#region);
+      const target = currentTarget(this.#region);
       target.set(choice.store.meta.id, roleFor(fit.rule));
       return this.#suggest(kind, fit.rule, target, {
         to: choice.store.meta.id,
@@ -285,7 +280,7 @@ class RegionCheck {
     const isLeader = peer.id === this.#region.leaderPeerId;
     const choice = this.#chooseStore(fit, peer);
     if (choice.store === null) return isTry ? null : this.#block(fit.rule, `replace-rule-${status}-peer`, choice.why, choice.isTemporary);
-    const target = targetOf(this.#region);
+    const target = currentTarget(this.#region);
     target.delete(peer.storeId);
     target.set(choice.store.meta.id, roleFor(fit.rule));
     const leader = isLeader ? this.#newLeader(peer) : null;
@@ -316,7 +311,7 @@ class RegionCheck {
       const kind = "fix-peer-role";
       if (this.#isReportedDown(peer) || this.#isPending(peer))
         return this.#block(rule, kind, `the learner on store ${peer.storeId} has not caught up`, true);
-      const target = targetOf(this.#region);
+      const target = currentTarget(this.#region);
       target.set(peer.storeId, "voter");
       const reason = `rule ${ruleName(rule)} wants a ${rule.role} on store ${peer.storeId}`;
       return this.#suggest(kind, rule, target, { to: peer.storeId, peerId: peer.id, reason });
@@ -340,7 +335,7 @@ class RegionCheck {
       const leader = isLeader ? this.#newLeader(peer) : null;
       if (isLeader && leader === null)
         return this.#block(rule, kind, `it leads, and no other peer may lead in place of the one on store ${peer.storeId}`, true);
-      const target = targetOf(this.#region);
+      const target = currentTarget(this.#region);
       target.set(peer.storeId, "learner");
       const reason = `rule ${ruleName(rule)} wants a learner on store ${peer.storeId}`;
       return this.#suggest(kind, rule, target, { from: peer.storeId, peerId: peer.id, reason }, leader);
@@ -365,7 +360,7 @@ class RegionCheck {
       description: kind,
       isReplica: false,
       priority: "medium",
-      target: targetOf(this.#region),
+      target: currentTarget(this.#region),
       leader: to.storeId,
       from,
       to: to.storeId,
@@ -400,7 +395,7 @@ class RegionCheck {
       if (best.isTemporary) this.#block(rule, "move-to-better-location", best.why, true);
       return null;
     }
-    const target = targetOf(this.#region);
+    const target = currentTarget(this.#region);
     const role = target.get(from.meta.id) ?? "voter";
     target.delete(from.meta.id);
     target.set(best.store.meta.id, role);

@@ -239,7 +239,7 @@ function compareChoice(a: Choice, b: Choice): number {
   return a.count - b.count || b.wrongRoles - a.wrongRoles || a.isolation - b.isolation;
 }
 
-function bitCount(mask: number): number {
+export function bitCount(mask: number): number {
   let count = 0;
   for (let rest = mask; rest !== 0; rest &= rest - 1) count++;
   return count;

@@ -1,5 +1,6 @@
 /** Valid rules that cannot be met, or that probably do not mean what they say: each with the reason and what to do next. */
 import type { StoreView } from "../../core/model.ts";
+import { bitCount } from "./fit.ts";
 import { type Rule, ruleName } from "./rule.ts";
 import type { RuleSet } from "./rule-set.ts";
 import { constraintText, labelValue, matches, mismatch } from "./store-labels.ts";
@@ -94,7 +95,7 @@ function lintCounts(rules: readonly Rule[], stores: readonly StoreView[], add: A
   if (rules.length > rulesMax) return;
   const fitting = rules.map((rule) => new Set(stores.filter((store) => matches(store, rule.constraints)).map((store) => store.meta.id)));
   const guilty: number[] = [];
-  const subsets = Array.from({ length: 2 ** rules.length - 1 }, (_, index) => index + 1).sort((a, b) => bits(a) - bits(b));
+  const subsets = Array.from({ length: 2 ** rules.length - 1 }, (_, index) => index + 1).sort((a, b) => bitCount(a) - bitCount(b));
   for (const subset of subsets) {
     if (guilty.some((smaller) => (subset & smaller) === smaller)) continue;
     let count = 0;
@@ -116,12 +117,6 @@ function lintCounts(rules: readonly Rule[], stores: readonly StoreView[], add: A
       next: `Start ${count - union.size} more store${count - union.size === 1 ? "" : "s"} with matching labels, or lower the count.`,
     });
   }
-}
-
-function bits(mask: number): number {
-  let count = 0;
-  for (let rest = mask; rest !== 0; rest &= rest - 1) count++;
-  return count;
 }
 
 /** Places that get learners by a rule that names them, and never a voter. */

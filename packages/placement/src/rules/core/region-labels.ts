@@ -109,7 +109,7 @@ export function labelBorders(set: LabelSet, startKey: Uint8Array, endKey: Uint8A
   return keys;
 }
 
-/** A refusal in upstream PD's wording, or the rule. `parseDurationMs` answers null for what is no duration. */
+/** Returns the rule, or a refusal in upstream PD's wording. */
 export function readLabelRule(
   body: unknown,
   nowMs: number,

@@ -1,6 +1,4 @@
 /** Stores: their state, labels, weights and limits, and how they are removed. */
-
-import { RE2JS } from "re2js";
 import { servingFromMib } from "../../cluster/core/store-state.ts";
 import type { StoreView } from "../../core/model.ts";
 import { numberOf } from "../../core/value-words.ts";
@@ -8,6 +6,7 @@ import { pdErrors } from "../../errors.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
 import { flagOf, objectOf, storeIdOf } from "../../server/http-values.ts";
+import { compilePattern } from "../../server/pattern.ts";
 import type { PdServices } from "../../server/services.ts";
 import { shownState } from "../core/store-facts.ts";
 import { defaultLimitScene, type LimitScene, ratesOf, unlimitedRate } from "../core/store-limits.ts";
@@ -206,10 +205,11 @@ export function storeRoutes(state: StateOf): readonly HttpRoute[] {
       method: "GET",
       path: `${api}/labels/stores`,
       handle: ({ query, pd }) => {
-        const [name, value] = [patternOf(query, "name"), patternOf(query, "value")];
+        const isName = compilePattern(query.get("name") ?? "", { ignoreCase: true });
+        const isValue = compilePattern(query.get("value") ?? "", { ignoreCase: true });
         const stores = pd.cluster
           .stores()
-          .filter(({ meta }) => meta.state !== "tombstone" && meta.labels.some((label) => name.test(label.key) && value.test(label.value)));
+          .filter(({ meta }) => meta.state !== "tombstone" && meta.labels.some((label) => isName(label.key) && isValue(label.value)));
         return json({ count: stores.length, stores: stores.map((store) => shown(pd, store)) });
       },
     },
@@ -224,20 +224,6 @@ async function takeOut(pd: PdServices, id: number, isDestroyed: boolean): Promis
     if (pdErrors.storeRemoved.is(error) || pdErrors.storeDestroyed.is(error)) throw refusal(410, error.detail);
     if (pdErrors.storesNotEnough.is(error) || pdErrors.noStoreForLeaders.is(error)) throw refusal(400, error.detail);
     throw error;
-  }
-}
-
-const patternLengthMax = 1024;
-
-/** A case-insensitive partial match. RE2 runs in linear time, so a caller's pattern cannot stall the server. */
-function patternOf(query: URLSearchParams, name: string): RE2JS {
-  const text = query.get(name) ?? "";
-  if (text.length > patternLengthMax)
-    throw refusal(500, `the pattern of ${name} has ${text.length} characters, the limit is ${patternLengthMax}`);
-  try {
-    return RE2JS.compile(text, RE2JS.CASE_INSENSITIVE);
-  } catch (error) {
-    throw refusal(500, (error as Error).message);
   }
 }
 

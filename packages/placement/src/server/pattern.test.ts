@@ -13,6 +13,8 @@ describe("patterns", () => {
     ["[^a-c]", "abc", false],
     ["\\d+-\\w", "12-z", true],
     ["a{,2}", "a{,2}", true],
+    ["(?i)^PD$", "pd", true],
+    ["^[[:digit:]]+$", "12", true],
     ["", "anything", true],
     ["[]a]", "]", true],
     ["größe?", "größ", true],
@@ -26,16 +28,20 @@ describe("patterns", () => {
     ["(a", "error parsing regexp: missing closing ): `(a`"],
     ["a)", "error parsing regexp: unexpected ): `a)`"],
     ["*a", "error parsing regexp: missing argument to repetition operator: `*`"],
-    ["a**", "error parsing regexp: invalid nested repetition operator: `a**`"],
+    ["a**", "error parsing regexp: invalid nested repetition operator: `**`"],
     ["a{2,1}", "error parsing regexp: invalid repeat count: `{2,1}`"],
     ["a{2000}", "error parsing regexp: invalid repeat count: `{2000}`"],
     ["[b-a]", "error parsing regexp: invalid character class range: `b-a`"],
     ["(?=a)", "error parsing regexp: invalid or unsupported Perl syntax: `(?=`"],
     ["\\q", "error parsing regexp: invalid escape sequence: `\\q`"],
-    ["\\", "error parsing regexp: trailing backslash at end of expression: ``"],
-    ["((a{1000}){1000}){1000}", "error parsing regexp: expression too large"],
+    ["\\", "error parsing regexp: trailing backslash at end of expression"],
+    ["((a{1000}){1000}){1000}", "error parsing regexp: invalid repeat count: `{1000}`"],
   ])("%s is refused", (pattern, message) => {
     expect(() => compilePattern(pattern)).toThrow(message);
+  });
+
+  test("an overlong pattern is refused", () => {
+    expect(() => compilePattern("a".repeat(1025))).toThrow("the limit is 1024");
   });
 
   test("a pattern that would backtrack catastrophically is matched at once", () => {
