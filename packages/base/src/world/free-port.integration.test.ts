@@ -21,3 +21,9 @@ test("a port that is taken is skipped", async () => {
   expect(await freePort({ ...world, network: { ...world.network, listen } })).not.toBe(taken);
   expect(taken).toBeGreaterThan(0);
 });
+
+test("reserved ports are skipped although nothing listens on them", async () => {
+  const last = await freePort(world);
+  const reserved = [last + 1, last + 2, last + 3];
+  expect(reserved).not.toContain(await freePort(world, reserved));
+});

@@ -11,13 +11,13 @@ const triesMax = 200;
  */
 let lastPort: number | null = null;
 
-/** A port of the loopback that was free a moment ago; another process may take it before it is used. */
-export async function freePort(world: World): Promise<number> {
+/** A loopback port that is not `reserved` and was free a moment ago; another process may take it before it is used. */
+export async function freePort(world: World, reserved: readonly number[] = []): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {
     lastPort ??= world.random.between(lowest, highest);
     const port = lastPort < highest ? lastPort + 1 : lowest;
     lastPort = port;
-    if (await isPortFree(world, port)) return port;
+    if (!reserved.includes(port) && (await isPortFree(world, port))) return port;
   }
   const listener = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
   await listener.close();

@@ -337,20 +337,13 @@ class Cluster implements RegionCluster {
     if (host.hasOwnPorts) return `${host.address}:${usualPort}`;
     const key = `${name} ${usualPort}`;
     const kept = this.#options.addresses?.ports.get(key);
-    const port = kept !== undefined && (await isPortFree(this.#world, kept)) ? kept : await this.#newPort();
+    // The ports of stopped processes, and of those from the previous run that have yet to start, look free.
+    const reserved = [...this.#ports.values(), ...(this.#options.addresses?.ports.values() ?? [])];
+    const port = kept !== undefined && (await isPortFree(this.#world, kept)) ? kept : await freePort(this.#world, reserved);
     if (kept !== undefined && port !== kept && this.#options.topology.pds.length > 1 && name.startsWith("pd-"))
       throw new Error(`replicated pd-servers must keep their addresses: port ${kept}, which ${name} had, is used by another process`);
     this.#ports.set(key, port);
     return `${host.address}:${port}`;
-  }
-
-  async #newPort(): Promise<number> {
-    // a port that was given to a process which is still starting looks free
-    const taken = new Set([...this.#ports.values(), ...(this.#options.addresses?.ports.values() ?? [])]);
-    for (;;) {
-      const port = await freePort(this.#world);
-      if (!taken.has(port)) return port;
-    }
   }
 
   async #process(
