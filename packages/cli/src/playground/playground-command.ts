@@ -69,7 +69,7 @@ export const playgroundCommand: Command = {
     return async () => {
       if ((await readControl(world, values.name)) !== null) {
         io.err(
-          `skein: a playground named ${values.name} is already running; choose another --name, or stop it: ${asTyped("skein")} playground ctl stop`,
+          `skein: a playground named ${values.name} is already running; choose another --name, or stop it: ${ctlLine(values.name)} stop`,
         );
         return 1;
       }
@@ -83,6 +83,8 @@ export const playgroundCommand: Command = {
     };
   },
 };
+
+const ctlLine = (name: string) => `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
 
 async function inTemporaryFolder(world: World, run: (folder: string) => Promise<number>): Promise<number> {
   const folder = await makePrivateFolder(world, "playground");
@@ -139,6 +141,7 @@ async function play(
   // Listen before starting, so that a duplicate name is detected and "stop" can cancel the startup.
   await using _served = await serveControl(world, name, async (words) => {
     if (words[0] === "stop") {
+      if (words.length > 1) throw new UsageError(`stop ends the whole playground; for one process, use: ${ctlLine(name)} kill ${words[1]}`);
       stop.abort();
       return ["stopping the playground"];
     }
@@ -167,7 +170,7 @@ async function play(
   await save();
   await using centres = hasCentres ? new Centres(world, cluster, signal, (line) => screen.say(line)) : null;
   await using watcher = watchCluster(world, cluster, centres === null ? undefined : () => centres.describe());
-  const ctl = `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
+  const ctl = ctlLine(name);
   await cluster.untilReady(signal);
   await centres?.start();
   while (cluster.sqlServers.length < sqlServers) await cluster.addSqlServer();

@@ -66,6 +66,8 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     expect(table).toMatch(/store-1 +\d+ +Up +running +.*zone=east/);
     const second = await world.processes.run(process.execPath, [main, "playground", "--name", name]);
     expect(second).toMatchObject({ code: 1, stderr: expect.stringContaining("is already running") });
+    expect(second.stderr).toContain(`ctl --name ${name} stop`);
+    expect(await ctl("stop", "store-2")).toEqual({ code: 1, text: expect.stringContaining("kill store-2") });
     expect(await ctl("--kill", "store-2")).toEqual({ code: 0, text: "store-2 was killed (kill -9)\n" });
     await untilStatus(child, /store-2 .* dead/);
     expect((await ctl("restart", "store-2")).code).toBe(0);
@@ -85,7 +87,7 @@ test("a store is killed, restarted, cut off and joined by another one from a sec
     await untilStatus(child, /store-4 +\d+ +Up +running.*\n.*store-5 +\d+ +Up +running/);
     expect(await ctl("kill", "store-9")).toMatchObject({ code: 1 });
     const headed = await world.processes.run("sh", ["-c", `'${process.execPath}' '${main}' playground ctl --name ${name} status | true`]);
-    expect(headed, "who does not read to the end hears no complaint").toMatchObject({ code: 0, stdout: "", stderr: "" });
+    expect(headed, "a reader may close the pipe early").toMatchObject({ code: 0, stdout: "", stderr: "" });
 
     child.kill("SIGINT");
     expect((await child.exited).code).toBe(0);
