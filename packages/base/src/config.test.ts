@@ -149,7 +149,7 @@ describe("a problem names the file, line, key, value and correction", () => {
     ["count: 500", "t.yaml:1: count: 500 is above the maximum, 100"],
     ["text: a\n\nflag: maybe", 't.yaml:3: flag: "maybe" is neither true nor false'],
     ["flag: 0", "t.yaml:1: flag: 0 is neither true nor false; write false"],
-    ["mode: slow", 't.yaml:1: mode: "slow" is none of none, fast'],
+    ["mode: slow", 't.yaml:1: mode: "slow" is not one of none, fast'],
     ["list:\n  - {}\n  - text: a\n    count: x", 't.yaml:4: list[1].count: "x" is not a whole number'],
     ["txet: a", "t.yaml:1: txet: unknown key; do you mean `text`?"],
     ["named:\n  a:\n    txt: b\n    text: c", "t.yaml:3: named.a.txt: unknown key; do you mean `text`?"],

@@ -90,7 +90,7 @@ export interface Words<W extends string = string> {
 export function takeWord<W extends string>({ value, typed }: Given, { words, also = {} }: Words<W>): W {
   const given = (typeof value === "string" ? value : (typed ?? "")).trim().toLowerCase();
   const found = words.find((word) => word.toLowerCase() === given) ?? (Object.hasOwn(also, given) ? also[given] : undefined);
-  return found ?? refuse(value, `is none of ${words.map((word) => (word === "" ? '""' : word)).join(", ")}`);
+  return found ?? refuse(value, `is not one of ${words.map((word) => (word === "" ? '""' : word)).join(", ")}`);
 }
 
 /** A list, or a comma-separated string. Items are trimmed. */

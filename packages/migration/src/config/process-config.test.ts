@@ -51,8 +51,8 @@ join = ":8261, http://b:8261/"
 });
 
 test.each([
-  ['log-level = "loud"', 'm.toml:2: log-level: "loud" is none of debug, info, warn, error, fatal'],
-  ['initial-cluster-state = "old"', 'm.toml:2: initial-cluster-state: "old" is none of new, existing'],
+  ['log-level = "loud"', 'm.toml:2: log-level: "loud" is not one of debug, info, warn, error, fatal'],
+  ['initial-cluster-state = "old"', 'm.toml:2: initial-cluster-state: "old" is not one of new, existing'],
   ['\nmax-txn-ops = "7"', 'm.toml:3: max-txn-ops: "7" is text; write 7'],
   ['rpc-timout = "1s"', "unknown configuration options: rpc-timout: m.toml:2: rpc-timout: unknown key; do you mean `rpc-timeout`?"],
   ['rpc-timeout = "soon"', "[code=38014:class=dm-master:scope=internal:level=medium], Message: m.toml:2: rpc-timeout: "],
@@ -66,7 +66,7 @@ test.each([
 test("a flag that is wrong is not laid at the file's door", () => {
   expect(master('log-level = "info"', ["-L", "loud"])).toEqual({
     kind: "refuse",
-    message: 'invalid configuration: command line: log-level: "loud" is none of debug, info, warn, error, fatal',
+    message: 'invalid configuration: command line: log-level: "loud" is not one of debug, info, warn, error, fatal',
   });
 });
 

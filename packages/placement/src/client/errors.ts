@@ -8,7 +8,7 @@ export const pdClientErrors = {
     scope: "internal",
     level: "high",
     message: (what: string, endpoints: string, waitedMs: number) =>
-      `no placement driver answered ${what} within ${waitedMs} ms; asked ${endpoints}`,
+      `no placement driver answered within ${waitedMs} ms (request: ${what}); tried ${endpoints}`,
     workaround: "Please check that a majority of the placement drivers are running and that the endpoints can be reached from here.",
   }),
   clusterMismatch: define({

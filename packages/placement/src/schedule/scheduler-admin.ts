@@ -52,7 +52,7 @@ export async function keepEvicted(state: SchedulingState): Promise<void> {
     if (config === null) continue;
     const { services } = state;
     await services.metadata.put(configKey(scheduler.name), JSON.stringify(config));
-    services.log.info("the stores that are kept free of leaders changed", {
+    services.log.info("the set of evicted stores has changed", {
       scheduler: scheduler.name,
       stores: [...scheduler.evicted].join(","),
     });

@@ -299,7 +299,7 @@ async function loop(world: World, state: State, signal: AbortSignal): Promise<vo
         if (!isSettled(state, nowMs)) continue;
         await loadSchedulers(state);
         state.isRunning = true;
-        services.log.info("schedulers and checkers start", { regions: services.cluster.regionCount });
+        services.log.info("starting schedulers and checkers", { regions: services.cluster.regionCount });
       }
       if (internal.idsWanted) await refill(services, internal);
       turn(state, nowMs);

@@ -227,7 +227,7 @@ class PdProcess implements PdServer {
     });
     const services = [...own, ...metaServices({ pd, store: parts.store, control }), ...etcd];
     this.#listeners = await listen(world, config, tls, { services, http: router.listener });
-    this.#log.info("the placement driver listens", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
+    this.#log.info("the placement driver is listening", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
     this.#group.spawn((signal) => this.#campaignOn(parts.store, pd, members, signal));
     void this.#group.join().then(
       () => this.#settle.resolve(),
@@ -236,7 +236,7 @@ class PdProcess implements PdServer {
   }
 
   async close(): Promise<void> {
-    if (this.#listeners !== null) this.#log.info("the placement driver stops");
+    if (this.#listeners !== null) this.#log.info("the placement driver is stopping");
     this.#group.abort(new DOMException("the placement driver is closed", "AbortError"));
     if (this.isRestarting) {
       // Without a quorum, calls to the metadata would hang until their deadline. Clients go first: they retry a broken connection.
@@ -287,7 +287,7 @@ class PdProcess implements PdServer {
           await pd.stopLeading();
           members.setLeader(null);
           await session.close();
-          this.#log.info("this member leads no longer");
+          this.#log.info("this member is no longer the leader");
         }
       } catch (error) {
         // After a failed write, this process leaves the file alone; a restart rereads it.
@@ -320,8 +320,8 @@ class PdProcess implements PdServer {
   async #resign(members: Members, next: string | null): Promise<void> {
     if (this.#leadership === null) return;
     if (next !== null) await members.nominate(next, this.#options.config.leaseS);
-    this.#log.info("the lead is given up", { next: next ?? "" });
-    this.#round?.abort(new DOMException("the lead is given up", "AbortError"));
+    this.#log.info("resigning leadership", { next: next ?? "" });
+    this.#round?.abort(new DOMException("resigning leadership", "AbortError"));
   }
 
   async #isHealthy(members: Members, member: Member): Promise<boolean> {

@@ -173,7 +173,7 @@ export class Pd implements PdServices {
     const serving = this.#serving;
     this.#serving = null;
     if (serving !== null) {
-      serving.controller.abort(new DOMException("this member leads no longer", "AbortError"));
+      serving.controller.abort(new DOMException("this member is no longer the leader", "AbortError"));
       await serving.group[Symbol.asyncDispose]();
     }
     this.#leadership = null;
@@ -187,7 +187,7 @@ export class Pd implements PdServices {
     try {
       this.#options.storage.flush();
     } catch (error) {
-      this.log.warn("regions cannot be kept", { error });
+      this.log.warn("cannot save the region cache", { error });
     }
   }
 
@@ -210,7 +210,7 @@ export class Pd implements PdServices {
       if (!controller.signal.aborted) this.#options.onBroken(error);
     });
     this.#isServing = true;
-    this.log.info("the cluster is served", {
+    this.log.info("serving the cluster", {
       stores: this.cluster.storeCount,
       regions: this.cluster.regionCount,
       ms: Math.round(this.world.clock.monotonicMs() - startedMs),
@@ -304,7 +304,7 @@ export class Pd implements PdServices {
   /** Returns the next action for the leader, if any. Throws `pdErrors`. */
   regionHeartbeat(region: RegionView): RegionAction | null {
     const leader = leaderOf(region);
-    if (leader === null) throw pdErrors.invalidRegion(["its leader is none of its peers"]);
+    if (leader === null) throw pdErrors.invalidRegion(["its leader is not one of its peers"]);
     const store = this.cluster.storeMeta(leader.storeId);
     if (store === null) throw pdErrors.storeNotFound([leader.storeId]);
     if (store.state === "tombstone") throw new HeaderRefusal("STORE_TOMBSTONE", "store is tombstone");

@@ -138,7 +138,7 @@ class SqliteRegions implements RegionStorage {
     try {
       this.flush();
     } catch (error) {
-      this.#log.warn("regions cannot be kept", { error });
+      this.#log.warn("cannot save the region cache", { error });
       if (this.#pending.size >= pendingMax * 16) this.#pending.clear();
     }
   }

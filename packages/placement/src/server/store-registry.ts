@@ -113,7 +113,7 @@ export class StoreRegistry implements StoreAdmin {
       });
       if (meta === null) return;
       await this.#save(meta);
-      this.#pd.log.warn("a store goes offline", { store: id, isPhysicallyDestroyed });
+      this.#pd.log.warn("a store is going offline", { store: id, isPhysicallyDestroyed });
     });
   }
 
@@ -189,7 +189,7 @@ export class StoreRegistry implements StoreAdmin {
     ]);
     this.#pd.cluster.forgetStore(id);
     this.#persistedHeartbeatMs.delete(id);
-    this.#pd.log.info("a tombstone is forgotten", { store: id });
+    this.#pd.log.info("removed a tombstone store", { store: id });
   }
 
   pauseLeader(id: StoreId, direction: "in" | "out", by: string): boolean {
@@ -235,7 +235,7 @@ export class StoreRegistry implements StoreAdmin {
     void this.#inTurn(async () => {
       const meta = this.#pd.cluster.storeMeta(id);
       if (meta !== null) await this.#save(meta);
-    }).catch((error: unknown) => this.#pd.log.warn("the time of a store's heartbeat is not kept", { store: id, error }));
+    }).catch((error: unknown) => this.#pd.log.warn("cannot save a store's heartbeat time", { store: id, error }));
   }
 
   #rules() {

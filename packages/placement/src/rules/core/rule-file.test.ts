@@ -60,8 +60,8 @@ test("words are taken in any case; an unknown one is reported with the valid cho
     { role: "" },
   ]);
   expect(problems).toEqual([
-    'r.json:2: rule b: role: "master" is none of voter, leader, follower, learner',
-    'r.json:2: rule c: op: "is" is none of in, notIn, exists, notExists',
+    'r.json:2: rule b: role: "master" is not one of voter, leader, follower, learner',
+    'r.json:2: rule c: op: "is" is not one of in, notIn, exists, notExists',
   ]);
   expect(unknownKeys([{ group_idx: 3 }], "bundle", '[{"group_idx": 3}]', "r.json")[0]?.text).toContain("do you mean group_index?");
 });

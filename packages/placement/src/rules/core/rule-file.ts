@@ -86,7 +86,7 @@ export function knownWords(body: unknown, text: string, file: string): { readonl
         if (words === undefined || typeof member !== "string" || member === "") return [key, visit(member, [...path, key], name)];
         const word = words.find((each) => each.toLowerCase() === member.trim().toLowerCase());
         if (word === undefined)
-          problems.push(`${placeOf(text, file, [...path, key])}: ${name}${key}: ${previewValue(member)} is none of ${words.join(", ")}`);
+          problems.push(`${placeOf(text, file, [...path, key])}: ${name}${key}: ${previewValue(member)} is not one of ${words.join(", ")}`);
         return [key, word ?? member];
       }),
     );

@@ -51,7 +51,7 @@ pause-region-split = true
 test("modes: every spelling is accepted, unknown modes are refused", () => {
   const mode = (text: string) => run([], `[replication-mode]\nreplication-mode = "${text}"`).dynamic.replicationMode.mode;
   expect(["DR_AUTO_SYNC", "dr-auto-sync", "Majority"].map(mode)).toEqual(["dr-auto-sync", "dr-auto-sync", "majority"]);
-  expect(() => mode("bogus")).toThrow("is none of majority, dr-auto-sync");
+  expect(() => mode("bogus")).toThrow("is not one of majority, dr-auto-sync");
 });
 
 describe("what is refused, in one line", () => {
@@ -66,7 +66,7 @@ describe("what is refused, in one line", () => {
       '[replication]\nlocation-labels = ["zone"]\nisolation-level = "rack"',
       "pd.toml:3: isolation-level must be one of location-labels or empty",
     ],
-    ["[log]\nlevel = 'loud'", 'pd.toml:2: log.level: "loud" is none of debug, info, warn, error, fatal'],
+    ["[log]\nlevel = 'loud'", 'pd.toml:2: log.level: "loud" is not one of debug, info, warn, error, fatal'],
     ['lease = "3"', 'pd.toml:1: lease: "3" is text; write 3'],
     ['[schedule]\n[replication]\nmax-replicas = "3"', 'pd.toml:3: replication.max-replicas: "3" is text; write 3'],
     ["lease = 3\nlease = 4", expect.stringMatching(/^pd\.toml:2: /)],
