@@ -19,6 +19,10 @@ read_command_line() {
   esac
   command=$1 words='' options=''
   shift
+  if [ "$command" != skein ] && is_among "$command" "$(names_of "$root"/bin/*.ts)"; then
+    say "$command is a separate program; try: bin/$command --help"
+    exit 2
+  fi
   if [ "$command" = skein ] || ! is_among "$command" "$(names_of "$pages"/*.txt)"; then
     say "unknown command: $command"
     cat "$pages/skein.txt" >&2

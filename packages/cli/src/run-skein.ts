@@ -1,6 +1,7 @@
 /** Runs a command of `skein` in this process: its output, its signals, its exit code. */
 import { causeText, nodeWorld } from "@skein/base";
 import { type Command, type Io, UsageError } from "./command.ts";
+import { programs } from "./package/programs.ts";
 import { asTyped, helpText, versionText } from "./release.ts";
 
 const io: Io = {
@@ -48,8 +49,7 @@ async function dispatch(commands: readonly Command[], words: readonly string[], 
   if (name === "help" || isHelpFlag(name)) return show(helpText("skein"));
   const command = commands.find((each) => each.name === name);
   if (command === undefined) {
-    io.err(`skein: unknown command: ${name}; choose from: ${commands.map((each) => each.name).join(", ")}`);
-    io.err("This installation needs no setup. Tests, benchmarks and packaging require a checkout.");
+    io.err(`skein: ${whyNoCommand(name)}`);
     return 2;
   }
   if (first === "help" || args.some(isHelpFlag)) return show(helpText(name));
@@ -64,6 +64,12 @@ async function dispatch(commands: readonly Command[], words: readonly string[], 
     io.err(`skein: ${error instanceof UsageError ? `${error.message}\nTry: ${asTyped("skein")} ${name} --help` : causeText(error)}`);
     return error instanceof UsageError ? 2 : 1;
   }
+}
+
+function whyNoCommand(name: string): string {
+  if (name !== "skein" && programs.includes(name)) return `${name} is a separate program; try: ${asTyped(name)} --help`;
+  if (name === "setup") return "this installation needs no setup";
+  return `unknown command: ${name}\n${helpText("skein").trimEnd()}`;
 }
 
 function show(text: string): number {

@@ -113,6 +113,8 @@ describe("without installing or writing anything", () => {
 
   test.each([
     ["dmeo", "unknown command: dmeo"],
+    ["dmctl list-member", "dmctl is a separate program; try: bin/dmctl --help"],
+    ["playground --sql 9", "from 0 to 8, not 9"],
     ["help dmeo", "unknown command: dmeo"],
     ["demo --rows", "--rows needs a value"],
     ["demo --rows --keep", "--rows needs a value"],
