@@ -1,5 +1,6 @@
 /** Checks of table structures, as functions of what the servers printed. */
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "@skein/mysql";
+import { holdsAllValues } from "../../target/core/strictness.ts";
 import type { CheckProblem } from "./report.ts";
 
 const quoted = (table: { readonly schema: string; readonly name: string }) => `\`${table.schema}\`.\`${table.name}\``;
@@ -66,6 +67,8 @@ export function targetProblems(
   for (const column of source.columns) {
     const other = byName.get(column.name.toLowerCase());
     if (other === undefined) warn(`column \`${column.name}\` of ${quoted(source)} is not in ${name}`);
+    else if (mayConvert(column, other))
+      warn(`column \`${column.name}\`: ${typeText(column)} of ${quoted(source)} is ${typeText(other)} in ${name}, which may change values`);
     else if (textOf(column.type.charset) !== textOf(other.type.charset)) {
       warn(
         `column \`${column.name}\`: charset ${column.type.charset ?? ""} of ${quoted(source)} is ${other.type.charset ?? ""} in ${name}`,
@@ -100,6 +103,12 @@ export function targetProblems(
 }
 
 const textOf = (value: string | null | undefined) => value ?? "";
+
+/** CHAR drops trailing spaces and BINARY pads with zeros, even if they are long enough. */
+function mayConvert(from: ColumnDefinition, to: ColumnDefinition): boolean {
+  if (typeText(from) === typeText(to)) return false;
+  return !holdsAllValues(from.type, to.type) || to.type.name === "binary" || (to.type.name === "char" && from.type.name !== "char");
+}
 
 function hasOwnValue(column: ColumnDefinition): boolean {
   return column.nullable || column.defaultSql !== undefined || column.autoIncrement === true || column.generated !== undefined;

@@ -2,7 +2,7 @@
 
 import { type ByteString, type ColumnDefinition, isRowEnd, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { shortTimestampMax } from "../../target/core/strictness.ts";
+import { floatDigits, plainInteger, shortTimestampMax } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
@@ -22,7 +22,11 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
     if (to === undefined || to.generated !== undefined) return [];
     const name = quoteIdentifier(bytesOf(column.name));
     const mayOverflow = hasShorterTimestamps && column.type.name === "timestamp" && to.type.name === "timestamp" && !isRowEnd(column);
-    const conditions = [conditionFor(name, column, to), mayOverflow ? `${name} > '${shortTimestampMax}'` : null];
+    const conditions = [
+      conditionFor(name, column, to),
+      ...floatConditions(name, column, to),
+      mayOverflow ? `${name} > '${shortTimestampMax}'` : null,
+    ];
     return conditions.flatMap((condition) => (condition === null ? [] : [{ column: column.name, condition }]));
   });
 }
@@ -34,8 +38,19 @@ function conditionFor(name: ByteString, { type: from }: ColumnDefinition, { type
     // Whole numbers up to 2^24 are the same in both.
     return from.name === "double" && to.name === "float" ? `(${name} <> ROUND(${name}) OR ABS(${name}) > 16777216)` : null;
   }
+  if (/char$|text$/.test(from.name) && integers.test(to.name))
+    return `CONVERT(${name} USING utf8mb4) NOT REGEXP _utf8mb4'${plainInteger.source}'`;
   if (!times.test(from.name)) return null;
   if (to.name === "date") return `TIME(${name}) <> 0`;
   const [own, kept] = [from.decimals ?? 0, to.decimals ?? 0];
   return times.test(to.name) && own > kept ? `MICROSECOND(${name}) % ${10 ** (6 - kept)} <> 0` : null;
+}
+
+function floatConditions(name: ByteString, { type: from }: ColumnDefinition, { type: to }: ColumnDefinition): ByteString[] {
+  if (!floats.test(to.name)) return [];
+  const conditions: ByteString[] = [];
+  if (from.name === "decimal" || integers.test(from.name))
+    conditions.push(`LENGTH(TRIM('0' FROM REPLACE(REPLACE(${name}, '-', ''), '.', ''))) > ${floatDigits(to)}`);
+  if (to.decimals !== undefined && to.decimals < (from.decimals ?? Infinity)) conditions.push(`${name} <> ROUND(${name}, ${to.decimals})`);
+  return conditions;
 }

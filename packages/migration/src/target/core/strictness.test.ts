@@ -44,6 +44,10 @@ test.each([
   ["DECIMAL(10,4)", "INT", "5.0000", "5.1000"],
   ["DATETIME(6)", "DATETIME", "2024-01-01 10:00:00.000000", "2024-01-01 10:00:00.700000"],
   ["DATETIME", "DATE", "2024-01-01 00:00:00", "2024-01-01 10:00:00"],
+  ["DECIMAL(12,2)", "FLOAT", "-1999.90", "1234567.89"],
+  ["BIGINT", "DOUBLE", 1_000_000, 9_007_199_254_740_993n],
+  ["DOUBLE", "DOUBLE(9,2)", 1.25, 1.255],
+  ["VARCHAR(9)", "INT", "70", "007"],
   ["DOUBLE", "FLOAT", 0.5, 1.23456789012],
 ])("what %s holds and %s would cut is reported", (source, target, kept, changed) => {
   const changes = changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${target}`).columns[0] as ColumnDefinition);

@@ -31,8 +31,12 @@ function fillsItself({ nullable, defaultSql, autoIncrement, generated }: ColumnD
 
 function takesAll(from: ColumnDefinition, to: ColumnDefinition): boolean {
   if ((from.nullable && !to.nullable) || (from.generated === undefined && to.generated !== undefined)) return false;
-  const own = from.type;
-  const there = to.type;
+  return holdsAllValues(from.type, to.type);
+}
+
+/** Whether the type `there` has room for every value of the type `own`. */
+export function holdsAllValues(own: ColumnType, there: ColumnType): boolean {
+  if (own.name === "json" && there.name === "longtext") return there.charset === "utf8mb4";
   const { family, rank } = typeFacts[own.name];
   const facts = typeFacts[there.name];
   if (own.name !== there.name && (family !== facts.family || rank === 0 || facts.rank < rank)) return false;
@@ -100,7 +104,8 @@ function bytesMax({ name, length }: ColumnType): number {
  */
 export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
   const family = typeFacts[there.name].family;
-  if (own.name === "double" && there.name === "float") return (value) => value !== null && Math.fround(Number(value)) !== Number(value);
+  if (family === "float") return roundsAsFloat(own, there);
+  if (typeFacts[own.name].family === "text" && family === "integer") return (value) => value !== null && !plainInteger.test(String(value));
   if (own.name === "decimal" && (family === "decimal" || family === "integer"))
     return fractionBeyond(there.decimals ?? 0, own.decimals ?? 0);
   if (typeFacts[own.name].family === "float" && family === "integer") return (value) => value !== null && !Number.isInteger(Number(value));
@@ -109,6 +114,26 @@ export function changesValue({ type: own }: ColumnDefinition, { type: there }: C
   if (!isClock(own.name)) return null;
   if (there.name === "date") return (value) => value !== null && /[1-9]/.test(String(value).slice(10));
   return isClock(there.name) ? fractionBeyond(there.decimals ?? 0, own.decimals ?? 0) : null;
+}
+
+/** Text that survives a round trip through an integer column, unlike `007` or `1.5`. */
+export const plainInteger = /^(0|-?[1-9][0-9]*)$/;
+
+/** The significant decimal digits that a FLOAT or DOUBLE always preserves. */
+export function floatDigits({ name }: ColumnType): number {
+  return name === "float" ? 6 : 15;
+}
+
+function roundsAsFloat(own: ColumnType, there: ColumnType): ((value: Value) => boolean) | null {
+  const { family } = typeFacts[own.name];
+  const { decimals } = there;
+  const checks: ((value: Value) => boolean)[] = [];
+  if (own.name === "double" && there.name === "float") checks.push((value) => Math.fround(Number(value)) !== Number(value));
+  if (family === "integer" || family === "decimal")
+    checks.push((value) => String(value).replaceAll(/^[-0.]+|[0.]+$|\./g, "").length > floatDigits(there));
+  if (decimals !== undefined && decimals < (own.decimals ?? Infinity))
+    checks.push((value) => Number(Number(value).toFixed(decimals)) !== Number(value));
+  return checks.length === 0 ? null : (value) => value !== null && checks.some((check) => check(value));
 }
 
 function isClock(name: TypeName): boolean {
