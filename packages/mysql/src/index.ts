@@ -76,6 +76,7 @@ export type {
   SchemaDefinition,
   TableDefinition,
 } from "./core/table.ts";
+export { ignoresForeignKeys } from "./core/table.ts";
 export { type TypeFacts, type TypeFamily, type TypeName, typeFacts } from "./core/type-facts.ts";
 export type { ByteString, Row, Value } from "./core/value.ts";
 export { alterTable, renamedTable } from "./ddl/core/alter-table.ts";

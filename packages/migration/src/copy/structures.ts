@@ -16,7 +16,7 @@ import {
   targetCreateTable,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import type { Route, Router } from "../filter/core/router.ts";
+import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
@@ -236,14 +236,6 @@ export async function linkForeignKeys(target: Target, source: TableDefinition, r
   const found = await readTargetTable(target, route, signal);
   if (found !== null)
     await target.ddl(`ALTER TABLE ${targetName(route)} COMMENT ${bytesOf(quoteText(found.definition.comment ?? ""))}`, { signal });
-}
-
-function withRoutedKeys(table: TableDefinition, router: Router): TableDefinition {
-  const foreignKeys = table.foreignKeys.map((key) => {
-    const to = router.route(key.referencedSchema ?? table.schema, key.referencedTable);
-    return { ...key, referencedSchema: to.schema, referencedTable: to.table };
-  });
-  return { ...table, foreignKeys };
 }
 
 /** Columns that a route adds, when they are not there already. */

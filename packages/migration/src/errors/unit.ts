@@ -70,7 +70,7 @@ export const unitErrors = {
   familyDependentColumn: check(
     26106,
     (column: string) =>
-      `generated column ${column} uses JSON, spatial or regular expression functions, whose results can differ between MySQL and MariaDB`,
+      `generated column ${column} uses a division or JSON, spatial or regular expression functions, whose results can differ between MySQL and MariaDB`,
     "To keep the source's values, please make it a plain column in the target before the table is copied.",
   ),
 

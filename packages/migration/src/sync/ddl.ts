@@ -25,19 +25,21 @@ import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
+import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
-import { concernedNames, type PlaceName, valueOfItsOwn, writtenStatement } from "./core/written-statement.ts";
+import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate, dropImplicitDefaults } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
+import { refuseOwnValues } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
-import { commentVersion, readSessionDefaults } from "./server-defaults.ts";
+import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
@@ -152,7 +154,10 @@ export class DdlHandler {
 
   #parseEvent(event: QueryEvent, sqlMode: string): DdlStatement[] {
     try {
-      return this.#parse(event.sql, sqlMode);
+      // Skip SET STATEMENT … FOR: the event's session already has its settings.
+      const outline = outlineStatement(event.sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode });
+      const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
+      return this.#parse(event.sql.slice(start), sqlMode);
     } catch (error) {
       if (isSystemSchema(event.schema)) return [];
       // A filter on the SQL text alone can skip a statement that does not parse.
@@ -201,7 +206,11 @@ export class DdlHandler {
       }
       case "rebuilt":
         log.debug("rewriting a statement", { why: way.why, sql });
-        if (this.#isLetPass(event, sqlMode)) await this.#refuseOwnValues(outline, names, signal);
+        if (this.#isLetPass(event, sqlMode)) {
+          const dialect = { flavor: this.#options.flavor, sqlMode };
+          refuseRewrite(sql, modeDifference(event.sql, dialect) ?? encodingDifference(event, dialect));
+          await refuseOwnValues(this.#options, outline, names[0], signal);
+        }
         return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
       case "asWritten":
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
@@ -297,14 +306,16 @@ export class DdlHandler {
       charset,
     );
     await this.#options.beforeExecute();
-    await this.#refuseOwnValues(outline, names, signal);
+    if (!written.isAsLogged) refuseRewrite(sql, encodingDifference(event, { flavor, sqlMode }));
+    await refuseOwnValues(this.#options, outline, names[0], signal);
     const before = await this.#readBack.before(names, signal);
     const tracked = [...before.values()][0]?.tracked;
     const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const [place] = names;
-    const engine =
+    const sourceEngine =
       outline.what === "create table" && place !== undefined ? await sessionEngine(this.#options, place, event.sql, signal) : null;
+    const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
     const session = writtenSession(event, {
       defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },
       flavor,
@@ -365,23 +376,11 @@ export class DdlHandler {
     log.info("DDL is applied", { sql, outcome });
     return { ...nothingDone, changes, executed: 1 };
   }
+}
 
-  /** Old rows whose new values each server makes up for itself. */
-  async #refuseOwnValues(outline: StatementOutline, names: readonly PlaceName[], signal: AbortSignal): Promise<void> {
-    const own = valueOfItsOwn(outline);
-    const [table] = names;
-    const { tables, router, beforeExecute } = this.#options;
-    if (own === null || table === undefined || !tables.isWanted(table.schema, table.name)) return;
-    await beforeExecute();
-    const to = router.route(table.schema, table.name);
-    if (!(await this.#readBack.hasRows({ schema: to.schema, name: to.table }, signal))) return;
-    throw dmErrors.ddlJob(
-      [`ALTER TABLE ${table.schema}.${table.name}`],
-      new Error(
-        `existing rows get values from ${own}, which differ from the source's; stop the task, empty the target's tables, and start it with --remove-meta, or copy the column's values by hand and use \`binlog skip\``,
-      ),
-    );
-  }
+function refuseRewrite(sql: string, problem: string | null): void {
+  if (problem === null) return;
+  throw dmErrors.ddlJob([sql], new Error(`${problem}; use \`binlog replace\` with a statement that has the same effect there`));
 }
 
 /** The tables that are there before the statement; in a row of renames some are only by the renames before them. */

@@ -1,7 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { check, dumpAndLoad, type History } from "./testing/history.ts";
+import { catchUp, check, dumpAndLoad, type History, prepare } from "./testing/history.ts";
 import { expectSameStructures, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -61,6 +61,32 @@ const betweenFamilies: Record<string, History> = {
 };
 
 const fromMariadb: Record<string, History> = {
+  "SET STATEMENT applies to a translated ALTER": {
+    copied: oneRow,
+    logged: "SET STATEMENT time_zone = '+08:00' FOR ALTER TABLE t ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00'",
+  },
+  "foreign keys that the engine ignores do not cascade": {
+    copied: withParent,
+    logged: `ALTER TABLE t ENGINE=Aria; ALTER TABLE t ADD FOREIGN KEY (a) ${cascade}; CREATE TABLE c (p INT ${cascade}) ENGINE=Aria;
+      SET default_storage_engine = MyISAM; CREATE TABLE m (p INT ${cascade});
+      INSERT INTO c VALUES (1); INSERT INTO m VALUES (1); DELETE FROM p`,
+  },
+  "SQL modes that change types and precedence": {
+    copied: oneRow,
+    logged: `SET sql_mode = 'ORACLE,HIGH_NOT_PRECEDENCE'; ALTER TABLE t ADD d DATE, ADD n NUMBER, ADD b BLOB, ADD g INT AS (NOT a + 1);
+      UPDATE t SET d = '2020-01-01 03:04:05', n = 1.5, b = REPEAT('x', 70000)`,
+  },
+  "a default built by a JSON function": {
+    copied: oneRow,
+    logged: "ALTER TABLE t ADD j JSON DEFAULT JSON_OBJECT('z', 1, 'a', 2)",
+    stopsWith: 36061,
+  },
+  "an online schema change generates UUIDs": {
+    copied: oneRow,
+    logged: `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD u CHAR(36) DEFAULT (UUID());
+      INSERT INTO _t_gho (id, a, s) SELECT * FROM t; RENAME TABLE t TO _t_del, _t_gho TO t`,
+    stopsWith: 36061,
+  },
   "a skipped IF EXISTS clause does not cancel the others": {
     copied: oneRow,
     logged: "ALTER TABLE t DROP IF EXISTS z, ADD z INT DEFAULT 3; ALTER TABLE t DROP IF EXISTS a, ADD IF NOT EXISTS a INT",
@@ -79,6 +105,16 @@ const fromMariadb: Record<string, History> = {
 };
 
 const fromMysql: Record<string, History> = {
+  "an invalid ENUM value next to a JSON column": {
+    copied: "CREATE TABLE t (e ENUM('a'), j JSON); INSERT IGNORE INTO t VALUES ('z', '1')",
+    logged: "DO 0",
+  },
+  "a default with a division": { copied: oneRow, logged: "ALTER TABLE t ADD f DECIMAL(9,6) DEFAULT (a / 3)", stopsWith: 36061 },
+  "fractional seconds become an integer": {
+    copied: "CREATE TABLE t (at TIME(1)); INSERT INTO t VALUES ('10:00:59.7')",
+    logged: "ALTER TABLE t MODIFY at INT",
+    stopsWith: 36061,
+  },
   "a foreign key is dropped by a name that MariaDB does not generate": {
     copied: withParent,
     logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}; ALTER TABLE t DROP FOREIGN KEY t_ibfk_1; DELETE FROM p`,
@@ -89,6 +125,31 @@ const fromMysql: Record<string, History> = {
 
 test.each(Object.entries({ ...betweenFamilies, ...fromMariadb }))("to MySQL: %s", (_name, history) => check(mariadb10, mysql9, history));
 test.each(Object.entries({ ...betweenFamilies, ...fromMysql }))("to MariaDB: %s", (_name, history) => check(mysql8, mariadb10, history));
+
+test("a translated foreign key follows its parent's route", async () => {
+  const logged = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT ${cascade});
+    INSERT INTO p VALUES (1), (2); INSERT INTO c VALUES (1), (2); DELETE FROM p WHERE id = 1`;
+  const config = await prepare(mariadb10, mysql9, { copied: oneRow, logged });
+  const route = { schemaPattern: "d", tablePattern: "p", targetSchema: "d", targetTable: "parents" };
+  await catchUp({ ...config, routes: [{ ...route, extractTable: null, extractSchema: null, extractSource: null }] });
+  expect(await mysql9.sql("SELECT p FROM d.c")).toEqual([{ p: "2" }]);
+});
+
+test.each([
+  ["DECIMAL(12,2)", "FLOAT", "1234567.89"],
+  ["DOUBLE", "DOUBLE(9,2)", "1.255"],
+  ["CHAR(5)", "INT", "007"],
+])("copying %s into an existing %s stops at %s", async (from, to, value) => {
+  const copied = `CREATE TABLE t (a ${from}); INSERT INTO t VALUES ('${value}')`;
+  await expect(prepare(mysql9, mariadb10, { prepared: `CREATE TABLE t (a ${to})`, copied, logged: "DO 0" })).rejects.toThrow("too narrow");
+});
+
+test("using a sequence does not stop replication to MySQL", async () => {
+  await catchUp(
+    await prepare(mariadb10, mysql9, { copied: `${oneRow}; CREATE SEQUENCE q START 7`, logged: "UPDATE t SET a = NEXTVAL(q)" }),
+  );
+  expect(await mysql9.sql("SELECT a FROM d.t")).toEqual([{ a: "7" }]);
+});
 
 describe("between versions", () => {
   test("REFERENCES in a column creates a foreign key only if it did in the source", async () => {

@@ -107,11 +107,6 @@ export class ReadBack {
     return missing;
   }
 
-  async hasRows({ schema, name }: PlaceName, signal: AbortSignal): Promise<boolean> {
-    const { rows } = await this.#options.target.query(`SELECT 1 FROM ${bytesOf(quoteTable(schema, name))} LIMIT 1`, signal);
-    return rows.length > 0;
-  }
-
   #follow({ statements, session }: Followed): TrackedChange[] {
     return statements().flatMap((statement) => [
       ...this.#options.tracker.apply(withDefaultSchema(statement, session.defaultSchema ?? ""), session),

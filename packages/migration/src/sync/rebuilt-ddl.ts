@@ -11,6 +11,7 @@ import {
   type DdlStatement,
   ddlEventTypes,
   mapTables,
+  outlineStatement,
   parseStatements,
   printStatement,
   type QueryEvent,
@@ -27,6 +28,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
+import { withRoutedKeys } from "../filter/core/router.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
@@ -37,10 +39,11 @@ import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
 import { onlineStatement } from "./online-store.ts";
-import { refuseDifferentValues, refuseKeyPartitions } from "./refused-alters.ts";
+import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import type { TimeZones } from "./time-zones.ts";
+import { sessionEngine } from "./unlogged-options.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
   readonly steps: DdlSteps;
@@ -114,6 +117,7 @@ export class RebuiltDdl {
         await this.#options.saveOnline(online.record, online.kind === "forget");
         return nothingDone;
       case "execute": {
+        await this.#checkToolValues(online.ddls, { schema: online.realSchema, name: online.realTable }, event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of this.#parse(ddl)) {
@@ -131,6 +135,18 @@ export class RebuiltDdl {
       }
       case "passThrough":
         return await this.#real(statement, event, signal);
+    }
+  }
+
+  /** The rows that a tool copies are not replicated, so the target fills a new column by itself. */
+  async #checkToolValues(ddls: readonly string[], table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
+    const { flavor, tables, log } = this.#options;
+    if (!tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
+    for (const sql of ddls) {
+      const outline = outlineStatement(sql, { flavor });
+      if (outline !== null) await refuseOwnValues(this.#options, outline, table, signal);
+      if (/\bADD COLUMN\b.*\b(?:DEFAULT \(?(?:CUR|NOW|UTC_)|AUTO_INCREMENT\b)/is.test(sql))
+        log.warn("existing rows may get other times or ids than the online schema change gave them", { sql: sql.slice(0, 500) });
     }
   }
 
@@ -256,7 +272,7 @@ export class RebuiltDdl {
       await refuseDifferentValues(this.#options, statement, place, event, signal);
       refuseKeyPartitions(statement, before, event);
     }
-    const changes = this.#track(statement, event);
+    const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
     const adapted = await this.#adapted(routed, before, signal);
     const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
     tables.forget();
@@ -275,6 +291,13 @@ export class RebuiltDdl {
     return { ...nothingDone, changes, executed: 1 };
   }
 
+  /** The engine decides whether the table's foreign keys take effect. */
+  async #withEngine(statement: DdlStatement, place: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<DdlStatement> {
+    if (statement.kind !== "createTable" || statement.options.some(({ name }) => name === "ENGINE")) return statement;
+    const engine = await sessionEngine(this.#options, place, event.sql, signal);
+    return engine === null ? statement : { ...statement, options: [...statement.options, { name: "ENGINE", value: engine }] };
+  }
+
   async #execute(routed: DdlStatement, sql: string, event: QueryEvent, signal: AbortSignal): Promise<StepOutcome> {
     if (sql === "") return "ran";
     const { flavor, zones, defaults, steps, target, log } = this.#options;
@@ -288,9 +311,12 @@ export class RebuiltDdl {
     const tables = statementTables(routed).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
     const schema = /^(?:createTable|alterTable|createIndex)$/.test(routed.kind) ? (tables[0]?.schema ?? "") : "";
+    const exchanged =
+      routed.kind === "alterTable" ? routed.changes.find((change) => change.kind === "exchangePartition")?.table : undefined;
     const outcome = await steps.run(
       {
         tables,
+        ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
         isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
         execute: (hasRun) => target.ddl(bytesOf(sql), { signal, schema, assignments, hasRun, expects: wasThereErrors }),
       },
@@ -357,13 +383,13 @@ export class RebuiltDdl {
    * as equal, which would lose rows.
    */
   #print(statement: DdlStatement, routed: DdlStatement, event: QueryEvent, isSpelledOut: boolean): string {
-    const { tracker, log, flavor, spellOut } = this.#options;
+    const { tracker, router, log, flavor, spellOut } = this.#options;
     const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
     if (spellOut || isSpelledOut || this.#dialect !== flavor) {
       if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
         const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
         if (tracked !== undefined) {
-          const table = { ...tracked, schema: routed.table.schema ?? tracked.schema, name: routed.table.name };
+          const table = { ...withRoutedKeys(tracked, router), schema: routed.table.schema ?? tracked.schema, name: routed.table.name };
           const nextNumber = statement.options?.find(({ name }) => name === "AUTO_INCREMENT");
           const { sql, notes } = targetCreateTable(table, {
             dialect: this.#dialect,

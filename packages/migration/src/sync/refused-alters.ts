@@ -1,10 +1,32 @@
-/** Stops the task at an ALTER that would leave different rows in a target of another family. */
-import { type AlterTable, type QueryEvent, quoteTable, type TableDefinition } from "@skein/mysql";
+/** Stops the task at an ALTER that would leave different rows in the target. */
+import { type AlterTable, type QueryEvent, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { familyDifference } from "./core/family-differences.ts";
-import type { PlaceName } from "./core/written-statement.ts";
+import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+
+/** Refuses a new column whose values each server generates for itself, unless the table is empty. */
+export async function refuseOwnValues(
+  { tables, router, target, beforeExecute }: DdlHandlerOptions,
+  outline: StatementOutline,
+  table: PlaceName | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (table === undefined || !tables.isWanted(table.schema, table.name)) return;
+  const to = router.route(table.schema, table.name);
+  const own = valueOfItsOwn(outline, to.schema !== table.schema);
+  if (own === null) return;
+  await beforeExecute();
+  const { rows } = await target.query(`SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} LIMIT 1`, signal);
+  if (rows.length === 0) return;
+  throw dmErrors.ddlJob(
+    [`ALTER TABLE ${table.schema}.${table.name}`],
+    new Error(
+      `existing rows get values from ${own}, which differ from the source's; stop the task, empty the target's tables, and start it with --remove-meta, or copy the column's values by hand and use \`binlog skip\``,
+    ),
+  );
+}
 
 export async function refuseDifferentValues(
   options: DdlHandlerOptions,

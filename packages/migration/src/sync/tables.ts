@@ -121,7 +121,8 @@ export class Tables {
   /** `loggedSeconds`: when its rows were logged, by the source's clock. */
   async resolve(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
     const { schema, table } = map;
-    const state = this.isWanted(schema, table) ? await this.#resolveWanted(map, loggedSeconds, signal) : skipped(map);
+    const isMigrated = this.isWanted(schema, table) && !(await this.#isOmittedSequence(map, signal));
+    const state = isMigrated ? await this.#resolveWanted(map, loggedSeconds, signal) : skipped(map);
     this.#states.set(keyOf(schema, table), state);
     return state;
   }
@@ -188,6 +189,15 @@ export class Tables {
     }
     this.#targets.set(key, definition);
     return definition;
+  }
+
+  /** Sequences are created only in MariaDB targets, but their counters are logged as rows. */
+  async #isOmittedSequence({ schema, table, columns }: TableMap, signal: AbortSignal): Promise<boolean> {
+    const { sourceFlavor, target, router } = this.#options;
+    if (sourceFlavor !== "mariadb" || target.flavor === "mariadb" || columns.length !== sequenceColumnCount) return false;
+    const route = router.route(schema, table);
+    if ((await this.targetDefinition(route.schema, route.table, signal)) !== null) return false;
+    return (await this.#fromSource(schema, table, signal))?.options?.includes("SEQUENCE=1") === true;
   }
 
   async #resolveWanted(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
@@ -333,6 +343,8 @@ export class Tables {
     }
   }
 }
+
+const sequenceColumnCount = 8;
 
 function periodEndOf(definition: TableDefinition): number | null {
   if (hasHiddenPeriod(definition)) return definition.columns.length + 1; // row_start, row_end

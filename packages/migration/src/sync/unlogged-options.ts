@@ -3,23 +3,22 @@ import { type DdlStatement, quoteText, statementTables } from "@skein/mysql";
 import { isReplaced } from "./core/past-encodings.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { supportedEngine } from "./server-defaults.ts";
 
-/** The session's `default_storage_engine`. Null if it is the global default, or unknown. */
+/** The session's `default_storage_engine`, or the global one if that cannot be determined. Null if the statement names an engine. */
 export async function sessionEngine(
-  { source, target, pending }: DdlHandlerOptions,
+  { source, pending }: DdlHandlerOptions,
   { schema, name }: PlaceName,
   sql: string,
   signal: AbortSignal,
 ): Promise<string | null> {
   if (/\bENGINE\s*=/i.test(sql)) return null;
   const { rows } = await (await source()).query(
-    `SELECT ENGINE, @@global.default_storage_engine FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)}`,
+    `SELECT MAX(ENGINE), @@global.default_storage_engine FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)}`,
     signal,
   );
-  const [engine = null, usual] = rows[0] ?? [];
-  if (engine === null || engine === usual) return null;
-  return isChanged({ schema, name }, sql, await pending.list(signal), ["ENGINE"]) ? null : await supportedEngine(target, engine, signal);
+  const [engine = null, usual = null] = rows[0] ?? [];
+  if (engine === null || engine === usual) return usual;
+  return isChanged({ schema, name }, sql, await pending.list(signal), ["ENGINE"]) ? usual : engine;
 }
 
 /** The collation that a table inherited from a temporary one. Null if it is the schema's default, or unknown. */

@@ -101,3 +101,8 @@ export interface SchemaDefinition {
   readonly charset: string;
   readonly collation: string;
 }
+
+/** These engines accept a FOREIGN KEY clause, but keep only its index. */
+export function ignoresForeignKeys({ engine = "" }: TableDefinition): boolean {
+  return /^(?:myisam|aria|memory|heap|merge|mrg_myisam|blackhole)$/i.test(engine);
+}

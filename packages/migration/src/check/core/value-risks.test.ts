@@ -35,7 +35,7 @@ test("JSON that travels as text is at risk only if the target parses it", () => 
   expect(jsonRisks(table("JSON"), table("LONGTEXT"))).toEqual([]);
 });
 
-test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` regexp 'b'"])("%s is a risk only between families", (sql) => {
+test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'"])("%s is a risk only between families", (sql) => {
   const column = `g INT AS (${sql})`;
   expect([codes(column), codes(column, false, true)]).toEqual([[], [26106]]);
 });

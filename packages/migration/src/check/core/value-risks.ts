@@ -3,7 +3,12 @@ import type { CodedError } from "@skein/base";
 import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinition, type TrackedChange } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
-const familyFunctions = /\b(?:json|regexp|st)_\w+\s*\(|->|\s(?:regexp|rlike)\s/i;
+/** Whether MySQL and MariaDB may compute different values from an expression. */
+export function dependsOnFamily(expression = ""): boolean {
+  // Quoted text calls nothing, and empty documents are the same everywhere.
+  const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'|\bjson_(?:array|object)\(\)/gi, "");
+  return /\b(?:json|regexp|st)_\w+\s*\(|->|\/|\s(?:regexp|rlike)\s/i.test(code);
+}
 
 /** `existing` is null if the target has no such table yet. */
 export function valueRisks(
@@ -22,7 +27,7 @@ export function valueRisks(
       const settings = settingsOf(column, target.columns);
       if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
     }
-    if (isOtherFamily && familyFunctions.test(column.generated?.expression ?? "")) risks.push(dmErrors.familyDependentColumn([name]));
+    if (isOtherFamily && dependsOnFamily(column.generated?.expression)) risks.push(dmErrors.familyDependentColumn([name]));
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
     if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }

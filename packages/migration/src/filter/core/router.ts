@@ -3,6 +3,7 @@
  * (40080). A rule without `target-table` keeps the table's name. extract-* adds columns whose values come from the names.
  */
 
+import type { TableDefinition } from "@skein/mysql";
 import type { RouteRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compilePattern, safeRegExp } from "./name-pattern.ts";
@@ -65,4 +66,13 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
       return tableRules.find((rule) => rule.schema.matches(schema) && rule.targetSchema !== "")?.targetSchema ?? schema;
     },
   };
+}
+
+/** Points a source table's foreign keys at their parents' names in the target. */
+export function withRoutedKeys(table: TableDefinition, router: Router): TableDefinition {
+  const foreignKeys = table.foreignKeys.map((key) => {
+    const to = router.route(key.referencedSchema ?? table.schema, key.referencedTable);
+    return { ...key, referencedSchema: to.schema, referencedTable: to.table };
+  });
+  return { ...table, foreignKeys };
 }

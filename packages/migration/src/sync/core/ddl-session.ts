@@ -30,6 +30,7 @@ export interface SessionOptions {
 const portableModes: ReadonlySet<string> = new Set([
   "ALLOW_INVALID_DATES",
   "ERROR_FOR_DIVISION_BY_ZERO",
+  "HIGH_NOT_PRECEDENCE",
   "NO_AUTO_VALUE_ON_ZERO",
   "NO_ENGINE_SUBSTITUTION",
   "NO_UNSIGNED_SUBTRACTION",

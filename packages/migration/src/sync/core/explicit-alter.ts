@@ -1,5 +1,5 @@
 /** Spells out the parts of an ALTER that the source inferred, because another server may infer something else. */
-import type { AlterTable, ColumnDefinition, ColumnSpec, TableDefinition } from "@skein/mysql";
+import { type AlterTable, type ColumnDefinition, type ColumnSpec, ignoresForeignKeys, type TableDefinition } from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
 
@@ -12,6 +12,7 @@ export interface AlteredTable {
 
 export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTable {
   const changes = alter.changes.flatMap((change): Change[] => {
+    if (change.kind === "addForeignKey" && ignoresForeignKeys(table.after)) return implicitIndex(change.foreignKey.columns, table);
     if (!("column" in change)) return [withTargetName(withTableCollation(change, table.after), table)];
     const { references, ...spec } = change.column;
     const explicit = { ...change, column: explicitColumn(spec, table) };
@@ -57,6 +58,14 @@ function withTableCollation(change: Change, { charset, collation }: TableDefinit
   if (change.kind !== "options" || change.options.some(({ name }) => name === "COLLATE")) return change;
   const setsCharset = change.options.some(({ name, value }) => name === "CHARACTER SET" && value === charset);
   return setsCharset ? { ...change, options: [...change.options, { name: "COLLATE", value: collation }] } : change;
+}
+
+/** The index that the source created for a foreign key on these columns, if it needed one. */
+function implicitIndex(columns: readonly string[], { before, after }: AlteredTable): Change[] {
+  return after.indexes
+    .filter(({ generated, name }) => generated === true && named(before.indexes, name) === undefined)
+    .filter(({ parts }) => isSame(parts.map(({ column }) => column).join(), columns.join()))
+    .map(({ kind, name, parts }) => ({ kind: "addIndex", index: { kind, name, parts } }));
 }
 
 /** MySQL 8 ignores REFERENCES in a column definition. MariaDB and MySQL 9 create a foreign key. */

@@ -1,5 +1,6 @@
 /** Column changes for which MySQL and MariaDB give existing rows different values. */
 import { type AlterTable, type ByteString, type ColumnSpec, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { dependsOnFamily } from "../../check/core/value-risks.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 
 interface FamilyDifference {
@@ -47,6 +48,12 @@ export function familyDifference(
       problem: `MySQL rounds the last half second of a day in ${old.name} up to the next date, and MariaDB does not`,
     };
   }
+  if (from.includes("time") && (old.type.decimals ?? 0) > 0 && to.endsWith("int")) {
+    return {
+      condition: `MICROSECOND(${nameLiteral(old.name)}) >= 500000`,
+      problem: `MySQL rounds the fractional seconds in ${old.name}, and MariaDB truncates them`,
+    };
+  }
   if (/int$|^(?:decimal|float|double|year|bit)$/.test(old.type.name) && column.type.members?.some((member) => /^-?[\d.]+$/.test(member))) {
     return {
       condition: `${nameLiteral(old.name)} IS NOT NULL`,
@@ -64,6 +71,7 @@ function newColumnDifference(
   const isImplicit = nullable === false && defaultSql === undefined && generated === undefined;
   if (isImplicit && mariadbTypes.test(type.name))
     return everyRow(`MariaDB fills the new column ${name} with zeros, and MySQL with an empty string`);
+  if (dependsOnFamily(defaultSql)) return everyRow(`MySQL and MariaDB may compute the default of ${name} differently`);
   if (type.name !== "json") return null;
   if (isImplicit) return everyRow(`MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string`);
   // MySQL adds spaces after separators and sorts the keys.

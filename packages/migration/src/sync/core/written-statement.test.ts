@@ -111,6 +111,12 @@ test("values that each server makes up for itself", () => {
   expect(valueOfItsOwn(outlined("alter table t add unique key uuid (uuid), add foreign key (user_id) references user (id)"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add who varchar(99) default current_user"))).toBe("CURRENT_USER()");
   expect(valueOfItsOwn(outlined("alter table t modify u char(36) default (uuid()), alter v set default (uuid())"))).toBeNull();
+  expect(valueOfItsOwn(outlined("alter table t add b binary(16) default unhex(replace(uuid(), '-', ''))"))).toBe("UUID()");
+  expect(valueOfItsOwn(outlined("alter table t add b int default case when a then rand() end"))).toBe("RAND()");
+  expect(valueOfItsOwn(outlined("alter table t add b int default abs(1) references user (id)"))).toBeNull();
+  expect(valueOfItsOwn(outlined("alter table t add b int default @@server_id"))).toBe("@@server_id");
+  expect(valueOfItsOwn(outlined("alter table t add b text default database()"))).toBeNull();
+  expect(valueOfItsOwn(outlined("alter table t add b text default database()"), true)).toBe("DATABASE()");
   expect(outlined("alter table t add id serial").saysAutoIncrement).toBe(true);
   expect(valueOfItsOwn(outlined("alter table t add made datetime default now()"))).toBeNull();
   expect(valueOfItsOwn(outlined("create table t (token char(36) default uuid())"))).toBeNull();

@@ -122,12 +122,17 @@ const ownValues: ReadonlySet<string> = new Set([
   "CURRENT_ROLE",
   "LAST_INSERT_ID",
   "NEXTVAL",
+  "VERSION",
+  "ENCRYPT",
 ]);
 
-/** A function by which ALTER TABLE may have given old rows values that another server cannot repeat; null: there is none. */
-export function valueOfItsOwn(outline: StatementOutline): string | null {
+/** What an ALTER TABLE fills existing rows from, if another server would get different values from it. */
+export function valueOfItsOwn(outline: StatementOutline, isSchemaRenamed = false): string | null {
   if (outline.what !== "alter table") return null;
-  for (const name of outline.defaultCalls) if (ownValues.has(name)) return `${name}()`;
+  for (const name of outline.defaultCalls) {
+    if (name.startsWith("@")) return name;
+    if (ownValues.has(name) || (isSchemaRenamed && (name === "DATABASE" || name === "SCHEMA"))) return `${name}()`;
+  }
   return outline.names.some(({ role }) => role === "sequence") ? "a sequence" : null;
 }
 

@@ -60,7 +60,7 @@ export interface StatementOutline {
   readonly optionsStart: number | null;
   /** A character set or a collation is among the table's options. */
   readonly saysCharset: boolean;
-  /** Names of functions that the defaults of added columns call, upper case. */
+  /** The functions (upper case) and variables that the defaults of added columns use. */
   readonly defaultCalls: ReadonlySet<string>;
   /** Whether a column is declared AUTO_INCREMENT. */
   readonly saysAutoIncrement: boolean;
@@ -308,13 +308,18 @@ class Outliner {
 
   #callsFrom(from: number, calls: Set<string>): void {
     let depth = 0;
+    let openCases = 0;
     for (let at = from; at < this.#tokens.length; at++) {
-      const { kind, keyword } = this.#tokens[at] as Token;
-      const needsNoBrackets = keyword === "CURRENT_USER" || keyword === "CURRENT_ROLE";
-      if (kind === "word" && (needsNoBrackets || this.#keyword(at + 1) === "(")) calls.add(keyword);
-      else if (keyword === "(") depth++;
+      const token = this.#tokens[at] as Token;
+      const { kind, keyword } = token;
+      const hasArguments = kind === "word" && this.#keyword(at + 1) === "(";
+      if (keyword === "(") depth++;
       else if (keyword === ")") depth--;
-      if (depth <= 0) return;
+      else if (depth === 0 && keyword === "CASE") openCases++;
+      else if (depth === 0 && keyword === "END") openCases--;
+      else if (kind === "variable") calls.add(token.text);
+      else if (hasArguments || keyword === "CURRENT_USER" || keyword === "CURRENT_ROLE") calls.add(keyword);
+      if (depth <= 0 && openCases <= 0 && !hasArguments) return;
     }
   }
 

@@ -24,13 +24,24 @@ export interface ParsedType {
 export function parseType(cursor: TokenCursor): ParsedType {
   const first = cursor.peek();
   // A type of a schema: mariadb_schema.date, as SHOW CREATE TABLE prints under other sql_modes.
-  if (cursor.eat("MARIADB_SCHEMA", ".")) cursor.skipped("types of mariadb_schema");
+  const isQualified = cursor.eat("MARIADB_SCHEMA", ".");
+  if (isQualified) cursor.skipped("types of mariadb_schema");
   if (cursor.eat("SERIAL")) return { type: { name: "bigint", unsigned: true }, serial: true };
   if (cursor.eat("BOOL") || cursor.eat("BOOLEAN")) return { type: { name: "tinyint", length: 1 }, serial: false };
   const type = parseNamedType(cursor);
   if (type === undefined) cursor.fail("expected a column type", first);
+  if (!isQualified) type.name = nameInMode(first.keyword, type, cursor.options.sqlMode ?? "");
   typeAttributes(cursor, type);
   return { type, serial: false };
+}
+
+/** MariaDB's compatibility modes give some type names another meaning. */
+function nameInMode(keyword: string, { name, length }: TypeSpec, sqlMode: string): TypeSpec["name"] {
+  if (keyword === "TIMESTAMP" && /\bMAXDB\b/i.test(sqlMode)) return "datetime";
+  if (!/\bORACLE\b/i.test(sqlMode) || length !== undefined) return name;
+  if (keyword === "DATE") return "datetime";
+  if (keyword === "NUMBER") return "double";
+  return keyword === "BLOB" ? "longblob" : name;
 }
 
 function parseNamedType(cursor: TokenCursor): Mutable<TypeSpec> | undefined {

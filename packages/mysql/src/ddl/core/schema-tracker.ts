@@ -1,5 +1,6 @@
 /** The structures of a source's tables as they were at the position that is being replicated. Pure: statements in, facts out. */
 import type { SchemaDefinition, TableDefinition } from "../../core/table.ts";
+import { ignoresForeignKeys } from "../../core/table.ts";
 import { alterTable, renamedTable } from "./alter-table.ts";
 import type { AlterChange, AlterTable, CreateTable, DatabaseOptions, DdlStatement, TableName } from "./ast.ts";
 import { canonicalCharset, canonicalCollation, defaultCollation } from "./collations.ts";
@@ -117,6 +118,10 @@ export function createSchemaTracker(options: TrackerOptions): SchemaTracker {
 const refuse = (what: string): never => {
   throw ddlErrors.track([what]);
 };
+
+function withoutIgnoredKeys(table: TableDefinition): TableDefinition {
+  return ignoresForeignKeys(table) ? { ...table, foreignKeys: [] } : table;
+}
 
 interface TrackedSchema {
   definition: SchemaDefinition;
@@ -265,7 +270,9 @@ class Tracker implements SchemaTracker {
       );
     }
     const tracked = this.#schemaFor(schema);
-    const table = buildTable(schema, { ...create, table: { schema, name } }, this.#context(tracked.definition, session));
+    const table = withoutIgnoredKeys(
+      buildTable(schema, { ...create, table: { schema, name } }, this.#context(tracked.definition, session)),
+    );
     tracked.tables.set(this.#key(name), table);
     const changes: TrackedChange[] = existing === undefined ? [] : [{ kind: "tableDropped", before: existing }];
     return [...changes, { kind: "tableCreated", table }];
@@ -292,7 +299,7 @@ class Tracker implements SchemaTracker {
     const before = this.table(schema, name);
     if (before === undefined) return alter.ifExists ? [] : refuse(`table ${schema}.${name} is not known`);
     const tracked = this.#schemaFor(schema);
-    const table = alterTable(before, alter.changes, this.#context(tracked.definition, session));
+    const table = withoutIgnoredKeys(alterTable(before, alter.changes, this.#context(tracked.definition, session)));
     const renames = alter.changes.filter((change) => change.kind === "renameTable");
     const target = renames.at(-1);
     const to = target === undefined ? undefined : this.#resolve({ schema: session.defaultSchema ?? schema, ...target.to }, session);
