@@ -81,8 +81,9 @@ function rowCounter({ clock }: World, server: SqlEndpoint): DemoTarget["rowCount
     const startMs = clock.monotonicMs();
     if (startMs < dueMs) return counts;
     for (const table of (await estimateRows(server)).keys()) {
-      const [row] = await sql(server, `SELECT COUNT(*) n FROM ${table}`);
-      counts.set(table, Number(row?.["n"]));
+      // On a starved machine a count can fail. It only moves a progress bar, so the last one will do.
+      const [row] = await sql(server, `SELECT COUNT(*) n FROM ${table}`).catch(() => []);
+      if (row !== undefined) counts.set(table, Number(row["n"]));
     }
     dueMs = clock.monotonicMs() + Math.min(countPauseFactor * (clock.monotonicMs() - startMs), countPauseMsMax);
     return counts;
