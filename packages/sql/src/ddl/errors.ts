@@ -34,7 +34,6 @@ export const ddlErrors = {
     (column: string) => `Incorrect date value: '0000-00-00' for column '${column}' in existing rows. Give it a default or allow NULL`,
   ),
   badSpecifier: defineSqlError(1063, "42000", (column: string) => `Incorrect column specifier for column '${column}'`),
-  invalidDefault: defineSqlError(1067, "42000", (column: string) => `Invalid default value for '${column}'`),
   invalidOnUpdate: defineSqlError(1294, "HY000", (column: string) => `Invalid ON UPDATE clause for '${column}' column`),
   columnTooLong: defineSqlError(
     1074,

@@ -67,7 +67,16 @@ function listAll(show: Ast.Show, context: SessionContext): Listing | Promise<Lis
     case "procedureStatus":
     case "triggers":
       return listing([], absentSubjects[show.what]);
-    default:
+    case "createUser":
+    case "errors":
+    case "grants":
+    case "masterStatus":
+    case "privileges":
+    case "processlist":
+    case "replicaStatus":
+    case "status":
+    case "variables":
+    case "warnings":
       throw notSupported(`SHOW ${show.what}`);
   }
 }

@@ -1,6 +1,7 @@
 import { defineSqlError } from "@skein/expression";
 
 export const writeErrors = {
+  invalidDefault: defineSqlError(1067, "42000", (column: string) => `Invalid default value for '${column}'`),
   nullValue: defineSqlError(1048, "23000", (column: string) => `Column '${column}' cannot be null`),
   duplicate: defineSqlError(1062, "23000", (values: string, key: string) => `Duplicate entry '${values}' for key '${key}'`),
   badFileFormat: defineSqlError(1083, "42000", () => "ENCLOSED BY and ESCAPED BY take at most one single-byte character"),

@@ -2,8 +2,8 @@
 import { assigner, compile, defaultEvalSettings, formatter, SqlError, type SqlType, timestampType, type Value } from "@skein/expression";
 import { type ColumnDefinition, parseSqlExpression } from "@skein/mysql";
 import type { PlanningContext } from "../context/context.ts";
-import { ddlErrors } from "../ddl/errors.ts";
 import { bindExpression } from "../plan/bind-expression.ts";
+import { writeErrors } from "./errors.ts";
 
 export const storedTimeZone = "+00:00";
 
@@ -27,7 +27,7 @@ export function literalDefault(
   try {
     return assigner(literal.type, type, name)(compile(literal)([], evaluation), evaluation, 1);
   } catch (error) {
-    throw error instanceof SqlError ? ddlErrors.invalidDefault(name) : error;
+    throw error instanceof SqlError ? writeErrors.invalidDefault(name) : error;
   }
 }
 

@@ -46,6 +46,6 @@ export function parseMaintenance(cursor: SqlCursor): MaintainTables {
   const tables = parseTables(cursor);
   if (cursor.atOneOf("UPDATE", "DROP")) cursor.unsupported("histograms");
   // The check is always complete, which satisfies each of these.
-  while (action === "CHECK" && cursor.atOneOf("QUICK", "FAST", "MEDIUM", "EXTENDED", "CHANGED")) cursor.take();
+  if (action === "CHECK") while (cursor.atOneOf("QUICK", "FAST", "MEDIUM", "EXTENDED", "CHANGED")) cursor.take();
   return { kind: "maintainTables", action, tables };
 }

@@ -1,7 +1,7 @@
 /** Function calls, including those with a syntax of their own. */
 import type { TypeSpec } from "../../ddl/core/ast.ts";
 import { parseType } from "../../ddl/core/parse-column.ts";
-import type { Call, Expression, Literal } from "./ast.ts";
+import type { Call, Expression } from "./ast.ts";
 import { parseBytes, parseColumnReference, stringLiteral } from "./parse-atoms.ts";
 import { parseInterval, parseUnit, simpleUnits } from "./parse-interval.ts";
 import { parseOrderBy, parseWindow } from "./parse-window.ts";

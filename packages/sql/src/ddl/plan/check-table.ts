@@ -1,7 +1,9 @@
 /** The rules that every table obeys, however it came about. */
+
 import { collationNamed, decodeUtf8 } from "@skein/expression";
 import { type IndexDefinition, typeFacts } from "@skein/mysql";
 import { type Column, type Index, type IndexPart, publicKeys, sameName, type Table } from "../../catalog/table.ts";
+import { writeErrors } from "../../write/errors.ts";
 import { ddlErrors } from "../errors.ts";
 import { checkDistinct, checkName } from "./names.ts";
 
@@ -82,6 +84,6 @@ function checkAutoIncrement(table: Table): void {
   const [column, second] = table.columns.filter(({ autoIncrement }) => autoIncrement);
   if (column === undefined) return;
   if (!column.type.name.endsWith("int")) throw ddlErrors.badSpecifier(column.name);
-  if (column.defaultSql !== undefined) throw ddlErrors.invalidDefault(column.name);
+  if (column.defaultSql !== undefined) throw writeErrors.invalidDefault(column.name);
   if (second !== undefined || !publicKeys(table).some(({ parts }) => parts[0]?.column === column)) throw ddlErrors.badAutoIncrement();
 }

@@ -1,4 +1,5 @@
 /** Builds table definitions by MySQL's rules, and refuses or notes the clauses that this server cannot honour. */
+
 import { collationNamed, notSupported } from "@skein/expression";
 import {
   type BuildContext,
@@ -10,6 +11,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { sameName } from "../../catalog/table.ts";
+import { writeErrors } from "../../write/errors.ts";
 import { ddlErrors } from "../errors.ts";
 import type { Step } from "../job.ts";
 import { keyBytesMax } from "./check-table.ts";
@@ -109,7 +111,7 @@ function checkColumnClauses(column: ColumnSpec, draft: Draft): void {
   if (typeName === "year" && (length ?? 4) !== 4) throw ddlErrors.yearWidth(column.name);
   if (typeName.endsWith("int") && (length ?? 0) > displayWidthMax) throw ddlErrors.widthOutOfRange(column.name, displayWidthMax);
   if (column.rowBound !== undefined) throw notSupported("system-versioned tables");
-  if (column.nullable === false && column.defaultSql === "NULL" && !column.autoIncrement) throw ddlErrors.invalidDefault(column.name);
+  if (column.nullable === false && column.defaultSql === "NULL" && !column.autoIncrement) throw writeErrors.invalidDefault(column.name);
   if (column.generated !== undefined && (column.defaultSql ?? column.onUpdateSql ?? column.autoIncrement) !== undefined)
     throw ddlErrors.generatedMisuse("DEFAULT, ON UPDATE or AUTO_INCREMENT");
   for (const attribute of column.attributes ?? []) draft.notes.push(ddlErrors.noEffect(attribute));

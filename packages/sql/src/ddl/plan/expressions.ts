@@ -7,6 +7,7 @@ import type { Column, Table } from "../../catalog/table.ts";
 import { findColumn } from "../../catalog/table.ts";
 import type { PlanningContext, SessionContext } from "../../context/context.ts";
 import { bindExpression } from "../../plan/bind-expression.ts";
+import { writeErrors } from "../../write/errors.ts";
 import { isLiteral, storedTimeZone } from "../../write/literal-defaults.ts";
 import { ddlErrors } from "../errors.ts";
 
@@ -62,7 +63,7 @@ export function initialValue(column: Column, table: Table, context: SessionConte
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
   }
-  throw ddlErrors.invalidDefault(column.name);
+  throw writeErrors.invalidDefault(column.name);
 }
 
 function bind(sql: string, table: Table, context: PlanningContext): Expression {
@@ -83,7 +84,7 @@ function checkDefault(column: Column, sql: string, table: Table, context: Sessio
       used.autoIncrement || used.generated || (hasDefaultExpression(used) && used.offset >= column.offset);
     if (columnsUsedBy(sql, table, context).some(isComputedLater)) throw ddlErrors.defaultOrder(column.name);
   } else if (isCurrentTimeOf(column, sql) || isLiteral(sql)) initialValue(column, table, context);
-  else throw ddlErrors.invalidDefault(column.name);
+  else throw writeErrors.invalidDefault(column.name);
 }
 
 function isCurrentTimeOf({ type }: Column, sql: string): boolean {

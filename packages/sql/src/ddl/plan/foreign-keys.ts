@@ -69,6 +69,9 @@ function areCompatible(left: SqlType, right: SqlType): boolean {
   if (left.kind !== right.kind || left.collation !== right.collation) return false;
   if (left.kind === "string") return true;
   return (
-    left.name === right.name && left.unsigned === right.unsigned && left.scale === right.scale && `${left.members}` === `${right.members}`
+    left.name === right.name &&
+    left.unsigned === right.unsigned &&
+    left.scale === right.scale &&
+    JSON.stringify(left.members) === JSON.stringify(right.members)
   );
 }
