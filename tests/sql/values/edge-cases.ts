@@ -30,7 +30,7 @@ export const edgeCases = list`
   STR_TO_DATE('9:05 pm', '%l:%i %p'); STR_TO_DATE('2024 60', '%Y %j'); STR_TO_DATE('2024-02', '%Y-%m')
   STR_TO_DATE('Feb 3 2024 x', '%b %e %Y'); TIMEDIFF(dt, t)
   GREATEST(1, '02'); GREATEST(10, '9'); GREATEST(d, '2024-3-1'); COALESCE(d, 0); IF(1, u, -1); IFNULL(bits, 0); NULLIF(e, 'x')
-  y = '2024'
+  y = '2024'; y = 24; y IN ('24', '1')
   INET_ATON('127.1'); INET_ATON('127.0.0.256'); HEX(INET6_ATON('::1')); INET6_NTOA(INET6_ATON('2001:DB8:0:0:1:0:0:1'))
   INET6_NTOA(INET6_ATON('::ffff:127.0.0.1')); IS_IPV4('1.2.3'); IS_IPV6('1::2::3')
   HEX(UUID_TO_BIN('00112233-4455-6677-8899-aabbccddeeff', 1)); BIN_TO_UUID(x'00112233445566778899aabbccddeeff', 1); UUID_TO_BIN('x')
@@ -55,7 +55,6 @@ export const knownDifferences: readonly (readonly [expression: string, result: s
   ["LEAST(d, 'x')", "error 1525"],
   ["y > d", "error 1525"],
   ["IF(1, 1, 0.50)", '["1.00"]'],
-  ["y = 24", '["0"]'],
   ["EXTRACT(DAY_HOUR FROM DATE '2020-12-31')", '["3100"]'],
   ["JSON_UNQUOTE(CAST(t AS JSON))", '["100:20:30.450000"]'],
   ["CAST(COALESCE(d, ts) AS DOUBLE)", '["20240229000000"]'],

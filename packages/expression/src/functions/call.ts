@@ -1,14 +1,14 @@
 import { valueErrors } from "../errors.ts";
-import { mergedStringType } from "../values/common-type.ts";
-import { coercibility, isString } from "../values/sql-type.ts";
+import { largest, mergedStringType } from "../values/common-type.ts";
+import { bigintType, coercibility, doubleType, floatingScale, isNumeric, isString } from "../values/sql-type.ts";
 import { arithmeticFunctions } from "./arithmetic.ts";
-import { cast, withFullPrecision } from "./casts.ts";
+import { cast, explicitCast, withFullPrecision } from "./casts.ts";
 import { comparisonFunctions } from "./comparison.ts";
 import { dateArithmeticFunctions } from "./date-arithmetic.ts";
 import { datePatternFunctions } from "./date-patterns.ts";
 import { dateFunctions } from "./dates.ts";
 import { encodingFunctions } from "./encodings.ts";
-import { type Expression, someNode } from "./expression.ts";
+import { constant, type Expression, someNode } from "./expression.ts";
 import { informationFunctions } from "./information.ts";
 import { jsonEditFunctions } from "./json-edits.ts";
 import { jsonQueryFunctions } from "./json-queries.ts";
@@ -87,7 +87,30 @@ export function call(writtenName: string, args: readonly Expression[]): Expressi
   const resultType = typeof type === "function" ? type(args, name) : type;
   // Widened here, not in compile, so that index lookups and joins compare the same digits as a filter.
   const isComparison = resultType.origin === "boolean" && Object.hasOwn(comparisonFunctions, name);
-  return { kind: "call", name, args: isComparison ? inOneCollation(args, name).map(withFullPrecision) : args, type: resultType };
+  return {
+    kind: "call",
+    name,
+    args: isComparison ? atFixedScale(withFullYears(inOneCollation(args, name))).map(withFullPrecision) : args,
+    type: resultType,
+  };
+}
+
+/** FLOAT(M,D), DOUBLE(M,D) and their sums are compared by their declared digits, so that a stored 1.10 equals 1.10. */
+function atFixedScale(args: readonly Expression[]): readonly Expression[] {
+  if (args.length !== 2 || !args.every(({ type }) => isNumeric(type) && type.scale !== floatingScale)) return args;
+  const type = { ...doubleType, scale: largest(args, (arg) => arg.type.scale) };
+  return args.map((arg) => (arg.type.kind === "double" ? { kind: "call", name: "fixed", args: [arg], type } : arg));
+}
+
+/** A given value from 1 to 99 means the same year in a comparison as when it is stored. */
+function withFullYears(args: readonly Expression[]): readonly Expression[] {
+  if (!args.some(({ kind, type }) => kind === "column" && type.name === "year")) return args;
+  return args.map((arg) => {
+    const isGiven = (arg.kind === "constant" || arg.kind === "parameter") && (arg.type.kind === "integer" || arg.type.kind === "string");
+    if (!isGiven || arg.type.origin === "bits") return arg;
+    const isShort = call("between", [arg, constant(1, bigintType), constant(99, bigintType)]);
+    return call("if", [isShort, explicitCast(arg, { name: "year" }), arg]);
+  });
 }
 
 /** A COLLATE on one operand of BETWEEN or IN applies to all of its comparisons. */

@@ -83,6 +83,7 @@ export const casts: ReadonlyMap<string, Cast> = new Map<string, Cast>([
   ["convert", converted],
   ["unrounded", (operand, type) => converted(unrounded(operand), type)],
   ["cast", compileCast],
+  ["fixed", (operand, type) => followedBy(asDouble(operand), (value) => Number(value.toFixed(type.scale)) + 0)],
   ["cell", compileCell],
   ["resize", (operand, type) => followedBy(castToString(operand, type), (text, context) => resize(text, type, context))],
 ]);

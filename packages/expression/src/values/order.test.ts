@@ -25,18 +25,20 @@ test.each(sampleColumns)("an index on $type.name finds the rows that a scan find
   const context = testContext({ timeZone: "Europe/Berlin" });
   const compare = comparator(type);
   const present = values.filter((value) => value !== null);
-  for (const operand of sampleConstants)
+  for (const given of sampleConstants)
     for (const [operator, order] of [
       ["<", -1],
       ["=", 0],
     ] as const) {
+      const condition = call(operator, [column(0, type), given]);
+      // The planner searches for the operand as the call holds it.
+      const operand = (condition.kind === "call" && condition.args[1]) || given;
       const findBound = keyBound(type, operand.type, order === 0 ? "equality" : "range");
       if (findBound === null) continue;
-      const condition = call(operator, [column(0, type), operand]);
       const matches = compile(condition);
       const scanned = unlessBadDate(() => present.filter((value) => matches([value], context) === 1));
       const indexed = unlessBadDate(() => {
-        const bound = findBound(operand.value, context);
+        const bound = findBound(compile(operand)([], context), context);
         return present.filter((value) => bound !== null && (compare(value, bound.value) || bound.order) === order);
       });
       expect(indexed, printExpression(condition)).toEqual(scanned);

@@ -3,7 +3,7 @@
  * fit in memory, both sides are partitioned on disk; a partition that still does not fit is joined block by block.
  */
 import { crc32 } from "node:zlib";
-import type { Evaluator, Expression, Row, Value } from "@skein/expression";
+import type { Evaluator, Row, Value } from "@skein/expression";
 import type { JoinType } from "../plan/nodes.ts";
 import type { HashJoinNode, JoinKey } from "../plan/plan.ts";
 import { type Batch, batchRowsMax, growingBatches, inBatches, type Rows } from "./batches.ts";

@@ -1,4 +1,4 @@
-import { call, type Expression, notSupported } from "@skein/expression";
+import { call, type Expression } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { sameName } from "../../catalog/table.ts";
 import { planErrors } from "../errors.ts";

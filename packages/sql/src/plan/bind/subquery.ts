@@ -32,7 +32,7 @@ import {
 import { columnsUsedBy, filtered, isPure, type JoinNode, type Logical, limited } from "../logical.ts";
 import { plainCall } from "../nodes.ts";
 import { compareRows } from "./compare-rows.ts";
-import { type Environment, valuesOf } from "./environment.ts";
+import { type Environment } from "./environment.ts";
 import { bindRow, bindScalar, reusable, type Site, type Subquery, single } from "./scalar.ts";
 import type { Steps } from "./steps.ts";
 

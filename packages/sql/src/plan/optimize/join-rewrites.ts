@@ -1,6 +1,6 @@
 /** Equivalent forms of joins and subqueries that have better plans. A rewrite returns undefined where it does not apply. */
-import { type ColumnExpression, call, column, type Expression, isVolatile } from "@skein/expression";
-import { type ColumnId, integer, isSame, sidesOfEquality, split, substitute, usesAny } from "../expressions.ts";
+import { type ColumnExpression, type Expression, isVolatile } from "@skein/expression";
+import { type ColumnId, isSame, sidesOfEquality, split, usesAny } from "../expressions.ts";
 import { columnsUsedBy, filtered, indexesOf, type JoinNode, type Logical, nodesOf, outputsOf, type TableNode } from "../logical.ts";
 import { type AggregateCall, type ApplyNode, idsOf } from "../nodes.ts";
 import { tableUnder } from "./join-step.ts";

@@ -1,10 +1,10 @@
 /** Places conditions within joins and chooses the order of inner joins. */
-import { type ColumnExpression, type Expression, isVolatile } from "@skein/expression";
-import { type ColumnId, isSame, sidesOfEquality, split, usesAny } from "../expressions.ts";
-import { type JoinNode, type Logical, outputsOf } from "../logical.ts";
+import { type Expression, isVolatile } from "@skein/expression";
+import { split, usesAny } from "../expressions.ts";
+import { type JoinNode, outputsOf } from "../logical.ts";
 import { alsoNeeding, assumed, type Demand, type Optimize, type Planned, withConditions } from "./demand.ts";
 import { drivenBySubquery, flatten, impliedFor, outerJoinLast, rejectsNull } from "./join-rewrites.ts";
-import { type JoinInput, joinInput, joinStep, type Side, tableUnder } from "./join-step.ts";
+import { type JoinInput, joinInput, joinStep, type Side } from "./join-step.ts";
 
 /** A condition on several inputs of an inner join. */
 interface Link {

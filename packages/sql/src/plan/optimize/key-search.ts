@@ -1,7 +1,7 @@
 /** Finds the conditions that narrow the scan of a key. */
-import { type ColumnExpression, comparisonType, type Expression, keyBound } from "@skein/expression";
+import { type ColumnExpression, call, comparisonType, constant, doubleType, type Expression, keyBound } from "@skein/expression";
 import type { Index, IndexPart } from "../../catalog/table.ts";
-import { type ColumnId, sqlNull, termsOf, usesAny } from "../expressions.ts";
+import { type ColumnId, operandOf, sqlNull, termsOf, usesAny } from "../expressions.ts";
 import type { TableNode } from "../logical.ts";
 import type { Bound, Equality, KeySearch } from "../plan.ts";
 import { assumed } from "./demand.ts";
@@ -109,11 +109,25 @@ function restrictionsOf(condition: Expression, own: ReadonlySet<ColumnId>): Rest
   if (condition.kind !== "call") return [];
   const { name, args } = condition;
   const isOwn = (arg: Expression | undefined): arg is ColumnExpression => arg?.kind === "column" && own.has(arg.index);
-  const isSwapped = (name === "=" || name === "<=>" || isInequality(name)) && !isOwn(args[0]);
-  const [column, ...values] = isSwapped ? args.toReversed() : args;
+  const isSwapped = (name === "=" || name === "<=>" || isInequality(name)) && !isOwn(operandOf("fixed", args[0]) ?? args[0]);
+  const [subject, ...values] = isSwapped ? args.toReversed() : args;
+  const column = operandOf("fixed", subject) ?? subject;
   if (!isOwn(column) || values.some((value) => usesAny(value, own))) return [];
   const operator = isSwapped && isInequality(name) ? mirrored[name] : name;
-  return restrict(column, operator, values).map((found) => ({ ...found, column: column.index, condition }));
+  return (column === subject ? restrict : restrictRoughly)(column, operator, values).map((found) => ({
+    ...found,
+    column: column.index,
+    condition,
+  }));
+}
+
+/** A FLOAT(M,D) is rounded before it is compared, so the search is one unit wider. */
+function restrictRoughly({ type }: ColumnExpression, operator: string, values: readonly Expression[]): Pick<Restriction, "bound">[] {
+  const args = [...values, constant(10 ** -type.scale, doubleType)];
+  const bounds: Bound[] = [];
+  if (["=", "in", ">", ">="].includes(operator)) bounds.push({ operator: ">=", value: call("-", args) });
+  if (["=", "in", "<", "<="].includes(operator)) bounds.push({ operator: "<=", value: call("+", args) });
+  return bounds.map((bound) => ({ bound }));
 }
 
 function restrict({ type }: ColumnExpression, operator: string, values: readonly Expression[]): Pick<Restriction, "equality" | "bound">[] {
