@@ -99,6 +99,18 @@ test("an optimistic commit yields to a transaction that holds the row, and does 
   expect(await pairsIn(engine, records)).toEqual([{ key: key(0), value: rowOf(1) }]);
 });
 
+test("locking many new keys at once finds own writes, and a stored row at either end", async () => {
+  await using engine = await openEngine();
+  const { key } = await sampleTable(engine, 0);
+  await transact(engine.storage, (transaction) => transaction.put(key(1000), "stored"));
+  const transaction = engine.storage.begin({ isOptimistic: true });
+  transaction.put(key(5), "own");
+  const foundFrom = async (first: number) =>
+    (await transaction.lock(Array.from({ length: 300 }, (_, at) => key(first + at)))).filter((value) => value !== null);
+  expect([await foundFrom(0), await foundFrom(701), await foundFrom(1000)]).toEqual([["own"], ["stored"], ["stored"]]);
+  await transaction.rollback();
+});
+
 test("a counter survives the loss of its copy in PD, or of its copy in the stores", async () => {
   await using engine = await openEngine();
   await using metastore = await openMetastore(world, { kind: "etcd", endpoints: opened.cluster.pdEndpoints });
@@ -130,4 +142,8 @@ test("garbage collection waits for an open transaction, and then removes a dropp
   await old.rollback();
   await expect.poll(() => pairsIn(engine, dropped.records), patiently).toEqual([]);
   expect(await pairsIn(engine, kept.records)).toHaveLength(3);
+  // Stores learn the safe point only every few seconds.
+  if (!isLong) return;
+  const tooLate = engine.storage.begin({ asOf }).snapshot();
+  await expect.poll(() => tooLate.get(kept.key(0)).catch((error: unknown) => error), patiently).toMatchObject({ errno: 9006 });
 });

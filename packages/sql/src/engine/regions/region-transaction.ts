@@ -14,7 +14,7 @@ import {
   type Transaction,
   type TransactionOptions,
 } from "../storage.ts";
-import { bytesOf, textOrNull } from "./bytes.ts";
+import { bytesOf, scanRangeOf, textOrNull } from "./bytes.ts";
 import { throwAsSqlError } from "./client-errors.ts";
 import { holdMsMax } from "./garbage-collector.ts";
 import { RegionReader, type View } from "./region-reader.ts";
@@ -35,6 +35,7 @@ const noBytes = new Uint8Array(0);
 const keysPerTurn = 16_384;
 /** So many of the largest rows fit in the answer to a lock request. */
 const valuesWithLocksMax = 8;
+const probedKeysMin = 256;
 const commitMs = 60_000;
 
 export class RegionTransaction implements Transaction {
@@ -108,7 +109,10 @@ export class RegionTransaction implements Transaction {
 
   async lock(keys: readonly ByteString[], options?: LockOptions): Promise<(ByteString | null)[]> {
     await this.#acquire(keys, options);
-    if (this.#isOptimistic) return this.latest().getMany(keys);
+    if (this.#isOptimistic) {
+      const isNew = keys.length >= probedKeysMin && (await this.#liesInGap(keys));
+      return isNew ? keys.map((key) => this.#writes.get(key)?.value ?? null) : this.latest().getMany(keys);
+    }
     const coordinator = this.#coordinator;
     if (coordinator !== undefined && keys.some((key) => coordinator.held.get(key)?.exists === true && this.#lockedValue(key) === null))
       return this.#reader(false, () => coordinator.newestTs).getMany(keys);
@@ -219,6 +223,15 @@ export class RegionTransaction implements Transaction {
     if (this.#coordinator === undefined) await this.#latestTimestamp();
     assert(this.#coordinator !== undefined, "a transaction is not used after it has ended");
     return this.#coordinator;
+  }
+
+  /** Whether the keys ascend and the stores have nothing from the first to the last. A sorted bulk load then needs no lookups. */
+  async #liesInGap(keys: readonly ByteString[]): Promise<boolean> {
+    if (keys.some((key, at) => at > 0 && key <= (keys[at - 1] as ByteString))) return false;
+    const snapshot = this.#tools.client.readAt(await this.#latestTimestamp(), this.#statement.signal);
+    const range = scanRangeOf({ start: keys[0] as ByteString, end: `${keys.at(-1)}\0` });
+    const { pairs, rest } = await snapshot.page(range, 1, false, true).catch(throwAsSqlError);
+    return pairs.length === 0 && rest === null;
   }
 
   #lockedValue(key: ByteString): Uint8Array | null {
