@@ -85,9 +85,22 @@ function comparing(table: CodePointTable, key: TextOrder["key"]): TextOrder["com
 
 const chunk = Buffer.allocUnsafe(4096);
 
+const asciiTables = new Map<CodePointTable, Uint16Array>();
+
+/** The weight of each ASCII character that has exactly one, otherwise 0. The last entry stands for all other characters. */
+function asciiWeights(table: CodePointTable): Uint16Array {
+  let weights = asciiTables.get(table);
+  if (weights === undefined) {
+    weights = Uint16Array.from({ length: 129 }, (_, code) => (code < 128 && table(code).length === 1 ? (table(code)[0] as number) : 0));
+    asciiTables.set(table, weights);
+  }
+  return weights;
+}
+
 /** Two bytes for each weight. If `space` is given, spaces are marked and trailing ones are dropped. */
 function encodeWeights(bytes: ByteString, table: CodePointTable, space = -1): ByteString {
   const text = decodeUtf8(bytes);
+  const simpleWeights = asciiWeights(table);
   let encoded = "";
   let used = 0;
   let pendingSpaces = 0;
@@ -99,6 +112,11 @@ function encodeWeights(bytes: ByteString, table: CodePointTable, space = -1): By
     used = 0;
   };
   for (let at = 0; at < text.length; at++) {
+    const simple = simpleWeights[Math.min(text.charCodeAt(at), 128)] as number;
+    if (simple !== 0 && pendingSpaces === 0 && simple !== space) {
+      write(simple);
+      continue;
+    }
     const codePoint = text.codePointAt(at) as number;
     if (codePoint > 0xffff) at++;
     for (const weight of table(codePoint)) {
