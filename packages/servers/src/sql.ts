@@ -29,6 +29,8 @@ export async function openSql(endpoint: SqlEndpoint, options: { readonly databas
     charset: "utf8mb4",
     multipleStatements: true,
     connectTimeout: 10_000,
+    // Otherwise a statement waits for hours if the server gave up the connection during a partition.
+    keepAliveInitialDelay: 10_000,
     typeCast: (field) => {
       const bytes = field.buffer();
       return bytes === null ? null : bytes.toString(isUtf8(bytes) ? "utf8" : "latin1");

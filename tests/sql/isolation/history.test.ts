@@ -10,8 +10,10 @@ test.each<[string, Partial<History>]>([
   ["index differs", { audits: [{ balances: [1000], balancesByIndex: [1000, 999], booked: [0] }] }],
   ["stale read", { counterReads: [read(0, 1)] }],
   ["repeated write", { counterReads: [read(1, 4)] }],
+  ["stale read", { pointReads: [read(0, 1)] }],
+  ["partial commit", { counterReads: [read(1, 1, 2)] }],
   ["long fork", { counterReads: [read(1, 2), read(2, 1)] }],
 ])("the checker finds: %s", (anomaly, history) => {
-  const found = findAnomalies({ transfers: [], audits: [], counterReads: [], ...history }, new Set([1]));
+  const found = findAnomalies({ transfers: [], audits: [], counterReads: [], pointReads: [], ...history }, new Set([1]));
   expect(found).toEqual([expect.stringContaining(anomaly)]);
 });

@@ -18,6 +18,7 @@ export interface Audit {
 
 /** One snapshot of counters that are incremented independently. */
 export interface CounterRead {
+  /** The distinct values in the rows of each counter. */
   readonly values: readonly number[];
   /** The increments that were acknowledged before the read began. */
   readonly atLeast: readonly number[];
@@ -29,13 +30,15 @@ export interface History {
   readonly transfers: Transfer[];
   readonly audits: Audit[];
   readonly counterReads: CounterRead[];
+  /** Of one counter each, under autocommit. The server takes no snapshot for them. */
+  readonly pointReads: CounterRead[];
 }
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 const isWithin = (lower: readonly number[], upper: readonly number[]) => lower.every((value, at) => value <= (upper[at] as number));
 
 /** `ledger` has the ids of the transfers that are in the database at the end. */
-export function findAnomalies({ transfers, audits, counterReads }: History, ledger: ReadonlySet<number>): string[] {
+export function findAnomalies({ transfers, audits, counterReads, pointReads }: History, ledger: ReadonlySet<number>): string[] {
   const found: string[] = [];
   const report = (anomaly: string, evidence: unknown) => found.push(`${anomaly}: ${JSON.stringify(evidence)}`);
   for (const transfer of transfers) {
@@ -47,10 +50,13 @@ export function findAnomalies({ transfers, audits, counterReads }: History, ledg
     if (sum(booked) !== 0 || String(balances) !== String(booked.map((amount) => initialBalance + amount))) report("wrong balance", audit);
     if (String(balances) !== String(balancesByIndex)) report("index differs", audit);
   }
+  for (const read of [...counterReads, ...pointReads]) {
+    if (read.values.length !== read.atLeast.length) report("partial commit", read);
+    else if (!isWithin(read.atLeast, read.values)) report("stale read", read);
+    else if (!isWithin(read.values, read.atMost)) report("repeated write", read);
+  }
   const ordered = counterReads.toSorted((a, b) => sum(a.values) - sum(b.values));
   for (const [at, read] of ordered.entries()) {
-    if (!isWithin(read.atLeast, read.values)) report("stale read", read);
-    if (!isWithin(read.values, read.atMost)) report("repeated write", read);
     if (!isWithin(ordered[at - 1]?.values ?? [], read.values)) report("long fork", [ordered[at - 1], read]);
   }
   return found;

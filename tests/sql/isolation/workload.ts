@@ -13,7 +13,7 @@ const counters = [0, 1];
 const refusals = new Set([1205, 1213, 1412, 8022, 8027, 8028, 9001, 9005, 9007]);
 const outcomeUnknown = 1180;
 const retryMs = 50;
-const stalledMs = 180_000;
+const stalledMs = 400_000;
 
 const isRefusal = (error: unknown) => refusals.has((error as { errno: number }).errno);
 const isUnanswered = (error: unknown) =>
@@ -25,7 +25,7 @@ export class Workload implements AsyncDisposable {
   readonly #database: SqlCluster;
   readonly #random = seededRandom(1);
   readonly #clients = new TaskGroup();
-  readonly #history: History = { transfers: [], audits: [], counterReads: [] };
+  readonly #history: History = { transfers: [], audits: [], counterReads: [], pointReads: [] };
   readonly #increments = counters.map((id) => ({ id, sent: 0, acknowledged: 0 }));
   /** By client. */
   readonly #successes = new Map<string, number>();
@@ -38,13 +38,16 @@ export class Workload implements AsyncDisposable {
     this.#database = database;
   }
 
-  async start(): Promise<void> {
+  /** The first counter is kept in `counterRows` rows, which every increment updates together. */
+  async start(counterRows = 2): Promise<void> {
     await using session = await this.#database.connect();
     await session.query("CREATE TABLE accounts (id INT PRIMARY KEY, balance INT NOT NULL, KEY by_balance (balance))");
     await session.query(`INSERT INTO accounts VALUES ${accounts.map((id) => `(${id}, ${initialBalance})`).join()}`);
     await session.query("CREATE TABLE ledger (transfer INT, account INT, amount INT, UNIQUE KEY (transfer, account))");
-    for (const id of counters)
-      await session.query(`CREATE TABLE counter${id} (id INT PRIMARY KEY, n INT); INSERT INTO counter${id} VALUES (1, 0)`);
+    for (const id of counters) {
+      const rows = Array.from({ length: id === 0 ? counterRows : 1 }, (_, row) => `(${row + 1}, 0)`);
+      await session.query(`CREATE TABLE counter${id} (id INT PRIMARY KEY, n INT); INSERT INTO counter${id} VALUES ${rows.join()}`);
+    }
     for (const server of this.#database.cluster.sqlServers.keys()) {
       this.#spawn("transfers", server, (each) => this.#transfer(each));
       this.#spawn("increments", server, (each) => this.#increment(each));
@@ -128,7 +131,7 @@ export class Workload implements AsyncDisposable {
   async #increment(session: SqlSession): Promise<void> {
     const counter = this.#random.pick(this.#increments);
     counter.sent++;
-    await session.query(`UPDATE counter${counter.id} SET n = n + 1 WHERE id = 1`).catch((error: unknown) => {
+    await session.query(`UPDATE counter${counter.id} SET n = n + 1 ${counter.id === 0 ? "" : "WHERE id = 1"}`).catch((error: unknown) => {
       if (isRefusal(error)) counter.sent--;
       throw error;
     });
@@ -136,10 +139,15 @@ export class Workload implements AsyncDisposable {
   }
 
   async #observe(session: SqlSession): Promise<void> {
+    for (const counter of this.#increments) {
+      const { acknowledged } = counter;
+      const found = await numbers(session, `SELECT n FROM counter${counter.id} WHERE id = ${counter.id === 0 ? 2 : 1}`);
+      this.#history.pointReads.push({ values: found, atLeast: [acknowledged], atMost: [counter.sent] });
+    }
     const atLeast = this.#increments.map(({ acknowledged }) => acknowledged);
     await session.query("BEGIN");
     const values: number[] = [];
-    for (const id of counters) values.push(...(await numbers(session, `SELECT n FROM counter${id} WHERE id = 1`)));
+    for (const id of counters) values.push(...(await numbers(session, `SELECT DISTINCT n FROM counter${id}`)));
     this.#history.counterReads.push({ values, atLeast, atMost: this.#increments.map(({ sent }) => sent) });
     const balances = await numbers(session, "SELECT balance FROM accounts FORCE INDEX (PRIMARY) ORDER BY id");
     const balancesByIndex = await numbers(
