@@ -74,3 +74,20 @@ test("the lifetime of locks counts from the first lock, and heartbeats keep othe
   };
   expect(await simulation.complete(write())).toEqual(expect.any(BigInt));
 });
+
+test.each(["locking", "committing"])("the many locks of a client that died after %s are removed in a few requests", async (step) => {
+  const simulation = new Simulation({ seed: 1 });
+  let messages = 0;
+  using cluster = createSimulatedCluster(simulation, { pause: async () => void messages++ });
+  const takeOver = async () => {
+    const dead = await cluster.client("behind the answer").begin({ isPessimistic: true });
+    await dead.lock(manyKeys);
+    for (const key of manyKeys) dead.put(key, key);
+    if (step === "committing") await dead.commit();
+    await simulation.world("client").clock.sleep(60_000);
+    messages = 0;
+    await (await cluster.client().begin({ isPessimistic: true })).lock(manyKeys);
+  };
+  await simulation.complete(takeOver());
+  expect(messages).toBeLessThan(100);
+});

@@ -197,7 +197,11 @@ export class Coordinator {
       const locks = answer.errors.flatMap(({ locked }) => locked ?? []);
       const { waitMs } = await resolver.resolve(locks, 0n, patience);
       const first = locks[0];
-      if (waitMs === 0 || first === undefined) continue;
+      if (first === undefined) continue;
+      if (waitMs === 0) {
+        await resolver.resolveFollowing(first, patience);
+        continue;
+      }
       const cause = kvErrors.lockWaitTimedOut([first.key, first.lock_version]);
       if (world.clock.monotonicMs() >= deadlineMs) throw cause;
       await patience.wait("lockFast", cause);

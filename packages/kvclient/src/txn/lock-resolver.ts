@@ -26,6 +26,7 @@ export interface ResolveResult {
   readonly passable: readonly bigint[];
 }
 
+const scanMax = 1024;
 const fatesMax = 4096;
 const physicalShift = 18n;
 /** A timestamp at which every lock has expired. */
@@ -63,6 +64,20 @@ export class LockResolver {
       else waitMs = waitMs === 0 ? fate.leftMs : Math.min(waitMs, fate.leftMs);
     }
     return { waitMs, passable };
+  }
+
+  /**
+   * Resolves the next locks of a transaction that has ended. A lock request reports only the first lock in its way, after waiting for it,
+   * so each row of a dead transaction would cost a wait of its own.
+   */
+  async resolveFollowing({ key, lock_version: startTs }: kvrpcpb.LockInfo, patience: Patience): Promise<void> {
+    const region = await this.requests.regions.locate(key, patience);
+    const request = { max_version: startTs, start_key: key, end_key: region.endKey, limit: scanMax };
+    const answer = await this.requests.command(region, "ScanLock", request, patience);
+    // The caller meets any locks that are missed here, and comes back.
+    if (answer === moved) return;
+    const locks = answer.locks.filter((lock) => lock.lock_version === startTs);
+    await this.resolve(locks, 0n, patience);
   }
 
   /**
@@ -208,7 +223,6 @@ export class LockResolver {
 
   /** For garbage collection: settles all locks that are older than `safePoint`. Counts them. */
   async resolveAllBefore(safePoint: bigint): Promise<number> {
-    const scanMax = 1024;
     let count = 0;
     const patience = () => new Patience(this.world, "resolving old locks", 120_000, this.closing);
     let waiting = patience();
