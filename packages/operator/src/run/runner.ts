@@ -29,6 +29,7 @@ class Walk {
   readonly #save: (position: Position) => Promise<void>;
   /** Each costs its connection timeouts only once. */
   readonly #deadHosts = new Map<string, unknown>();
+  readonly #warnings = new Set<string>();
   #position: Position;
 
   constructor(runner: Runner, from: Position, save: (position: Position) => Promise<void>) {
@@ -47,8 +48,7 @@ class Walk {
         await this.#enter(stage, index);
         const failures = await this.#runJobs(stage);
         const fatal = failures.find((failure) => !isTolerated(stage, failure));
-        for (const failure of failures)
-          if (failure !== fatal && !operationErrors.interrupted.is(failure)) this.#runner.progress.warn(`Warning: ${reasonOf(failure)}`);
+        for (const failure of failures) if (failure !== fatal && !operationErrors.interrupted.is(failure)) this.#warnOnce(failure);
         if (fatal !== undefined) throw fatal;
         if (stage.tolerates === "dead-hosts") postponed.push(...failures);
       }
@@ -100,6 +100,13 @@ class Walk {
         }
       }
     });
+  }
+
+  /** A dead host fails every one of its jobs for the same reason. */
+  #warnOnce(failure: unknown): void {
+    const warning = `Warning: ${reasonOf(failure)}`;
+    if (!this.#warnings.has(warning)) this.#runner.progress.warn(warning);
+    this.#warnings.add(warning);
   }
 
   #stopIfInterrupted(stage: Stage): void {
