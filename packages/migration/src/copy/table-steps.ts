@@ -58,7 +58,10 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
 async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
   const { definition, isTargetOurs } = table.row;
   const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
-  if (definition === null || (isTargetOurs && !hasShorterTimestamps)) return;
+  if (definition === null) return;
+  // Translating a table makes its AUTO_INCREMENT column NOT NULL.
+  const hasNullableCounter = definition.columns.some(({ autoIncrement, nullable }) => autoIncrement === true && nullable);
+  if (isTargetOurs && !hasShorterTimestamps && !hasNullableCounter) return;
   const place = await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run);
   for (const { column, condition } of lostDigits(definition, place.definition, hasShorterTimestamps)) {
     const sql = `SELECT 1 FROM ${sourceTable(table.schema, table.table)} WHERE ${condition} LIMIT 1`;
@@ -66,7 +69,7 @@ async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Conn
     throw dmErrors.loadRun(
       [],
       new Error(
-        `column ${column} of ${table.route.schema}.${table.route.table} in the target is too narrow: digits of ${table.schema}.${table.table} were lost; widen it (DATETIME holds times after 2038), empty the table, and start the task with --remove-meta`,
+        `column ${column} of ${table.route.schema}.${table.route.table} in the target is too narrow: digits or NULLs of ${table.schema}.${table.table} were lost; widen it (DATETIME holds times after 2038), empty the table, and start the task with --remove-meta`,
       ),
     );
   }

@@ -151,6 +151,12 @@ test("using a sequence does not stop replication to MySQL", async () => {
   expect(await mysql9.sql("SELECT a FROM d.t")).toEqual([{ a: "7" }]);
 });
 
+test("a NULL that the target would replace with an id stops the task", async () => {
+  const sql = "CREATE TABLE t (n INT AUTO_INCREMENT NULL, KEY (n)); INSERT INTO t VALUES (1); UPDATE t SET n = NULL";
+  await check(mariadb10, mysql9, { copied: "", logged: sql, stopsWith: 36104 });
+  await check(mariadb10, mysql9, { copied: sql, logged: "", stopsWith: 34019 });
+});
+
 describe("between versions", () => {
   test("REFERENCES in a column creates a foreign key only if it did in the source", async () => {
     const logged = `CREATE TABLE c (p INT ${cascade}); INSERT INTO c VALUES (1);

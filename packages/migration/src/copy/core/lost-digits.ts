@@ -2,7 +2,7 @@
 
 import { type ByteString, type ColumnDefinition, isRowEnd, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { floatDigits, plainInteger, shortTimestampMax } from "../../target/core/strictness.ts";
+import { floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
 
 export interface LostDigits {
   readonly column: string;
@@ -27,6 +27,7 @@ export function lostDigits(source: TableDefinition, target: TableDefinition, has
       ...floatConditions(name, column, to),
       mayOverflow ? `${name} > '${shortTimestampMax}'` : null,
     ];
+    if (column.nullable && replacesNull(column, to)) conditions.push(`${name} IS NULL`);
     return conditions.flatMap((condition) => (condition === null ? [] : [{ column: column.name, condition }]));
   });
 }

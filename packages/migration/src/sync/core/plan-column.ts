@@ -13,7 +13,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { changesValue, shortTimestampMax } from "../../target/core/strictness.ts";
+import { changesValue, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
 import { lacksCharset } from "./first-structure.ts";
 
 export interface PlanColumn {
@@ -74,7 +74,9 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const isStoredAsText =
     typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";
   const asText = !isStoredAsText || family !== "fixedBytes" ? null : source.type.name === "uuid" ? uuidText : addressText;
+  const refusesNull = target !== undefined && replacesNull(source, target);
   const literal = (value: Value): ByteString => {
+    if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL"]);
     if (value === null) return "NULL";
     if (asText !== null) return asText(String(value));
     if (isUnknown) refuseUnknown(source, value);

@@ -116,6 +116,11 @@ export function changesValue({ type: own }: ColumnDefinition, { type: there }: C
   return isClock(there.name) ? fractionBeyond(there.decimals ?? 0, own.decimals ?? 0) : null;
 }
 
+/** Whether the target's column would replace the source's NULL with the next id or the current time, even in strict mode. */
+export function replacesNull(from: ColumnDefinition, to: ColumnDefinition): boolean {
+  return from.generated === undefined && !to.nullable && (to.autoIncrement === true || to.type.name === "timestamp");
+}
+
 /** Text that survives a round trip through an integer column, unlike `007` or `1.5`. */
 export const plainInteger = /^(0|-?[1-9][0-9]*)$/;
 

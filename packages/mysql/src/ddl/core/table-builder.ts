@@ -168,7 +168,8 @@ export function buildColumn(
   const implicitTimestamp =
     type.name === "timestamp" && !context.explicitDefaultsForTimestamp && !context.fromServer && spec.generated === undefined;
   if (implicitTimestamp && spec.nullable === undefined) column.nullable = false;
-  if (inPrimaryKey || spec.autoIncrement || spec.rowBound !== undefined) column.nullable = false;
+  // AUTO_INCREMENT implies NOT NULL, but a server prints that explicitly and omits it for a nullable column.
+  if (inPrimaryKey || (spec.autoIncrement && !context.fromServer) || spec.rowBound !== undefined) column.nullable = false;
   if (spec.generated !== undefined) {
     column.generated = spec.generated;
     if (context.flavor === "mariadb") column.nullable = true;
