@@ -6,7 +6,6 @@ import {
   type ColumnDefinition,
   type DdlStatement,
   MysqlServerError,
-  quoteTable,
   type SchemaTracker,
   type SessionFacts,
   type TableDefinition,
@@ -14,7 +13,6 @@ import {
   withDefaultSchema,
 } from "@skein/mysql";
 import type { Router } from "../filter/core/router.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
