@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { builtFrom, type Child, freePort, nodeWorld } from "@skein/base";
-import { checkoutFolder } from "@skein/servers";
+import { checkoutFolder, openSql } from "@skein/servers";
 import { isLong } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeBundles } from "./bundles.ts";
@@ -91,6 +91,13 @@ test("the playground reports a missing etcd in one line", async () => {
   });
 });
 
+test("a program that is typed as a command of skein is pointed out", async () => {
+  expect(await world.processes.run(...onHost("skein/skein", ["dmctl"]))).toMatchObject({
+    code: 2,
+    stderr: "skein: dmctl is a separate program; try: dmctl --help\n",
+  });
+});
+
 test("other users can read the archives", async () => {
   expect(await run("sh", ["-c", "stat -c %a packages packages/*"])).toBe("755\n644\n644\n");
 });
@@ -113,20 +120,22 @@ test("the archive migrates a database", async () => {
   expect(code).toBe(0);
 });
 
-/** The address of a playground from the archive, started on first use. */
-const regionStore = () => (address ??= startPlayground());
-let address: Promise<string> | undefined;
+/** The addresses of a playground from the archive, started on first use. */
+const servers = () => (addresses ??= startPlayground());
+const regionStore = async () => (await servers()).pd;
+type Addresses = { readonly pd: string; readonly sqlPort: number };
+let addresses: Promise<Addresses> | undefined;
 let playground: Child | undefined;
 
-function startPlayground(): Promise<string> {
-  playground = world.processes.spawn(...onHost("skein/skein", ["playground", "--network", "loopback"]));
-  const endpoint = Promise.withResolvers<string>();
+function startPlayground(): Promise<Addresses> {
+  playground = world.processes.spawn(...onHost("skein/skein", ["playground", "--network", "loopback", "--sql", "1"]));
+  const endpoint = Promise.withResolvers<Addresses>();
   let text = "";
   for (const stream of [playground.stdout, playground.stderr])
     stream?.on("data", (part: Buffer) => {
       text += part.toString("utf8");
-      const found = /^ready: --pd (\S+) /m.exec(text)?.[1];
-      if (found !== undefined) endpoint.resolve(found);
+      const [, pd, sqlPort] = /^ready: --pd (\S+) [^]*^connect: .* -P (\d+) /m.exec(text) ?? [];
+      if (pd !== undefined) endpoint.resolve({ pd, sqlPort: Number(sqlPort) });
     });
   void playground.exited.then(({ code }) => endpoint.reject(new Error(`it ended with code ${code}:\n${text}`)));
   return endpoint.promise;
@@ -144,6 +153,13 @@ async function writeExamples(to: string): Promise<readonly string[]> {
 
 test("the archive runs a region store, which the documented program uses as JavaScript and as TypeScript", async () => {
   for (const file of await writeExamples(project)) expect(await run(process.execPath, [file], project)).toBe("hello\n");
+});
+
+test("the archive runs the SQL quick start", async () => {
+  const page = await readFile(join(host, "skein/docs/sql/quick-start.md"), "utf8");
+  await using sql = await openSql({ host: "127.0.0.1", port: (await servers()).sqlPort, user: "root", password: "" }, { database: "test" });
+  await sql.query(/```sql\n([^]*?)\n```/.exec(page)?.[1] ?? "");
+  expect(await sql.query("SELECT SUM(balance) AS total FROM account")).toEqual([{ total: "120.00" }]);
 });
 
 test("pd-ctl --jq works from both archives and from npm", async () => {
