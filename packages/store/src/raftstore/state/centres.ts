@@ -77,6 +77,14 @@ export class Centres {
     return spansGroups ? index : null;
   }
 
+  /** Whether the leader's commits may have to wait for this peer. In `sync`, two of three voters are the leader and the remote one. */
+  isAwaited({ id, region }: Peer, peerId: number): boolean {
+    if (peerById(region, peerId)?.role === "learner") return false;
+    if (this.#order.phase !== "sync" || this.#groupOf(region, peerId) !== this.#groupOf(region, id)) return true;
+    const group = this.#groupOf(region, id);
+    return this.reachedInBoth(region, (each) => Number(each === id || this.#groupOf(region, each) !== group)) !== 1;
+  }
+
   /** Why a membership change is not allowed now; null when it is. */
   whyRefused(region: Region, next: Region): string | null {
     const removed = region.peers.filter(({ id }) => peerById(next, id) === undefined);

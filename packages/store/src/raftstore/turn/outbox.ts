@@ -2,12 +2,14 @@
 import type { Message } from "@skein/raft";
 import type { Envelope, EnvelopeBody, PeerAddress } from "../core/codec.ts";
 import { epochOf } from "../core/region.ts";
+import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Runtime } from "../state/runtime.ts";
 import type { StoreTransport } from "../transport/transport.ts";
 
 interface Uses {
   readonly runtime: Runtime;
+  readonly centres: Centres;
   readonly transport: StoreTransport;
 }
 
@@ -17,7 +19,13 @@ interface Events {
   readonly onSnapshotNeeded: (peer: Peer, to: number) => void;
 }
 
+/** Appends that no commit waits for are collected this long: a larger batch costs both stores less. */
+const deferMs = 10;
+
 export class Outbox {
+  /** By store. They leave before any other message to that store, which keeps the order. */
+  readonly #deferred = new Map<number, Envelope[]>();
+  #isTimerSet = false;
   readonly #uses: Uses;
   readonly #events: Events;
 
@@ -35,7 +43,9 @@ export class Outbox {
     const sleep =
       (body.kind === "heartbeat" && (peer.wantsSleep || peer.isAsleep)) ||
       (body.kind === "heartbeatAnswer" && peer.isAsleep && !peer.isLeader);
-    this.#uses.transport.send(this.#envelope(peer, { id: to, storeId }, { kind: "raft", term, body, sleep }));
+    const envelope = this.#envelope(peer, { id: to, storeId }, { kind: "raft", term, body, sleep });
+    if (body.kind === "append" && !this.#uses.centres.isAwaited(peer, to)) this.#defer(envelope);
+    else this.#send(envelope);
   }
 
   /** A message about a replica that is not Raft's. */
@@ -44,12 +54,40 @@ export class Outbox {
   }
 
   post(envelope: Envelope): void {
-    this.#uses.transport.send(envelope);
+    this.#send(envelope);
     this.#events.onPosted();
   }
 
   flush(): void {
     this.#uses.transport.flush();
+  }
+
+  #send(envelope: Envelope): void {
+    this.#release(envelope.to.storeId);
+    this.#uses.transport.send(envelope);
+  }
+
+  #defer(envelope: Envelope): void {
+    const { runtime } = this.#uses;
+    const waiting = this.#deferred.get(envelope.to.storeId);
+    if (waiting === undefined) this.#deferred.set(envelope.to.storeId, [envelope]);
+    else waiting.push(envelope);
+    if (this.#isTimerSet) return;
+    this.#isTimerSet = true;
+    runtime.world.clock.timer(deferMs, () =>
+      runtime.guard(() => {
+        this.#isTimerSet = false;
+        for (const storeId of this.#deferred.keys()) this.#release(storeId);
+        this.flush();
+      }),
+    );
+  }
+
+  #release(storeId: number): void {
+    const waiting = this.#deferred.get(storeId);
+    if (waiting === undefined) return;
+    this.#deferred.delete(storeId);
+    for (const envelope of waiting) this.#uses.transport.send(envelope);
   }
 
   #envelope({ id, regionId, region }: Peer, to: PeerAddress, content: EnvelopeBody): Envelope {
