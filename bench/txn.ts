@@ -82,9 +82,15 @@ export const benchmark: Benchmark = {
             goals: { etcd: { must: 1, aim: 2 } },
           },
           alone("one key, pessimistic", ours({ keysOfTxn: 1, isPessimistic: true })),
-          alone("ten keys, optimistic", ours({ keysOfTxn: 10, isPessimistic: false })),
+          {
+            ...alone("ten keys, optimistic", ours({ keysOfTxn: 10, isPessimistic: false })),
+            limits: { transactions: { must: 1500, aim: 2500 } },
+          },
           alone("ten keys, pessimistic", ours({ keysOfTxn: 10, isPessimistic: true })),
-          alone("10 000 keys, two clients", ours({ keysOfTxn: bigKeys, isPessimistic: false, clients: 2 })),
+          {
+            ...alone("10 000 keys, two clients", ours({ keysOfTxn: bigKeys, isPessimistic: false, clients: 2 })),
+            limits: { transactions: { must: 3.5, aim: 6 } },
+          },
         ],
         [Symbol.asyncDispose]: () => both[Symbol.asyncDispose](),
       };

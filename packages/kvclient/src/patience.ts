@@ -58,10 +58,13 @@ export class Patience {
   }
 
   /** Rejects with the signal's reason as soon as it aborts; the outcome of the work is then unknown. */
-  async race<T>(work: Promise<T>): Promise<T> {
-    const { signal } = this;
+  race<T>(work: Promise<T>): Promise<T> {
     // Closing the client closes its connections, which rejects all pending requests.
-    if (!ofCallers.has(signal)) return work;
+    return ofCallers.has(this.signal) ? this.untilAborted(work) : work;
+  }
+
+  private async untilAborted<T>(work: Promise<T>): Promise<T> {
+    const { signal } = this;
     const { promise, reject } = Promise.withResolvers<never>();
     const stop = () => reject(signal.reason as Error);
     if (signal.aborted) stop();

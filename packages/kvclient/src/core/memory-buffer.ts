@@ -55,10 +55,10 @@ export class MemoryBuffer {
     if (bytes > bytesMax) return { what: "a transaction in bytes", size: bytes, sizeMax: bytesMax };
     if (old === undefined && this.writes.size >= keysMax)
       return { what: "a transaction in keys", size: this.writes.size + 1, sizeMax: keysMax };
-    // Copied, because the caller may reuse its buffers before the commit.
+    // Copied, because the caller may reuse its buffers before the commit. Small Buffers come from a pool, which saves an allocation.
     this.writes.set(name, {
       key: old?.key ?? copyBytes(key),
-      value: value === null ? null : copyBytes(value),
+      value: value === null ? null : Buffer.from(value),
       isInsert: old?.isInsert ?? isInsert,
       isRefused: old !== undefined && (old.isRefused || (isInsert && old.value !== null)),
     });

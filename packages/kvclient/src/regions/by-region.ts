@@ -8,7 +8,7 @@ export interface RegionWork<T> {
   readonly keyOf: (item: T) => Uint8Array;
   /** With it, a region's items are divided into batches of limited size. Without it, they are one batch. */
   readonly sizeOf?: (item: T) => number;
-  /** Batches in flight; 16 by default. */
+  /** Batches in flight; 4 to 16 by default. */
   readonly concurrencyMax?: number;
   /** Returns the items to send again in the next round. */
   readonly send: (region: CachedRegion, batch: readonly T[]) => Promise<readonly T[]>;
@@ -24,19 +24,24 @@ export const batchKeysMax = 1024;
 
 /** The rounds are limited by `patience`, which the requests in `send` spend. */
 export async function sendByRegion<T>(regions: RegionCache, items: readonly T[], patience: Patience, work: RegionWork<T>): Promise<void> {
-  const { keyOf, sizeOf, concurrencyMax = 16, send, afterRound } = work;
+  const { keyOf, sizeOf, concurrencyMax, send, afterRound } = work;
   let left = items;
   while (left.length > 0) {
     const again: T[] = [];
     const batches = [...(await regions.group(left, keyOf, patience))].flatMap(([region, group]) =>
       (sizeOf === undefined ? [group] : batchesOf(group, sizeOf)).map((batch) => ({ region, batch })),
     );
-    await forEachOf(batches, concurrencyMax, async ({ region, batch }) => {
+    await forEachOf(batches, concurrencyMax ?? batchesInFlight(left.length / batches.length), async ({ region, batch }) => {
       for (const item of await send(region, batch)) again.push(item);
     });
     if (afterRound !== undefined) await afterRound();
     left = again;
   }
+}
+
+/** About a thousand keys keep the stores busy. More would only wait there, long enough to burden the garbage collector. */
+function batchesInFlight(keysPerBatch: number): number {
+  return Math.max(4, Math.min(16, Math.floor(batchKeysMax / keysPerBatch)));
 }
 
 /** Cuts into batches of at most `batchKeysMax` items and about `batchBytesMax`. */

@@ -57,9 +57,11 @@ export class RegionCache {
   /** Groups by region, in the order of the items. */
   async group<T>(items: readonly T[], keyOf: (item: T) => Uint8Array, patience: Patience): Promise<Map<CachedRegion, T[]>> {
     const groups = new Map<CachedRegion, T[]>();
+    let region: CachedRegion | undefined;
     for (const item of items) {
       const key = keyOf(item);
-      const region = this.index.find(key) ?? (await this.load("at", key, patience));
+      if (region === undefined || !isInRange(key, region.startKey, region.endKey))
+        region = this.index.find(key) ?? (await this.load("at", key, patience));
       const group = groups.get(region);
       if (group === undefined) groups.set(region, [item]);
       else group.push(item);

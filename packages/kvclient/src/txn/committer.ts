@@ -14,7 +14,7 @@ import type { kvrpcpb } from "@skein/store/wire";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
-import { batchedKeys, batchesOf, batchKeysMax, type RegionWork, sendByRegion } from "../regions/by-region.ts";
+import { batchesOf, batchKeysMax, type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
@@ -68,6 +68,8 @@ const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
 /** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
 const commitWindowMs = 2000;
+/** What a store reads and writes to settle a lock, besides its key. */
+const lockBytes = 256;
 const physicalShift = 18n;
 /** Enough for the locks of a transaction that has just committed to disappear. */
 const yieldAfterMs = 250;
@@ -88,6 +90,7 @@ export class Committer {
   private isUnknown = false;
   /** Whether the prewrites alone may commit the transaction. */
   private commitsByPrewrite = false;
+  private lockedKeys: readonly Uint8Array[] | undefined;
   /** The errors with which stores definitively rejected the transaction; one attempt may get several. */
   private readonly verdicts = new Set<unknown>();
 
@@ -137,7 +140,7 @@ export class Committer {
 
   /** Those that leave a lock. */
   private keys(): readonly Uint8Array[] {
-    return this.plan.mutations.filter(({ op }) => op !== "CheckNotExists").map(({ key }) => key);
+    return (this.lockedKeys ??= this.plan.mutations.filter(({ op }) => op !== "CheckNotExists").map(({ key }) => key));
   }
 
   private async prewriteAll(): Promise<Prewritten> {
@@ -213,7 +216,7 @@ export class Committer {
     const context: { is_retry_request?: boolean } = {};
     const request = {
       ...common,
-      mutations: batch.map(({ op, key, value }) => ({ op, key, value })),
+      mutations: batch,
       pessimistic_actions: plan.forUpdateTs === 0n ? [] : batch.map((mutation) => pessimisticAction(mutation, this.options)),
       lock_ttl: plan.lockTtlMs(),
       txn_size: batch.length,
@@ -338,7 +341,8 @@ export class Committer {
     ask: (region: CachedRegion, batch: readonly Uint8Array[]) => Promise<{ readonly error: kvrpcpb.KeyError | null } | typeof moved>,
   ): Promise<void> {
     return sendByRegion(this.tools.requests.regions, keys, patience, {
-      ...batchedKeys,
+      ...wholeKeys,
+      sizeOf: (key) => key.length + lockBytes,
       send: async (region, batch) => {
         for (;;) {
           const answer = await ask(region, batch);

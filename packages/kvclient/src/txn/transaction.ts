@@ -230,7 +230,7 @@ export class KvTransaction implements Transaction {
   /** By key. What was locked and not written keeps its lock until the commit, and leaves a record of it. */
   private mutations(): readonly Mutation[] {
     const written = this.buffer.sorted().map(({ key, value, isInsert, isRefused }): Mutation => {
-      const held = this.coordinator.held.get(keyText(key));
+      const held = this.coordinator.held.size === 0 ? undefined : this.coordinator.held.get(keyText(key));
       if (isRefused || (isInsert && (held?.value ?? null) !== null)) throw kvErrors.alreadyExists([key]);
       const op = value !== null ? (isInsert ? "Insert" : "Put") : !isInsert ? "Del" : held === undefined ? "CheckNotExists" : "Lock";
       return { op, key, value: value ?? noBytes, isLocked: held !== undefined };

@@ -48,30 +48,31 @@ export function limitLargeReads(kv: RegionKv, limits: LargeReadLimits = defaultL
     }
   };
 
-  return {
-    snapshot: async (context) => {
-      const snapshot = await kv.snapshot(context);
-      if (context.isLarge !== true) return snapshot;
-      try {
-        const turn = enter(context.signal);
-        if (turn !== null) await turn;
-      } catch (error) {
+  const snapshotInTurn: RegionKv["snapshot"] = async (context) => {
+    const snapshot = await kv.snapshot(context);
+    try {
+      const turn = enter(context.signal);
+      if (turn !== null) await turn;
+    } catch (error) {
+      snapshot[Symbol.dispose]();
+      throw error;
+    }
+    let isHeld = true;
+    const { region, term, reader } = snapshot;
+    return {
+      region,
+      term,
+      reader,
+      [Symbol.dispose]: () => {
         snapshot[Symbol.dispose]();
-        throw error;
-      }
-      let isHeld = true;
-      const { region, term, reader } = snapshot;
-      return {
-        region,
-        term,
-        reader,
-        [Symbol.dispose]: () => {
-          snapshot[Symbol.dispose]();
-          if (isHeld) leave();
-          isHeld = false;
-        },
-      };
-    },
+        if (isHeld) leave();
+        isHeld = false;
+      },
+    };
+  };
+
+  return {
+    snapshot: (context) => (context.isLarge === true ? snapshotInTurn(context) : kv.snapshot(context)),
     write: (context, term, writes) => kv.write(context, term, writes),
     noteSafePoint: (context, safePoint) => kv.noteSafePoint(context, safePoint),
     onSafePoint: (listener) => kv.onSafePoint(listener),

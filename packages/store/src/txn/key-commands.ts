@@ -42,7 +42,8 @@ export class KeyCommands {
         const [key, name] = [keys[index] as Uint8Array, names[index] as string];
         return { userKey, key, name, lock: lockOf(acting.reader, key), versions: null };
       };
-      if (items.length === 1) return act(acting, items.map(load));
+      // Clients send sorted keys, which cannot repeat.
+      if (names.every((name, index) => index === 0 || (names[index - 1] as string) < name)) return act(acting, items.map(load));
       const byName = new Map<string, KeyState>();
       const states = items.map((item, index) => {
         const name = names[index] as string;

@@ -81,8 +81,9 @@ export class Scheduler {
       let answer: T;
       let term: number;
       let led: LedTerm | null;
-      {
-        using snapshot = await this.#options.kv.snapshot(context);
+      const snapshot = await this.#options.kv.snapshot(context);
+      // Every command passes here, and `using` is slow.
+      try {
         for (const key of keys) checkInRegion(key, snapshot.region);
         ({ term } = snapshot);
         led = this.#options.led(snapshot.region.id, term);
@@ -99,6 +100,8 @@ export class Scheduler {
             last = run;
           },
         });
+      } finally {
+        snapshot[Symbol.dispose]();
       }
       if (changes.writes.length > 0) {
         const size = sizeOf(changes.writes);

@@ -211,7 +211,7 @@ export class Transactions {
 
   // ── commits ──
 
-  async prewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext): Promise<Answer<kvrpcpb.PrewriteResponse>> {
+  prewrite(request: kvrpcpb.PrewriteRequest, context: RegionContext): Promise<Answer<kvrpcpb.PrewriteResponse>> {
     const { start_version: startTs, mutations } = request;
     const choosesTs = request.use_async_commit || request.try_one_pc;
     return this.#commands.run(context, mutations, async (acting, states) => {
@@ -222,7 +222,8 @@ export class Transactions {
       }
       if (asked.length > 0) await loadVersionsOf(acting.reader, asked, startTs);
       if (choosesTs && !this.leads.isSynced(acting.region.id, acting.term)) await this.#syncedIn(acting.region, acting.term);
-      const expected = new Map(request.for_update_ts_constraints.map(({ index, expected_for_update_ts: ts }) => [index, ts]));
+      const constraints = request.for_update_ts_constraints;
+      const expected = constraints.length === 0 ? null : new Map(constraints.map(({ index, expected_for_update_ts: ts }) => [index, ts]));
       // From here to `hold` nothing may wait.
       const done = prewrite(
         {
@@ -241,7 +242,7 @@ export class Transactions {
         states.map((state, index) => ({
           mutation: mutations[index] as kvrpcpb.Mutation,
           action: request.pessimistic_actions[index] ?? "SKIP_PESSIMISTIC_CHECK",
-          expectedForUpdateTs: expected.get(index) ?? null,
+          expectedForUpdateTs: expected?.get(index) ?? null,
           state,
         })),
         acting.changes,

@@ -4,7 +4,7 @@ import type { EngineReader } from "../../engine/engine.ts";
 import { type RegionContext, RegionError, type RegionSnapshot } from "../../region-kv.ts";
 import { CountedReader } from "../read-load.ts";
 import { busy, type Peer } from "../state/peer.ts";
-import type { ReadSnapshots } from "../state/read-snapshots.ts";
+import type { ReadSnapshots, SharedSnapshot } from "../state/read-snapshots.ts";
 import type { Replicas } from "../state/replicas.ts";
 import type { Runtime } from "../state/runtime.ts";
 import type { Sleep } from "../turn/sleep.ts";
@@ -58,7 +58,7 @@ export class Reads {
       else peer.reads.scans++;
       reader = new CountedReader(reader, peer.reads);
     }
-    return { region, term, reader, [Symbol.dispose]: once(() => shared.release()) };
+    return new HeldSnapshot(region, term, reader, shared);
   }
 
   /** The lease may be shorter than the interval of heartbeats, so a region that is read renews it halfway. */
@@ -134,11 +134,22 @@ export class Reads {
   }
 }
 
-function once(run: () => void): () => void {
-  let isDone = false;
-  return () => {
-    if (isDone) return;
-    isDone = true;
-    run();
-  };
+/** A class, because a literal with a symbol key is slow to create, and every command needs one. */
+class HeldSnapshot implements RegionSnapshot {
+  readonly region: RegionSnapshot["region"];
+  readonly term: number;
+  readonly reader: EngineReader;
+  #shared: SharedSnapshot | null;
+
+  constructor(region: RegionSnapshot["region"], term: number, reader: EngineReader, shared: SharedSnapshot) {
+    this.region = region;
+    this.term = term;
+    this.reader = reader;
+    this.#shared = shared;
+  }
+
+  [Symbol.dispose](): void {
+    this.#shared?.release();
+    this.#shared = null;
+  }
 }
