@@ -78,10 +78,11 @@ export class Centres {
   }
 
   /** Whether the leader's commits may have to wait for this peer. In `sync`, two of three voters are the leader and the remote one. */
-  isAwaited({ id, region }: Peer, peerId: number): boolean {
+  isAwaited({ id, region }: Pick<Peer, "id" | "region">, peerId: number): boolean {
     if (peerById(region, peerId)?.role === "learner") return false;
-    if (this.#order.phase !== "sync" || this.#groupOf(region, peerId) !== this.#groupOf(region, id)) return true;
+    if (this.#order.phase !== "sync") return true;
     const group = this.#groupOf(region, id);
+    if (this.#groupOf(region, peerId) !== group) return true;
     return this.reachedInBoth(region, (each) => Number(each === id || this.#groupOf(region, each) !== group)) !== 1;
   }
 
