@@ -95,7 +95,7 @@ export class Coordinator {
       this.requireLocks();
       const { isPessimistic = false } = this.options;
       // A check leaves no lock, so it cannot be the primary.
-      this.primary ??= (mutations.find(({ op }) => op !== "CheckNotExists") ?? (mutations[0] as Mutation)).key;
+      this.primary ??= mutations.find(({ op }) => op !== "CheckNotExists")?.key ?? (mutations[0] as Mutation).key;
       const isLong = isPessimistic || isLarge(mutations);
       if (isLong && this.heartbeat === null) this.beat();
       const plan = {

@@ -33,7 +33,7 @@ export class ScanThread implements AsyncDisposable {
     const id = ++this.#lastId;
     const { promise, resolve } = Promise.withResolvers<ScanOutcome>();
     this.#worker ??= this.#start();
-    this.#worker.postMessage({ id, job } satisfies ToThread);
+    this.#worker.postMessage({ id, job } satisfies ToThread, []);
     this.#jobs.set(id, resolve);
     const timer = this.#world.clock.timer(jobMsMax, () => resolve({ declined: "the scan thread took too long" }));
     return promise.finally(() => timer.cancel());
@@ -43,7 +43,7 @@ export class ScanThread implements AsyncDisposable {
     this.#isClosed = true;
     const worker = this.#worker;
     if (worker === null) return;
-    worker.postMessage("close" satisfies ToThread);
+    worker.postMessage("close" satisfies ToThread, []);
     await using waiting = new TaskGroup();
     await Promise.race([new Promise((resolve) => worker.once("exit", resolve)), this.#world.clock.sleep(closeMsMax, waiting.signal)]);
   }

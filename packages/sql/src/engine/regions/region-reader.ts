@@ -97,18 +97,23 @@ export class RegionReader implements Reader {
     const batch: Pair[] = [];
     const addOwn = ({ key, value }: Write) => {
       if (value !== null) batch.push({ key, value });
-      own = ownWrites.next().value;
-      return batch.length;
+      return ownWrites.next().value;
     };
     for await (const pairs of storedPairs(scan, first)) {
       for (const pair of pairs) {
-        while (own !== undefined && precedes(own.key, pair.key)) if (addOwn(own) >= batchPairsMax) yield batch.splice(0);
-        if (own?.key === pair.key) addOwn(own);
+        while (own !== undefined && precedes(own.key, pair.key)) {
+          own = addOwn(own);
+          if (batch.length >= batchPairsMax) yield batch.splice(0);
+        }
+        if (own?.key === pair.key) own = addOwn(own);
         else if (this.#unlessHidden(pair.key, pair.value) !== null) batch.push(pair);
       }
       yield batch.splice(0);
     }
-    while (own !== undefined) if (addOwn(own) >= batchPairsMax) yield batch.splice(0);
+    while (own !== undefined) {
+      own = addOwn(own);
+      if (batch.length >= batchPairsMax) yield batch.splice(0);
+    }
     yield batch;
   }
 }

@@ -82,7 +82,15 @@ export function testTransactions(engines: EnginePair): void {
     const { key } = await setUp();
     const transactions = engines().map(({ storage }) => storage.begin());
     await Promise.all(transactions.map((transaction, at) => transaction.lock([key(at)])));
-    const outcomes = await Promise.allSettled(transactions.map((each, at) => each.lock([key(1 - at)]).finally(() => each.rollback())));
+    const outcomes = await Promise.allSettled(
+      transactions.map(async (each, at) => {
+        try {
+          await each.lock([key(1 - at)]);
+        } finally {
+          await each.rollback();
+        }
+      }),
+    );
     expect(outcomes.find(({ status }) => status === "rejected")).toMatchObject({ reason: { errno: 1213 } });
   });
 

@@ -121,7 +121,8 @@ async function* merged(stored: Blocks, changes: ChangeCursor, { limit, tally }: 
       if (left === 0) return;
     }
   }
-  while (left > 0 && !changes.isExhausted) {
+  while (!changes.isExhausted) {
+    if (left <= 0) return;
     const pairs = changes.take(Math.min(left, blockPairs));
     if (pairs.length > 0) yield counted(pairs);
   }
