@@ -204,6 +204,8 @@ class RegionCheck {
   }
 
   #remove(kind: SuggestionKind, peer: Peer, reason: string): RuleSuggestion | null {
+    // Without a successor no plan can be built, and the suggestion would keep the rules from adding one.
+    if (peer.id === this.#region.leaderPeerId && this.#newLeader(peer) === null) return null;
     const target = currentTarget(this.#region);
     target.delete(peer.storeId);
     return this.#suggest(kind, null, target, { from: peer.storeId, peerId: peer.id, reason });
