@@ -54,6 +54,8 @@ export function applyEntry(peer: Peer, entry: Entry, writes: EngineWrite[], uses
     for (const write of command.writes) {
       writes.push(write);
       peer.keysWritten++;
+      // Locks come and go. Counting them would trigger scans of regions that are far from their limit.
+      if (write.family === "lock") continue;
       peer.keysSinceCheck++;
       peer.approximateKeys++; // versions and deletions too, until the region is read
     }
