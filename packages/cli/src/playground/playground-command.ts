@@ -10,7 +10,16 @@ import { Centres, centreVerbs } from "./centres.ts";
 import { askControl, readControl, serveControl } from "./control.ts";
 import { whyEnded } from "./core/log-lines.ts";
 import { parseSaved, planAgain, type SavedPlayground, savedText } from "./core/saved.ts";
-import { labelText, locationLabels, parseLabels, planTopology, storesMax, type Topology, TopologyError } from "./core/topology.ts";
+import {
+  labelText,
+  locationLabels,
+  parseLabels,
+  planTopology,
+  sqlServersMax,
+  storesMax,
+  type Topology,
+  TopologyError,
+} from "./core/topology.ts";
 import { renderTable } from "./core/view.ts";
 import { runDrill } from "./drill.ts";
 import type { NetworkKind } from "./network.ts";
@@ -49,7 +58,6 @@ export const playgroundCommand: Command = {
     const hasCentres = values["two-centres"];
     if (values.drill && !hasCentres) throw new UsageError("--drill needs --two-centres");
     if (values.drill && values.sql !== undefined) throw new UsageError("--drill does not use SQL: leave out --sql");
-    const sqlServers = numberFlag("sql", values.sql, { byDefault: 0, min: 0, max: 8 });
     const clash = (["pd", "stores", "zones", "labels", "data"] as const).find((flag) => values[flag] !== undefined);
     if (hasCentres && clash !== undefined) throw new UsageError(`--two-centres starts a fixed, temporary cluster: leave out --${clash}`);
     if (values.drill) return () => inTemporaryFolder(context.world, (folder) => runDrill(context, folder, network));
@@ -63,6 +71,7 @@ export const playgroundCommand: Command = {
     const { world, io } = context;
     const data = values.data === undefined ? null : resolve(values.data);
     const saved = data === null ? null : await readSaved(world, data);
+    const sqlServers = numberFlag("sql", values.sql, { byDefault: saved?.sqlServers ?? 0, min: 0, max: sqlServersMax });
     const topology = hasCentres
       ? twoCentresTopology(3)
       : asUsage(() => (saved === null ? planTopology({ pds: 1, ...flags }) : planAgain(saved.topology, flags)));
@@ -164,7 +173,7 @@ async function play(
     const stores = cluster.stores.map(({ name: store, labels }) => ({ name: store, labels }));
     await world.disk.writeFileAtomic(
       savedFile(folder),
-      savedText({ topology: { pds: topology.pds, stores }, addresses: cluster.addresses }),
+      savedText({ topology: { pds: topology.pds, stores }, sqlServers, addresses: cluster.addresses }),
     );
   };
   await save();

@@ -133,6 +133,7 @@ test("a narrow terminal drops the address, then the usage, then truncates labels
 describe("a data folder that is used again", () => {
   const saved: SavedPlayground = {
     topology: planTopology({ pds: 3, stores: 2, labels: ["store-2=zone=west"] }),
+    sqlServers: 2,
     addresses: { subnet: null, ports: new Map([["pd-1 2379", 40_001]]) },
   };
   const again = (flags: Parameters<typeof planAgain>[1]) =>
@@ -143,6 +144,12 @@ describe("a data folder that is used again", () => {
     const text = savedText(saved);
     for (const bad of ["", "null", "{}", text.slice(0, -3), text.replace('"pds": 3', '"pds": 2'), text.replace("40001", "70000")])
       expect(parseSaved(bad)).toBeNull();
+  });
+
+  test("has no SQL servers if its file lists none, and rejects an invalid count", () => {
+    const withCount = (sqlServers: unknown) => parseSaved(JSON.stringify({ ...JSON.parse(savedText(saved)), sqlServers }));
+    expect(withCount(undefined)).toEqual({ ...saved, sqlServers: 0 });
+    for (const bad of [-1, 1.5, 9, "2", null]) expect(withCount(bad)).toBeNull();
   });
 
   test("keeps its topology, but allows more stores and new labels", () => {

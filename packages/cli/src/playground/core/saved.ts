@@ -2,7 +2,7 @@
  * The state saved in a playground's data folder, from which the next run resumes. It includes addresses, because placement drivers identify
  * each other by them.
  */
-import { planTopology, type StorePlan, type Topology, TopologyError, type TopologyFlags } from "./topology.ts";
+import { planTopology, type StorePlan, sqlServersMax, type Topology, TopologyError, type TopologyFlags } from "./topology.ts";
 
 export interface KeptAddresses {
   /** `198.18.61`, when each process had a network of its own. */
@@ -13,31 +13,41 @@ export interface KeptAddresses {
 
 export interface SavedPlayground {
   readonly topology: Topology;
+  readonly sqlServers: number;
   readonly addresses: KeptAddresses;
 }
 
 export const noAddresses: KeptAddresses = { subnet: null, ports: new Map() };
 
-export function savedText({ topology, addresses }: SavedPlayground): string {
+export function savedText({ topology, sqlServers, addresses }: SavedPlayground): string {
   const stores = topology.stores.map(({ name, labels }) => ({ name, labels: Object.fromEntries(labels) }));
-  return `${JSON.stringify({ pds: topology.pds.length, stores, subnet: addresses.subnet, ports: Object.fromEntries(addresses.ports) }, null, 2)}\n`;
+  const ports = Object.fromEntries(addresses.ports);
+  return `${JSON.stringify({ pds: topology.pds.length, stores, sqlServers, subnet: addresses.subnet, ports }, null, 2)}\n`;
 }
 
 /** Null if the text is invalid. */
 export function parseSaved(text: string): SavedPlayground | null {
   try {
-    const { pds, stores, subnet, ports } = JSON.parse(text) as {
+    const {
+      pds,
+      stores,
+      sqlServers = 0,
+      subnet,
+      ports,
+    } = JSON.parse(text) as {
       pds: number;
       stores: { labels: Record<string, string> }[];
+      sqlServers?: number;
       subnet: string | null;
       ports: Record<string, number>;
     };
+    if (!Number.isInteger(sqlServers) || sqlServers < 0 || sqlServers > sqlServersMax) return null;
     if (subnet !== null && !/^198\.1[89]\.\d{1,3}$/.test(subnet)) return null;
     const kept = new Map(Object.entries(ports));
     if (![...kept.values()].every((port) => Number.isInteger(port) && port > 0 && port < 65_536)) return null;
     const { pds: names, stores: plain } = planTopology({ pds, stores: stores.length, labels: [] });
     const known = plain.map(({ name }, i): StorePlan => ({ name, labels: new Map(Object.entries(stores[i]?.labels ?? {})) }));
-    return { topology: { pds: names, stores: known }, addresses: { subnet, ports: kept } };
+    return { topology: { pds: names, stores: known }, sqlServers, addresses: { subnet, ports: kept } };
   } catch {
     return null;
   }

@@ -23,6 +23,7 @@ export interface TopologyFlags {
 }
 
 export const storesMax = 50;
+export const sqlServersMax = 8;
 const storesByDefault = 3;
 
 /** An invalid combination of flags, described for the user. */
