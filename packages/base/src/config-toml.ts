@@ -1,7 +1,9 @@
 /** Parses TOML and records where each value is. Integers of any size are accepted; each key checks its own range. */
+
 import { parse, TomlError } from "smol-toml";
 import { type ConfigDocument, joinPath, type Place } from "./config-document.ts";
 import { ConfigError } from "./core/config-problem.ts";
+import { isRecord } from "./core/is-record.ts";
 import { oddSignHint } from "./core/odd-signs.ts";
 
 type Table = Record<string, unknown>;
@@ -68,7 +70,7 @@ function attempt(text: string): Table | null {
 function sectionOf(header: Table, counts: Map<string, number>): string {
   let path = "";
   let at: unknown = header;
-  while (isTable(at) && Object.keys(at).length === 1) {
+  while (isRecord(at) && Object.keys(at).length === 1) {
     const [[key, below]] = Object.entries(at) as [[string, unknown]];
     path = joinPath(path, key);
     if (Array.isArray(below)) counts.set(path, (counts.get(path) ?? 0) + 1);
@@ -80,11 +82,7 @@ function sectionOf(header: Table, counts: Map<string, number>): string {
 }
 
 function note(places: Map<string, Place>, value: unknown, path: string, place: Place): void {
-  if (isTable(value)) for (const [key, each] of Object.entries(value)) note(places, each, joinPath(path, key), place);
+  if (isRecord(value)) for (const [key, each] of Object.entries(value)) note(places, each, joinPath(path, key), place);
   if (!places.has(path))
-    places.set(path, isTable(value) || typeof value === "string" || Array.isArray(value) ? { line: place.line } : place);
-}
-
-function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date);
+    places.set(path, isRecord(value) || typeof value === "string" || Array.isArray(value) ? { line: place.line } : place);
 }

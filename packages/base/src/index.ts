@@ -68,6 +68,7 @@ export {
   formatCodedError,
   isCodedError,
 } from "./core/errors.ts";
+export { isRecord } from "./core/is-record.ts";
 export { hexOfKey, isInRange, keyText } from "./core/keys.ts";
 export { nearestWord } from "./core/nearest.ts";
 export { type Random, randomFrom, seededRandom } from "./core/random.ts";

@@ -1,5 +1,5 @@
 /** `/apis/v1alpha1`: the gRPC service as JSON over HTTP, two-space indent, all fields. A command that fails is still 200. */
-import { isCodedError } from "@skein/base";
+import { isCodedError, isRecord } from "@skein/base";
 import { type Message, RpcError } from "@skein/rpc";
 import { printMessage } from "../control/print-message.ts";
 import type { MasterMethod, MasterService } from "../master/service-context.ts";
@@ -64,7 +64,7 @@ function requestOf(type: string, params: Readonly<Record<string, string>>, query
   const fields: Record<string, unknown> = {};
   if (body.length > 0) {
     const value: unknown = JSON.parse(new TextDecoder().decode(body));
-    if (typeof value !== "object" || value === null || Array.isArray(value)) throw new Error("the body is not a JSON object");
+    if (!isRecord(value)) throw new Error("the body is not a JSON object");
     Object.assign(fields, value);
   }
   const message = wireSchema.root.lookupType(type);

@@ -1,8 +1,7 @@
 /** The topology and the sources of a DM 1.0 cluster, from its inventory and the files on its hosts. */
 import { posix } from "node:path";
-import { parseToml } from "@skein/base";
+import { isRecord, parseToml } from "@skein/base";
 import { topologyErrors } from "../errors/topology-errors.ts";
-import { isTable } from "../topology/field.ts";
 import { portKeysOf, sections } from "../topology/fields.ts";
 import { addressOf } from "../topology/instances.ts";
 import { formatYaml } from "../topology/meta.ts";
@@ -117,7 +116,7 @@ function sourceOf(toml: string, place: string): string {
     () => parseToml(toml, "TOML"),
   );
   const { from } = config;
-  if (!config["source-id"] || !isTable(from))
+  if (!config["source-id"] || !isRecord(from))
     throw topologyErrors.ansible([place, "it has no source-id and [from], so it is not of DM 1.0"]);
   const pick = (table: Table, keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, table[key]]));
   return formatYaml({ ...pick(config, ["source-id", "flavor", "enable-gtid"]), from: pick(from, ["host", "port", "user", "password"]) });

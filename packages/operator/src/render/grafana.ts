@@ -1,5 +1,5 @@
+import { isRecord } from "@skein/base";
 import { quote } from "../remote/quote.ts";
-import { isTable } from "../topology/field.ts";
 import { formatYaml } from "../topology/meta.ts";
 import type { Instance, Table } from "../topology/types.ts";
 import { copyPackaged, namedFiles } from "./packaged.ts";
@@ -62,7 +62,7 @@ function settingsOf({ topology }: Scene, { spec, deployDir, logDir, host, port }
 }
 
 function dotted(table: Table, prefix = ""): [string, unknown][] {
-  return Object.entries(table).flatMap(([key, value]) => (isTable(value) ? dotted(value, `${prefix}${key}.`) : [[prefix + key, value]]));
+  return Object.entries(table).flatMap(([key, value]) => (isRecord(value) ? dotted(value, `${prefix}${key}.`) : [[prefix + key, value]]));
 }
 
 function formatIni(settings: Table): string {

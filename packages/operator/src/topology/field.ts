@@ -1,6 +1,5 @@
 /** The kinds of fields that `fields.ts` is made of. */
 import { type Given, previewValue, takeBoolean, takeInteger, takeText, takeWord, ValueRefusal } from "@skein/base";
-import type { Table } from "./types.ts";
 
 export interface Field {
   readonly about: string;
@@ -68,7 +67,3 @@ export const withDefault = (value: string | number, field: Field): Field => ({ .
 export const required = (field: Field): Field => ({ ...field, isRequired: true });
 export const editable = (field: Field): Field => ({ ...field, isEditable: true });
 export const hidden = (field: Field): Field => ({ ...field, isHidden: true });
-
-export function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}

@@ -1,8 +1,7 @@
 /** Topology files as users write them. */
-import { type ConfigDocument, joinPath, openYaml } from "@skein/base";
+import { type ConfigDocument, isRecord, joinPath, openYaml } from "@skein/base";
 import { topologyErrors } from "../errors/topology-errors.ts";
 import { completeTopology } from "./defaults.ts";
-import { isTable } from "./field.ts";
 import { fileFields, rolesOf, sections } from "./fields.ts";
 import { checkImmutable } from "./immutable.ts";
 import { instancesOf, isExporter } from "./instances.ts";
@@ -65,7 +64,7 @@ function readFile<T>(kind: Kind, text: string, file: string, use: (content: Tabl
     const problems = new Problems(openYaml(text, file));
     const { value } = problems.document;
     const [otherKind, otherKey] = kind === "dm" ? ["cluster", "pd_servers"] : ["dm", "master_servers"];
-    if (isTable(value) && otherKey in value) problems.add(otherKey, `belongs in a topology for \`tiup ${otherKind}\``);
+    if (isRecord(value) && otherKey in value) problems.add(otherKey, `belongs in a topology for \`tiup ${otherKind}\``);
     problems.throwIfAny();
     const content = readFields({ problems, stored }, fileFields(kind), value, "");
     problems.throwIfAny();

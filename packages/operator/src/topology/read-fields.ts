@@ -1,6 +1,6 @@
 /** Reads a YAML value by a table of fields. */
-import { type ConfigDocument, type Given, joinPath, nearestWord, previewValue, ValueRefusal } from "@skein/base";
-import { type Fields, isTable, type Shape, takeLine } from "./field.ts";
+import { type ConfigDocument, type Given, isRecord, joinPath, nearestWord, previewValue, ValueRefusal } from "@skein/base";
+import { type Fields, type Shape, takeLine } from "./field.ts";
 import type { Problems } from "./problems.ts";
 import type { Table } from "./types.ts";
 
@@ -15,7 +15,7 @@ export interface Reading {
 export function readFields(reading: Reading, fields: Fields, value: unknown, path: string): Table {
   const { problems } = reading;
   const given = value ?? {};
-  if (!isTable(given)) {
+  if (!isRecord(given)) {
     problems.add(path, `${previewValue(given)} is not a mapping; expected keys such as \`${Object.keys(fields)[0]}:\``);
     return {};
   }
@@ -50,7 +50,7 @@ function readShape(reading: Reading, shape: Shape, value: unknown, path: string)
       if (!Array.isArray(value)) return problems.add(path, `${previewValue(value)} is not a list; begin each entry with "- "`);
       return value.map((item, index) => readShape(reading, shape.item, item, joinPath(path, index)));
     case "table":
-      if (!isTable(value)) return problems.add(path, `${previewValue(value)} is not a mapping; write \`key: value\``);
+      if (!isRecord(value)) return problems.add(path, `${previewValue(value)} is not a mapping; write \`key: value\``);
       return readSetting(problems, value, path, shape.holdsTexts === true);
     case "scalar": {
       const read = readScalar(problems, shape.take, value, path);
@@ -71,7 +71,7 @@ function readScalar(problems: Problems, take: (given: Given) => unknown, value: 
 
 /** Keys without a value are dropped, because TOML has no null. Labels stay as typed: `rack: 01` is the text "01". */
 function readSetting(problems: Problems, value: unknown, path: string, isText: boolean): unknown {
-  if (isTable(value)) {
+  if (isRecord(value)) {
     const entries = Object.entries(value).filter(([, each]) => each !== null);
     for (const [key] of entries) readScalar(problems, takeLine, key, path);
     return Object.fromEntries(entries.map(([key, each]) => [key, readSetting(problems, each, joinPath(path, key), isText)]));

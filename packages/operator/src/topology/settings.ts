@@ -1,5 +1,5 @@
 /** Servers' own settings, in which `a.b: 1` and `a: {b: 1}` mean the same. */
-import { isTable } from "./field.ts";
+import { isRecord } from "@skein/base";
 import type { Table } from "./types.ts";
 
 /** Nests dotted keys. Later layers win: tables are merged, while values and lists are replaced. */
@@ -8,7 +8,7 @@ export function mergeSettings(...layers: readonly (Table | undefined)[]): Table 
 }
 
 export function settingAt(settings: Table, path: string): unknown {
-  return path.split(".").reduce<unknown>((value, key) => (isTable(value) ? value[key] : undefined), settings);
+  return path.split(".").reduce<unknown>((value, key) => (isRecord(value) ? value[key] : undefined), settings);
 }
 
 function overlay(base: Table, layer: Table, parent: string): Table {
@@ -18,7 +18,7 @@ function overlay(base: Table, layer: Table, parent: string): Table {
     const [key = "", ...rest] = parent === "labels" ? [dotted] : dotted.split(".");
     const value = rest.length > 0 ? { [rest.join(".")]: given } : given;
     const old = merged.get(key);
-    merged.set(key, isTable(value) ? overlay(isTable(old) ? old : {}, value, key) : value);
+    merged.set(key, isRecord(value) ? overlay(isRecord(old) ? old : {}, value, key) : value);
   }
   return Object.fromEntries(merged);
 }

@@ -1,8 +1,8 @@
 /** Rules that involve more than one field. */
+import { isRecord } from "@skein/base";
 import { topologyErrors } from "../errors/topology-errors.ts";
 import { type Claim, claimsOf, covers, describeClaim } from "./claims.ts";
 import { homeOf } from "./defaults.ts";
-import { isTable } from "./field.ts";
 import { isForeign, sections } from "./fields.ts";
 import { instancesOf, isExporter } from "./instances.ts";
 import { mergeSettings, settingAt } from "./settings.ts";
@@ -61,7 +61,7 @@ export function* labelViolations(topology: Topology): Iterable<Violation> {
   for (const [host, neighbours] of Map.groupBy(stores, ({ host }) => host))
     for (const instance of neighbours) {
       const labels = settingAt(mergeSettings(topology.server_configs.tikv, instance.spec.config), "server.labels");
-      const names = isTable(labels) ? Object.keys(labels) : [];
+      const names = isRecord(labels) ? Object.keys(labels) : [];
       const violation = (message: string) => ({ instance, key: "config.server.labels", message: `${message}, or pass --no-labels` });
       if (names.length === 0 && neighbours.length > 1) yield violation(`several stores share ${host}; give them a host label`);
       for (const name of names.filter((name) => !known.includes(name)))

@@ -1,6 +1,6 @@
 /** `pd-ctl config placement-rules …` */
 
-import { ConfigError, decodeText, type Flag } from "@skein/base";
+import { ConfigError, decodeText, type Flag, isRecord } from "@skein/base";
 import { type Command, type CommandContext, failureText, type PdAnswer } from "../control/command.ts";
 import { jsonKind } from "../core/value-words.ts";
 import { pdErrors } from "../errors.ts";
@@ -228,8 +228,7 @@ async function setBundle(context: CommandContext): Promise<void> {
   const { text, value } = file;
   // Upstream PD looks for the id alone, and says what it looked into.
   const type = 'struct { GroupID string "json:\\"group_id\\"" }';
-  if (typeof value !== "object" || value === null || Array.isArray(value))
-    throw new Stop(`json: cannot unmarshal ${jsonKind(value)} into Go value of type ${type}`);
+  if (!isRecord(value)) throw new Stop(`json: cannot unmarshal ${jsonKind(value)} into Go value of type ${type}`);
   const { groupId } = decode(context, file, "bundle", readBundle);
   if (context.isSet("dry-run")) return dryRunOf(context, "bundle", value);
   const answer = await context.request("POST", `config/placement-rule/${segment(groupId)}`, text);

@@ -1,5 +1,5 @@
 /** HTTP routes of the process itself: members, leadership, cluster, configuration, timestamps, safe points, administration. */
-import { builtFrom, formatDuration, type LogLevel, type World } from "@skein/base";
+import { builtFrom, formatDuration, isRecord, type LogLevel, type World } from "@skein/base";
 import { isSemver, plainVersion } from "../cluster/core/semver.ts";
 import { notUint } from "../core/value-words.ts";
 import { detailOf, pdErrors } from "../errors.ts";
@@ -7,7 +7,7 @@ import { ratesOf } from "../schedule/core/store-limits.ts";
 import { splitTso } from "../tso/core/oracle.ts";
 import { releaseVersion } from "../version.ts";
 import type { DynamicConfig } from "./config/core/items.ts";
-import { ConfigRefusal, isObject, replicationModeJson, sectionJson, takeReplicationMode } from "./config/core/json-form.ts";
+import { ConfigRefusal, replicationModeJson, sectionJson, takeReplicationMode } from "./config/core/json-form.ts";
 import { configJson, defaultConfigJson, logLevelOf, type PdConfig, sectionForms } from "./config/process-config.ts";
 import { forever } from "./gc-states.ts";
 import { api, HttpRefusal, type HttpRoute, inputRefusal, json, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
@@ -557,7 +557,7 @@ function inWords<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    const answer = error instanceof HttpRefusal && "json" in error.answer && isObject(error.answer.json) ? error.answer.json : null;
+    const answer = error instanceof HttpRefusal && "json" in error.answer && isRecord(error.answer.json) ? error.answer.json : null;
     throw answer === null ? error : refusal(400, String(answer["msg"]));
   }
 }

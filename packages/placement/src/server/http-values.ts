@@ -1,6 +1,6 @@
 /** Parses values from paths, queries and bodies, with upstream PD's error messages. */
+import { isRecord } from "@skein/base";
 import { jsonKind, notUint } from "../core/value-words.ts";
-import { isObject } from "./config/core/json-form.ts";
 import { HttpRefusal, inputRefusal, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
 
 /** A path's parameter as an id; 400 with the words of upstream PD's number parser. */
@@ -35,7 +35,7 @@ export function flagOf(request: PdHttpRequest, name: string): boolean {
 /** The body as an object; 400 for anything else. */
 export function objectOf(request: PdHttpRequest): Readonly<Record<string, unknown>> {
   const value = request.json();
-  if (!isObject(value)) throw wrongType(value, "map[string]interface {}", request.body.length);
+  if (!isRecord(value)) throw wrongType(value, "map[string]interface {}", request.body.length);
   return value;
 }
 

@@ -6,7 +6,7 @@
  *   resource_group/controller        {"ltb-max-wait-duration": "30s", …}
  *   resource_group/settings/<name>   resource_manager.ResourceGroup
  */
-import { parseDuration } from "@skein/base";
+import { isRecord, parseDuration } from "@skein/base";
 import type { Comparison, KeyValue, Metastore, Operation } from "@skein/metastore";
 import { type Input, RpcError } from "@skein/rpc";
 import { ResourceGroup } from "../wire/resource_manager.ts";
@@ -149,7 +149,7 @@ export function resourceControlRoutes(control: ResourceControl): readonly HttpRo
       isEarly: true,
       handle: async (request) => {
         const body = request.json();
-        if (body === null || typeof body !== "object" || Array.isArray(body)) throw refusal(400, "the body should be an object");
+        if (!isRecord(body)) throw refusal(400, "the body should be an object");
         for (const [item, value] of Object.entries(body)) await control.setController(item, value);
         return { status: 200, text: "Success!", type: "text/plain; charset=utf-8" };
       },

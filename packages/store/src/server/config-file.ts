@@ -2,6 +2,7 @@
 import {
   ConfigError,
   type Given,
+  isRecord,
   joinPath,
   lineOfPath,
   nearestWord,
@@ -56,9 +57,9 @@ export function readConfigFile(path: string, readFile: (path: string) => string)
         values.set(key, taken);
         places.set(key, placeOf(key));
       } else if (prefix === "" && idleSections.has(name)) idleKeys.push(`[${name}]`);
-      else if (isTable(value) && (prefix !== "" || isSection(key))) walk(value, key);
+      else if (isRecord(value) && (prefix !== "" || isSection(key))) walk(value, key);
       else if (isSection(key)) throw storeErrors.badConfig([placeOf(key), key, `is a table of keys: write [${key}]`]);
-      else warnings.push(storeErrors.unknownOption([placeOf(key), `${isTable(value) ? `[${key}]` : key}${hint(key)}`]).message);
+      else warnings.push(storeErrors.unknownOption([placeOf(key), `${isRecord(value) ? `[${key}]` : key}${hint(key)}`]).message);
     }
   };
   walk(document.value as Readonly<Record<string, unknown>>, "");
@@ -95,10 +96,6 @@ function hint(key: string): string {
   const sections = new Set([...idleSections, ...Object.keys(keys).map((each) => each.slice(0, Math.max(0, each.lastIndexOf("."))))]);
   const meant = nearestWord(key, [...Object.keys(keys), ...sections]) ?? Object.keys(keys).find((each) => name(each) === name(key));
   return meant === undefined ? "" : `; do you mean ${meant}?`;
-}
-
-function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date);
 }
 
 const labelKey = /^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/;
@@ -155,7 +152,7 @@ function labelsOf({ value }: Given): Readonly<Record<string, string>> {
   const refuse = (why: string): never => {
     throw new ValueRefusal(`${JSON.stringify(value)} ${why}`);
   };
-  if (!isTable(labels)) return refuse("is not a table of labels, or zone=east,host=h1");
+  if (!isRecord(labels)) return refuse("is not a table of labels, or zone=east,host=h1");
   for (const [name, label] of Object.entries(labels)) {
     if (!labelKey.test(name)) refuse(`has the label key ${JSON.stringify(name)}, which is not allowed`);
     const hint = typeof label === "number" || typeof label === "boolean" ? `; write "${label}"` : "";

@@ -7,7 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Session } from "node:inspector";
-import { type LogLevel, logLevels, type TlsFiles, type World } from "@skein/base";
+import { isRecord, type LogLevel, logLevels, type TlsFiles, type World } from "@skein/base";
 import { createServer, type RpcServer } from "@skein/rpc";
 
 export interface StatusPages {
@@ -130,7 +130,7 @@ function setLogLevel(wanted: unknown, pages: StatusPages): string | null {
 function objectOf(body: string): Readonly<Record<string, unknown>> | null {
   try {
     const value: unknown = JSON.parse(body);
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : null;
+    return isRecord(value) ? value : null;
   } catch {
     return null;
   }

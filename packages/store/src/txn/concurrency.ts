@@ -7,7 +7,7 @@
  * A reader whose 1 came before a is older than the writer's timestamp. One whose 1 came after a meets the lock in 2, or what c
  * left behind in 3. So nobody reads at a timestamp twice and sees two states.
  */
-import { compareBytes, keyText } from "@skein/base";
+import { compareBytes, isInRange, keyText } from "@skein/base";
 import type { KeyRange } from "../engine/engine.ts";
 import type { RegionDescription } from "../region-kv.ts";
 import { type KeyError, lockInfoOf } from "./core/key-state.ts";
@@ -79,7 +79,8 @@ export class ConcurrencyManager {
   /** Resolves when all locks that may commit at or before `ts` are released; null if there are none. */
   whenReleased(range: KeyRange, ts: bigint): Promise<void> | null {
     const commands = new Set<(() => void)[]>();
-    for (const { key, lock, waiters } of this.#locks.values()) if (lock.minCommitTs <= ts && inRange(key, range)) commands.add(waiters);
+    for (const { key, lock, waiters } of this.#locks.values())
+      if (lock.minCommitTs <= ts && isInRange(key, range.start, range.end)) commands.add(waiters);
     if (commands.size === 0) return null;
     return Promise.all([...commands].map((waiters) => new Promise<void>((resolve) => waiters.push(resolve)))).then(() => {});
   }
@@ -100,17 +101,13 @@ export class ConcurrencyManager {
     let first: { held: HeldLock; userKey: Uint8Array } | null = null;
     for (const held of this.#locks.values()) {
       const { key } = held;
-      if (!inRange(key, range)) continue;
+      if (!isInRange(key, range.start, range.end)) continue;
       if (first !== null && compareBytes(first.held.key, key) < 0) continue;
       const userKey = decodeKey(key) ?? key;
       if (matches(held, userKey)) first = { held, userKey };
     }
     return first === null ? null : { lock: first.held.lock, userKey: first.userKey };
   }
-}
-
-function inRange(key: Uint8Array, { start, end }: KeyRange): boolean {
-  return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0);
 }
 
 export interface LeadsOptions {

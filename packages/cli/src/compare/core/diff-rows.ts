@@ -1,4 +1,5 @@
 /** Rows of one key range from both sides → what differs. */
+import { isRecord } from "@skein/base";
 import type { ComparedColumn } from "./comparison-sql.ts";
 
 export interface RowDifference {
@@ -59,9 +60,7 @@ function isSame(column: ComparedColumn, a: string | null, b: string | null): boo
 
 function canonicalJson(text: string): string {
   return JSON.stringify(JSON.parse(text), (_name, value: unknown) =>
-    typeof value === "object" && value !== null && !Array.isArray(value)
-      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : value,
+    isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,
   );
 }
 

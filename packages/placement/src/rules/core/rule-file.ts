@@ -1,5 +1,5 @@
 /** Hand-written rule files: errors name the line and rule, and misspelt keys are caught. */
-import { nearestWord, previewValue } from "@skein/base";
+import { isRecord, nearestWord, previewValue } from "@skein/base";
 import { constraintOps, ruleRoles } from "./rule.ts";
 import { type JsonTypeProblem, offsetOf } from "./rule-json.ts";
 
@@ -133,8 +133,4 @@ function at(body: unknown, path: Path): unknown {
     (value, step) => (isRecord(value) || Array.isArray(value) ? (value as Record<string | number, unknown>)[step] : undefined),
     body,
   );
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

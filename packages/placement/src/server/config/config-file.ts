@@ -4,6 +4,7 @@ import {
   ConfigError,
   enumerations,
   type Given,
+  isRecord,
   lineOfPath,
   nearestWord,
   openToml,
@@ -24,7 +25,6 @@ import {
   ConfigRefusal,
   defaultsOf,
   drAutoSyncForm,
-  isObject,
   limitsOf,
   pdServerForm,
   replicationForm,
@@ -156,15 +156,15 @@ export class PdFile {
   /** A table of strings with user-defined keys. */
   texts(key: string): Readonly<Record<string, string>> {
     const table = this.#valueOf(key) ?? {};
-    if (!isObject(table)) return this.refuse(key, "is not a table");
+    if (!isRecord(table)) return this.refuse(key, "is not a table");
     return Object.fromEntries(Object.keys(table).map((name) => [name, this.#take(`${key}.${name}`, takeText) ?? ""]));
   }
 
   /** The labels of `[[label-property.reject-leader]]`. */
   labelProperties(): Readonly<Record<string, readonly { readonly key: string; readonly value: string }[]>> {
     const table = this.#valueOf("label-property") ?? {};
-    const isLabel = (each: unknown) => isObject(each) && typeof each["key"] === "string" && typeof each["value"] === "string";
-    if (!isObject(table)) return this.refuse("label-property", "is not a table");
+    const isLabel = (each: unknown) => isRecord(each) && typeof each["key"] === "string" && typeof each["value"] === "string";
+    if (!isRecord(table)) return this.refuse("label-property", "is not a table");
     for (const [type, labels] of Object.entries(table))
       if (!Array.isArray(labels) || !labels.every(isLabel))
         this.refuse(`label-property.${type}`, "is not a list of tables with a key and a value");
@@ -174,7 +174,7 @@ export class PdFile {
   section<I extends Items>(name: string, form: SectionForm<I>): Section<I> {
     const next: Record<string, unknown> = { ...(defaultsOf(form) as Readonly<Record<string, unknown>>) };
     const table = this.#valueOf(name);
-    if (table !== undefined && !isObject(table)) return this.refuse(name, "is not a table");
+    if (table !== undefined && !isRecord(table)) return this.refuse(name, "is not a table");
     for (const [key, item] of Object.entries(form.items)) {
       const value = this.#item(`${name}.${key}`, key, item);
       if (value !== undefined) next[propertyOf(key, item.type)] = value;
@@ -251,10 +251,10 @@ export class PdFile {
   }
 
   #undefinedIn(table: unknown, prefix: string): string[] {
-    return Object.entries(isObject(table) ? table : {}).flatMap(([key, value]) => {
+    return Object.entries(isRecord(table) ? table : {}).flatMap(([key, value]) => {
       const path = `${prefix}${key}`;
       if (openTables.includes(path) || known.has(path) || givenUp.has(path)) return [];
-      if (isObject(value)) return this.#undefinedIn(value, `${path}.`);
+      if (isRecord(value)) return this.#undefinedIn(value, `${path}.`);
       const inside = [...known].find((each) => each.startsWith(`${path}.`));
       return inside === undefined ? [path] : this.refuse(path, `is a table of keys, such as ${inside}`);
     });
@@ -262,7 +262,7 @@ export class PdFile {
 }
 
 function at(table: unknown, path: string): unknown {
-  return path.split(".").reduce<unknown>((value, part) => (isObject(value) && Object.hasOwn(value, part) ? value[part] : undefined), table);
+  return path.split(".").reduce<unknown>((value, part) => (isRecord(value) && Object.hasOwn(value, part) ? value[part] : undefined), table);
 }
 
 /** The words that these keys may have. */

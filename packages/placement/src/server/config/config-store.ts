@@ -1,10 +1,10 @@
 /** The dynamic configuration: in memory typed and frozen, durable as one JSON record of the metadata. */
-import { isCodedError, type Logger } from "@skein/base";
+import { isCodedError, isRecord, type Logger } from "@skein/base";
 import { detailOf, pdErrors } from "../../errors.ts";
 import { HttpRefusal, refusal } from "../http-routes.ts";
 import type { ConfigStore, Metadata } from "../services.ts";
 import type { DynamicConfig } from "./core/items.ts";
-import { ConfigRefusal, dynamicJson, isObject, takeDynamic } from "./core/json-form.ts";
+import { ConfigRefusal, dynamicJson, takeDynamic } from "./core/json-form.ts";
 import { applyChanges, check } from "./core/update.ts";
 
 export interface PdConfigStore extends ConfigStore {
@@ -54,7 +54,7 @@ class RecordedConfig implements PdConfigStore {
     } catch (error) {
       throw pdErrors.malformedRecord([this.#metadata.keyOf(recordKey)], error);
     }
-    if (!isObject(parsed)) throw pdErrors.malformedRecord([this.#metadata.keyOf(recordKey)]);
+    if (!isRecord(parsed)) throw pdErrors.malformedRecord([this.#metadata.keyOf(recordKey)]);
     this.#current = takeDynamic(this.#file, parsed);
   }
 

@@ -1,6 +1,6 @@
 /** The configuration in PD's JSON form: booleans and lists as strings, Go durations, and Go's messages for type errors. */
 
-import { formatDuration, parseDuration } from "@skein/base";
+import { formatDuration, isRecord, parseDuration } from "@skein/base";
 import { jsonKind } from "../../../core/value-words.ts";
 import {
   type DynamicConfig,
@@ -143,10 +143,10 @@ function goNumber(value: number): string {
 
 /** Rates by stores; `fallback` for one that is not given. */
 export function limitsOf(value: unknown, fallback = 0): Readonly<Record<string, StoreLimit>> | null {
-  if (!isObject(value)) return null;
+  if (!isRecord(value)) return null;
   const limits: Record<string, StoreLimit> = {};
   for (const [id, limit] of Object.entries(value)) {
-    if (!/^\d+$/.test(id) || !isObject(limit)) return null;
+    if (!/^\d+$/.test(id) || !isRecord(limit)) return null;
     const add = limit["add-peer"] ?? fallback;
     const remove = limit["remove-peer"] ?? fallback;
     if (typeof add !== "number" || typeof remove !== "number") return null;
@@ -159,7 +159,7 @@ export function schedulersOf(value: unknown): readonly SchedulerEntry[] | null {
   if (!Array.isArray(value)) return null;
   const entries: SchedulerEntry[] = [];
   for (const entry of value) {
-    if (!isObject(entry) || typeof entry["type"] !== "string") return null;
+    if (!isRecord(entry) || typeof entry["type"] !== "string") return null;
     const args = entry["args"];
     entries.push({
       type: entry["type"],
@@ -169,10 +169,6 @@ export function schedulersOf(value: unknown): readonly SchedulerEntry[] | null {
     });
   }
   return entries;
-}
-
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** A section with some items replaced; unknown keys are reported by `onUnknown`. */
@@ -216,7 +212,7 @@ export function takeReplicationMode(mode: ReplicationModeConfig, changes: JsonOb
   }
   const sync = changes["dr-auto-sync"];
   if (sync !== undefined) {
-    if (!isObject(sync))
+    if (!isRecord(sync))
       throw new ConfigRefusal(
         `json: cannot unmarshal ${kindOf(sync)} into Go struct field ReplicationModeConfig.dr-auto-sync of type config.DRAutoSyncReplicationConfig`,
       );
@@ -238,14 +234,14 @@ export function dynamicJson(config: DynamicConfig): JsonObject {
 
 /** Overlays the persisted settings on those of the file. Items of later versions are ignored. */
 export function takeDynamic(base: DynamicConfig, value: JsonObject): DynamicConfig {
-  const part = (name: string): JsonObject => (isObject(value[name]) ? value[name] : {});
+  const part = (name: string): JsonObject => (isRecord(value[name]) ? value[name] : {});
   const ignore = () => {};
   return Object.freeze({
     schedule: takeSection(scheduleForm, base.schedule, part("schedule"), ignore),
     replication: takeSection(replicationForm, base.replication, part("replication"), ignore),
     pdServer: takeSection(pdServerForm, base.pdServer, part("pd-server"), ignore),
     clusterVersion: typeof value["cluster-version"] === "string" ? value["cluster-version"] : base.clusterVersion,
-    labelProperty: isObject(value["label-property"])
+    labelProperty: isRecord(value["label-property"])
       ? (value["label-property"] as Record<string, readonly LabelProperty[]>)
       : base.labelProperty,
     replicationMode: takeReplicationMode(base.replicationMode, part("replication-mode")),

@@ -1,10 +1,10 @@
 /** Changes by `/config`: which item a key means, and what a configuration must hold. Throws `ConfigRefusal`. */
+import { isRecord } from "@skein/base";
 import { checkLabelForm } from "../../../cluster/core/store-state.ts";
 import { detailOf, pdErrors } from "../../../errors.ts";
 import type { DynamicConfig } from "./items.ts";
 import {
   ConfigRefusal,
-  isObject,
   type JsonObject,
   pdServerForm,
   replicationForm,
@@ -22,7 +22,7 @@ export function applyChanges(config: DynamicConfig, changes: JsonObject): Dynami
   for (const [key, value] of Object.entries(changes)) {
     const [section, item] = placeOf(key);
     const one = item === null ? value : { [item]: value };
-    const part = isObject(one) ? one : {};
+    const part = isRecord(one) ? one : {};
     const unknown = (name: string): never => {
       throw new ConfigRefusal(`config item ${name} not found`);
     };
