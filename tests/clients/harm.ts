@@ -35,15 +35,15 @@ export async function harm(world: World, cluster: RegionCluster, random: Random,
         done.splits++;
       }
       if (await transferLeader(cluster, random)) done.transfers++;
-      // after a kill come rounds enough for an election, and for some work after it
+      // after a kill, allow enough rounds for an election and some work
       if (round % 20 === 5) {
         const store = random.pick(cluster.stores);
         await store.kill("SIGKILL");
         done.kills++;
-        await world.clock.sleep(1_500, signal); // the time without it is the harm
+        await world.clock.sleep(1_500, signal); // the downtime is the fault
         await store.start();
       }
-      await world.clock.sleep(300, signal); // the pace of the harm
+      await world.clock.sleep(300, signal); // paces the faults
     }
   } catch (error) {
     if (!signal.aborted) throw error;

@@ -35,7 +35,7 @@ export async function prepareClient(world: World, name: ClientName): Promise<Cli
 const builders: Record<ClientName, (world: World) => Promise<ClientProgram>> = {
   go: async (world) => {
     const go = await toolchain(world, "go", "Go 1.19 or newer");
-    // built for each fresh checkout: quickly matters more than fast
+    // rebuilt for each fresh checkout, so build time matters more than speed
     const lean = ["-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w"];
     await build(world, "client-go", go, ["build", ...lean, "-o", inCache("bin", "skein-client-go"), "."], "go", {
       CGO_ENABLED: "0",

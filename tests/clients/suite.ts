@@ -19,7 +19,7 @@ export interface SuiteOptions {
   readonly txnChecks: number;
 }
 
-/** Time to live has to be switched on, as in the field. Elections take 2.5 to 5 s instead of four times that: the tests wait for some. */
+/** Time to live has to be switched on, as in production. Elections take 2.5 to 5 s instead of four times that: the tests wait for some. */
 const storeConfig = [
   "[storage]",
   "enable-ttl = true",
@@ -60,8 +60,8 @@ export function stockClientSuite({ client, keys, rawChecks, txnChecks }: SuiteOp
     );
   };
   /**
-   * What a garbage collection does with locks that were left behind, again and again: a transfer that began before the end may leave
-   * some long after it. The Rust client (and Python's, which is made of it) needs somebody else to do so: its readers give up at a lock
+   * Repeatedly resolves leftover locks, as garbage collection does: a transfer that began before the end may leave
+   * some long after it. The Rust client (and Python's, which is built on it) needs somebody else to do so: its readers give up at a lock
    * whose primary was never written, and at an async commit that was abandoned; its own collection commits an async commit of which one
    * region was rolled back and another one holds locks.
    */
@@ -120,7 +120,7 @@ export function stockClientSuite({ client, keys, rawChecks, txnChecks }: SuiteOp
       expect(done.kills).toBeGreaterThan(0);
     });
 
-    // the last one: regions that begin at a plain key are none of a transactional client's
+    // runs last, because transactional clients cannot use regions that start at a plain key
     test("raw", async () => {
       const part = (name: string) => `raw-${keys}-${stamp}-${name}-00`;
       await split(

@@ -1,6 +1,6 @@
 /**
- * What stock clients rely on without saying so, asked of real processes by calls of one's own: the paths that the four programs cannot
- * be steered to. `README.md` beside it says which test holds which of the traps.
+ * Implicit requirements of the standard clients, tested with direct calls to real processes because the four programs cannot be made to
+ * trigger them. `README.md` maps each trap to its tests.
  */
 import { connect as connectHttp2 } from "node:http2";
 import { nodeWorld } from "@skein/base";
@@ -199,7 +199,7 @@ describe("answers about keys", () => {
       expect(answers.map((answer) => (answer as kvrpcpb.GetResponse).not_found)).toEqual([false, true, true]);
   });
 
-  test("T7: absent keys are left out of what many keys give", async () => {
+  test("T7: absent keys are left out of batch results", async () => {
     const context = await atRaw("t7");
     const pairs = [0, 2, 4].map((i) => ({ key: bytes(`t7-${i}`), value: bytes(`v${i}`) }));
     await toStore.request(kv.RawBatchPut, { context, pairs, ttls: [0, 100, 0] });
@@ -252,7 +252,7 @@ describe("answers about keys", () => {
     }
   });
 
-  test("T11: an old epoch is answered with all regions of now, and soon the placement driver knows them, too", async () => {
+  test("T11: an old epoch is answered with all current regions, and soon the placement driver knows them, too", async () => {
     for (let round = 0; round < 5; round++) {
       const key = `t11-${round}`;
       const old = await at(key);
@@ -358,7 +358,7 @@ describe("requests", () => {
     }
   });
 
-  test("T15: a commit that chooses its timestamp goes behind every read before it, asked with both limits, or with none", async () => {
+  test("T15: a commit that chooses its timestamp comes after every earlier read, asked with both limits, or with none", async () => {
     const context = await at("t15");
     for (const [name, limits] of [
       ["go", true],

@@ -254,7 +254,7 @@ describe("a stream", () => {
 });
 
 describe("misbehaving clients", () => {
-  test("pings each few milliseconds are answered and lead to nothing else", async () => {
+  test("frequent pings are answered and have no other effect", async () => {
     const server = await serve({ Say: (ask) => ask });
     const session = connectHttp2(`http://127.0.0.1:${server.port}`);
     open.push(() => session.destroy());
@@ -301,7 +301,7 @@ describe("misbehaving clients", () => {
     ["a length of four gigabytes", framed(Uint8Array.of(1), 0xffff_ffff)],
     ["no message", new Uint8Array(0)],
     ["a compression that nobody agreed on", Uint8Array.of(1, 0, 0, 0, 1, 7)],
-  ])("%s: a status, and the server serves on", async (_what, body) => {
+  ])("%s: a status, and the server keeps serving", async (_what, body) => {
     const server = await serve({ Say: (ask) => ask, Talk: (call) => ({ message: (ask) => void call.send(ask) }) });
     for (const path of ["/test.Echo/Say", "/test.Echo/Talk"]) {
       const status = await rawCall(server.port, path, body);
@@ -469,7 +469,7 @@ describe("misbehaving clients", () => {
       };
       const large = (ask: Ask) => ({ text: ask.text === "large" ? "x".repeat(3 * mib) : ask.text });
 
-      test("are refused when there is no room for them, and small ones are given", async () => {
+      test("are refused when the budget is spent, except for small ones", async () => {
         const unread = new AnswerRoom(8 * mib);
         const server = await serve({ Say: large }, { unread });
         const calls = Array.from({ length: 2 }, () => ask(server));
@@ -484,7 +484,7 @@ describe("misbehaving clients", () => {
         await expect.poll(() => unread.used).toBe(0);
       });
 
-      test("make room when they have held it for long", async () => {
+      test("are evicted after holding the budget for too long", async () => {
         const unread = new AnswerRoom(8 * mib, 0);
         const server = await serve({ Say: large }, { unread });
         const slow = [ask(server), ask(server)];

@@ -97,7 +97,7 @@ test("bootstrap: the first store wins, the second is refused", async () => {
   expect(await client.bootstrap(testStore(7), testRegion(8, "", "", [7]))).toMatchObject({ isFirst: false });
   expect(await client.isBootstrapped()).toBe(true);
   expect((await client.getRegion(new Uint8Array([1])))?.meta.id).toBe(2);
-  // T10: the leader of a region is never left out.
+  // T10: a region's leader is never omitted.
   const answer = await rpc.request(methods.GetRegion, {
     header: { cluster_id: await client.clusterId() },
     region_key: new Uint8Array([1]),
@@ -147,7 +147,7 @@ test("a store of the first version, which does not say its name, learns from a s
 });
 
 describe("stores", () => {
-  test("register, send heartbeats, and are refused with words", async () => {
+  test("register, send heartbeats, and are refused with a reason", async () => {
     await client.putStore(testStore(3, { labels: [{ key: "zone", value: "east" }] }));
     const answer = await client.storeHeartbeat({ stats: { store_id: 3, capacity: 1000, available: 900 } });
     expect(answer).toMatchObject({ cluster_version: "8.5.0", replication_status: { mode: "MAJORITY" }, recovery_plan: null });
