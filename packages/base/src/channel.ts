@@ -29,7 +29,7 @@ export class Channel<T> implements AsyncIterable<T> {
     return this.#weight >= this.#capacity;
   }
 
-  /** True when the item went in; false when there is no room now. Throws when the channel was failed or closed. */
+  /** Returns false if the channel is full. Throws if it has failed or is closed. */
   trySend(item: T): boolean {
     if (this.#failure !== undefined) throw this.#failure.error;
     if (this.#closed) throw new Error("the channel is closed");

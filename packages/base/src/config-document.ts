@@ -1,4 +1,4 @@
-/** A configuration file that was read: its value, and for each key the line and what was typed there. */
+/** A parsed configuration file, with the line and source text of each key. */
 
 export interface Place {
   /** From 1. */
@@ -12,7 +12,7 @@ export interface ConfigDocument {
   readonly value: unknown;
   /** The format has list syntax, so strings are never split at commas. */
   readonly hasLists?: boolean;
-  /** By the path of `ConfigProblem`; undefined when the file does not have it. */
+  /** Takes a path as in `ConfigProblem`. Undefined if the file has no such key. */
   placeOf(path: string): Place | undefined;
 }
 

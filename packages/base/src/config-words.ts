@@ -1,4 +1,4 @@
-/** Words that configuration files may have as values, for all programs: they are compared without regard to case. */
+/** Enumerated configuration values that all programs share. They are case-insensitive. */
 import { type TInteger, type TLiteral, type TSchema, type TUnion, Type } from "@sinclair/typebox";
 import type { Words } from "./core/config-values.ts";
 

@@ -116,7 +116,7 @@ export function readDocument<T extends TSchema>(schema: T, document: ConfigDocum
 
 type Report = (path: string, kind: ConfigProblem["kind"], message: string) => void;
 
-/** A copy of `value` in which texts, booleans, numbers and words are what `schema` says they are. */
+/** A copy of `value` with its scalars coerced to the types in `schema`. */
 function conform(schema: TSchema, value: unknown, path: string, document: ConfigDocument, report: Report): unknown {
   const take = takerOf(schema);
   const isInside = take === null || schema[Kind] === "Array" || schema[Kind] === "Union";

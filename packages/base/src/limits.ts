@@ -44,7 +44,7 @@ export class Semaphore {
   }
 }
 
-/** Waits between tries: grows by `factor` from `minMs` to `maxMs`, with jitter so that peers do not come back together. */
+/** A retry delay that grows by `factor` from `minMs` to `maxMs`, with jitter so that peers do not retry in lockstep. */
 export class Backoff {
   readonly #options: { readonly minMs: number; readonly maxMs: number; readonly factor: number; readonly jitter: boolean };
   readonly #draw: () => number;

@@ -32,7 +32,7 @@ export class TaskGroup implements AsyncDisposable {
     void child.then(() => this.#children.delete(child));
   }
 
-  /** Waits for all children, those that are spawned meanwhile too. Throws the first failure, or the parent's abort reason. */
+  /** Waits for all children, including those spawned in the meantime. Throws the first failure, or the parent's abort reason. */
   async join(): Promise<void> {
     while (this.#children.size > 0) await Promise.all(this.#children);
     this.#detach();

@@ -1,7 +1,7 @@
 import { define } from "@skein/base";
 import { hex } from "./core/keys.ts";
 
-/** What users of the key-value client get. Codes 73001–73030. */
+/** The key-value client's errors, codes 73001–73030. */
 export const kvErrors = {
   timedOut: define({
     code: 73001,

@@ -17,7 +17,6 @@ import { LockResolver } from "./txn/lock-resolver.ts";
 import { RegionSnapshot, type Snapshot } from "./txn/snapshot.ts";
 import { KvTransaction, type Transaction, type TransactionOptions } from "./txn/transaction.ts";
 
-/** How a client is opened. */
 export interface KvClientOptions {
   /** `host:port` of placement drivers. */
   readonly endpoints: readonly string[];

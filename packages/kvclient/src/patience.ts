@@ -18,7 +18,7 @@ const curves = {
   placement: { firstMs: 50, longestMs: 2000 },
   /** Another transaction's lock is blocking a read. */
   lockFast: { firstMs: 2, longestMs: 1000 },
-  /** … of a writer. */
+  /** Another transaction's lock is blocking a write. */
   lock: { firstMs: 10, longestMs: 2000 },
 } satisfies Readonly<Record<string, Curve>>;
 export type BackoffKind = keyof typeof curves;

@@ -140,7 +140,7 @@ function memberStore(store: Metastore, cluster: EtcdCluster | null, member: Etcd
   return { store, cluster, close, [Symbol.asyncDispose]: close };
 }
 
-/** Adds this member to a running cluster; the new `initial-cluster`. */
+/** Adds this member to a running cluster, and returns the new `initial-cluster`. */
 async function joinCluster(world: World, options: MemberStoreOptions): Promise<string> {
   const { name, advertisePeerUrls, tls } = options;
   const { joinFailed, takenText, unfinishedText } = options.errors;

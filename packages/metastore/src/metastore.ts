@@ -30,11 +30,10 @@ export interface KeyValue {
 /** One key, all keys with a prefix ("" is every key), or keys from `from` on and before `to`. */
 export type KeySelection = { readonly key: string } | { readonly prefix: string } | { readonly from: string; readonly to: string };
 
-/** How a range is read. */
 export interface RangeOptions {
   /** The maximum number of items; `more` indicates that the result was cut off. */
   readonly limit?: number;
-  /** As the store was then; throws `compacted` when that is gone. */
+  /** Reads at a past revision. Throws `compacted` if it is no longer available. */
   readonly revision?: Revision;
   /** Key order by default; creation order shows which came first. */
   readonly sortBy?: "key" | "createRevision";

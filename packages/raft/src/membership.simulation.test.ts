@@ -1,11 +1,11 @@
-/** Members that come and go, leases of leaders over drifting clocks, priorities: with everything else at once (SPEC R1–R9). */
+/** Membership changes, leases under clock drift, and priorities, combined with all other faults (SPEC R1–R9). */
 import { seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
 import { type ClusterOptions, noticedBy, type Sights, storm } from "./testing/cluster.ts";
 
 type Storm = Omit<ClusterOptions, "seed">;
 
-/** Quick beside the clocks: what a lease may not outlive is decided within a tick. */
+/** Fast relative to the clocks, so that the events a lease must not outlast fit within a tick. */
 const quick = { stepsPerTick: 4, delayTicksMax: 1, diskSpeed: 0.9, loss: 0.03 } as const;
 const quickSteps = 800;
 
@@ -13,7 +13,7 @@ const leases: Storm = { ...quick, voters: 3, leases: true, spite: 0.3, bounce: 0
 const leasesOfFive: Storm = { ...leases, voters: 5, partition: 0.005 };
 const leasesOfMembers: Storm = { ...leases, memberChange: 0.02, blackout: 0.002, transfer: 0.005, compactAfter: 20 };
 
-/** Memberships of which a later one needs none of an earlier one's votes. */
+/** Memberships whose majorities need not overlap. */
 const turnover: Storm = {
   voters: 2,
   memberChange: 0.2,
@@ -82,7 +82,7 @@ describe.each(storms)("$name", ({ options, steps }) => {
   });
 });
 
-test("the storms bring what they are for", () => {
+test("the simulated faults really occur", () => {
   const sum: Sights = { elections: 0, reads: 0, leaseReads: 0, snapshots: 0, joint: 0, transfers: 0, crashes: 0 };
   for (let seed = 1; seed <= 40; seed++) {
     const { sights } = storm({ ...leasesOfMembers, seed }, quickSteps);
@@ -91,12 +91,12 @@ test("the storms bring what they are for", () => {
   for (const count of Object.values(sum)) expect(count).toBeGreaterThan(40);
 });
 
-describe("rules that are taken out are noticed", () => {
-  test("P6: a restart that begins with a membership older than one that was counted by", () => {
+describe("disabling a rule is detected", () => {
+  test("P6: restarting with an older membership than one already used for a quorum", () => {
     expect(noticedBy(80, { ...turnover, mutate: { forgetsMembership: true } })).toBeGreaterThan(0);
   });
 
-  test("R9: a lease that runs as long as a rival's timeout, by clocks that drift", () => {
+  test("R9: a lease as long as a rival's election timeout, under clock drift", () => {
     expect(noticedBy(40, { ...leases, mutate: { leaseTicks: 13 } }, quickSteps)).toBeGreaterThan(2);
   });
 

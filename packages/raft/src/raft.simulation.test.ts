@@ -52,7 +52,7 @@ describe.each(storms)("$name", ({ name: _name, ...options }) => {
   });
 });
 
-test("R6: reads are served, and never from the past", () => {
+test("R6: reads are served, and are never stale", () => {
   const cluster = new RaftCluster({ seed: 5, voters: 3, delayTicksMax: 1 });
   for (let step = 0; step < 300; step++) cluster.step();
   expect(cluster.sights.reads).toBeGreaterThan(20);

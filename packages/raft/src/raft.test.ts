@@ -5,7 +5,8 @@ import type { Entry, Membership, PeerId } from "./core/types.ts";
 import { data, elect, logs, nothing, peer, settle, voters } from "./testing/peer.ts";
 
 test("R10: a peer that missed the end of a joint configuration learns of it from vote responses", () => {
-  // By the old half it needs 1, who has more and never votes for it; 3, who knows better, has less.
+  // In the outgoing half it needs peer 1, whose log is longer and who never votes for it. Peer 3 knows of the commit, but has a shorter
+  // log.
   const raft = peer(2, {
     terms: [3],
     term: 3,
@@ -48,7 +49,7 @@ describe("elections", () => {
     expect(settle(raft)).toMatchObject([{ kind: "voteAnswer", granted: false, term: 2 }]);
   });
 
-  test("R1: one vote a term, and the vote is in the hard state before it is said", () => {
+  test("R1: one vote per term, persisted before it is sent", () => {
     const raft = peer(1);
     const ask = (from: PeerId) =>
       raft.step({ from, to: 1, term: 1, kind: "vote", lastIndex: 0, lastTerm: 0, isTransfer: false, priority: 0 });
@@ -98,13 +99,13 @@ describe("the log", () => {
     expect(raft.committed).toBe(3);
   });
 
-  test("R2: an append that does not fit is refused with where it may", () => {
+  test("R2: a mismatched append is rejected with a hint", () => {
     const raft = peer(1, { terms: [1, 1, 2, 2], term: 2 });
     raft.step({ from: 2, to: 1, term: 3, kind: "append", prevIndex: 4, prevTerm: 1, entries: [], commit: 0 });
     expect(settle(raft)).toMatchObject([{ kind: "appendAnswer", rejected: true, index: 4, hintIndex: 2, hintTerm: 1 }]);
   });
 
-  test("what conflicts is replaced, what agrees is kept", () => {
+  test("conflicting entries are replaced, and matching ones are kept", () => {
     const raft = peer(1, { terms: [1, 1, 2], term: 2 });
     const entries = [1, 3].map((term, i): Entry => ({ term, index: 2 + i, kind: "normal", data }));
     raft.step({ from: 2, to: 1, term: 3, kind: "append", prevIndex: 1, prevTerm: 1, entries, commit: 3 });
@@ -166,7 +167,7 @@ describe("membership", () => {
     expect(decodeChange(encodeChange(change))).toEqual(change);
   });
 
-  test("R7: a leader does not propose its own end, nor a second change before the first is applied", () => {
+  test("R7: a leader does not propose its own removal, nor a second change before the first is applied", () => {
     const raft = peer(1);
     elect(raft, 2);
     raft.step({ from: 2, to: 1, term: 1, kind: "appendAnswer", index: 1, rejected: false });
@@ -237,7 +238,7 @@ describe("leases", () => {
     expect(raft.takeReady().messagesAfterPersist).toMatchObject([{ kind: "voteAnswer", granted: true, to: 3 }]);
   });
 
-  test("R9: a peer gives its promise up to a leader whose process ended, of that term alone", () => {
+  test("R9: a peer is released from its promise when the leader's process ends, for that term only", () => {
     const follower = peer(1, { term: 3 });
     follower.step({ from: 2, to: 1, term: 3, kind: "heartbeat", commit: 0, context: 7 });
     settle(follower);
@@ -308,7 +309,7 @@ describe("leases", () => {
 });
 
 describe("terms", () => {
-  test("R1, R2: a leader that elected itself alone says nothing of its term before that is durable", () => {
+  test("R1, R2: a sole voter does not announce its term until it is durable", () => {
     const raft = peer(1, { membership: { voters: [1], votersOutgoing: [], learners: [2], learnersNext: [] } });
     raft.campaign();
     expect(raft.role).toBe("leader");
@@ -330,7 +331,7 @@ describe("terms", () => {
 });
 
 describe("turns", () => {
-  test("proposals of one turn go out in one append a peer, and so do reads in one round", () => {
+  test("a turn's proposals share one append per peer, and its reads share one round", () => {
     const raft = peer(1);
     elect(raft, 2);
     raft.step({ from: 2, to: 1, term: 1, kind: "appendAnswer", index: 1, rejected: false });
@@ -346,7 +347,7 @@ describe("turns", () => {
     expect(raft.takeReady().reads.map(({ context }) => context)).toEqual(["a", "b"]);
   });
 
-  test("what is committed elsewhere is learned, with what is missing before it", () => {
+  test("entries committed elsewhere are accepted, along with the missing ones before them", () => {
     const raft = peer(2, { terms: [1, 1, 2], term: 2 });
     const entries = [1, 2, 2].map((term, i): Entry => ({ term, index: 2 + i, kind: "normal", data }));
     expect(raft.learnCommitted(entries)).toBe(true);

@@ -1,4 +1,4 @@
-/** The small rules that larger ones rest on: each test is red when its rule is taken out. */
+/** The small rules behind the invariants. Each test fails if its rule is removed. */
 import { describe, expect, test } from "vitest";
 import { committedIndex, countVotes, encodeChange } from "./core/membership.ts";
 import type { Raft } from "./core/raft.ts";
@@ -25,7 +25,7 @@ describe("majorities", () => {
     expect(countVotes(joint, (id) => id >= 2 && id <= 4)).toBe("won");
   });
 
-  test("R4: two of four are no majority, and a learner is none of it", () => {
+  test("R4: two of four are not a majority, and learners do not count", () => {
     const four = { ...voters(1, 2, 3, 4), learners: [5, 6, 7] };
     expect(committedIndex(four, (id) => (id <= 2 || id >= 5 ? 10 : 4))).toBe(4);
     expect(countVotes(four, (id) => id <= 2 || id >= 5)).toBe("lost");
@@ -68,7 +68,7 @@ describe("P7: a peer whose disk went back to an earlier state", () => {
     expect([settle(raft), raft.role, raft.committed]).toEqual([[], "follower", 2]);
   });
 
-  test("what a leader tells to a peer of which it knows nothing, or told it earlier, says nothing of the kind", () => {
+  test("is not inferred from old messages, or from a leader that knows nothing of the peer", () => {
     const raft = peer(1, { terms: [1, 1, 3], term: 3, commit: 2 });
     heartbeat(raft, 3, 3);
     heartbeat(raft, 4, 0);
@@ -77,7 +77,7 @@ describe("P7: a peer whose disk went back to an earlier state", () => {
   });
 });
 
-describe("who is heard", () => {
+describe("whose messages count", () => {
   const joined = { ...voters(1, 2, 3), learners: [4, 5] };
 
   test("R8: a follower in contact with its leader waits", () => {
@@ -118,7 +118,7 @@ describe("who is heard", () => {
     expect(raft.role).toBe("follower");
   });
 
-  test("R6: who does not lead answers no read of others", () => {
+  test("R6: only a leader answers forwarded reads", () => {
     const raft = peer(1, { terms: [1], term: 1, commit: 1 });
     raft.step({ from: 2, to: 1, term: 1, kind: "readIndex", context: "a" });
     expect(settle(raft)).toEqual([]);
@@ -132,7 +132,7 @@ describe("who is heard", () => {
 });
 
 describe("the follower's log", () => {
-  test("R2: what lies behind the entries of an append is not committed by it", () => {
+  test("R2: an append does not commit entries beyond its own", () => {
     const raft = peer(1, { terms: [1, 1, 2, 2], term: 2 });
     append(raft, 3, 1, 1, [entry(1, 2)], 4);
     settle(raft);
@@ -148,7 +148,7 @@ describe("the follower's log", () => {
     expect(raft.lastIndex).toBe(3);
   });
 
-  test("P2: a report about entries that were replaced since makes nothing durable, and what replaced them is handed out", () => {
+  test("P2: persisting entries that were since replaced has no effect, and their replacements are handed out", () => {
     const raft = peer(1, { term: 1 });
     append(raft, 1, 0, 0, [entry(1, 1), entry(1, 2), entry(1, 3)]);
     expect(raft.takeReady().entries).toHaveLength(3);
@@ -161,7 +161,7 @@ describe("the follower's log", () => {
     expect(raft.lastIndex).toBe(3);
   });
 
-  test("P2: entries that came back after others had replaced them are durable when they are written again, not before", () => {
+  test("P2: entries that were replaced and then restored are durable only once rewritten", () => {
     const raft = peer(1, { terms: [1], term: 1, commit: 1 });
     append(raft, 1, 1, 1, [entry(1, 2), entry(1, 3)]);
     expect(raft.takeReady().entries).toHaveLength(2);
@@ -188,7 +188,7 @@ describe("the follower's log", () => {
     expect(settle(raft)).toMatchObject([{ kind: "voteAnswer", to: 3, term: 5, granted: false }]);
   });
 
-  test("an append from before what is committed is answered with what is", () => {
+  test("an append below the commit index is answered with the commit index", () => {
     const raft = peer(1, { terms: [1, 1], term: 1, commit: 2 });
     append(raft, 1, 0, 0, [entry(1, 1)]);
     expect(settle(raft)).toMatchObject([{ kind: "appendAnswer", index: 2, rejected: false }]);
@@ -218,7 +218,7 @@ describe("the follower's log", () => {
   });
 });
 
-describe("what a leader believes", () => {
+describe("the leader's state", () => {
   const leader = () => {
     const raft = peer(1);
     elect(raft, 2);
@@ -227,7 +227,7 @@ describe("what a leader believes", () => {
     return raft;
   };
 
-  test("an acknowledgement of more than it has is of another life of this log", () => {
+  test("an acknowledgement past the end of the log is ignored", () => {
     const raft = leader();
     has(raft, 2, 99);
     has(raft, 3, 99);
@@ -247,7 +247,7 @@ describe("what a leader believes", () => {
     expect(raft.progress.get(2)).toMatchObject({ match: 2, next: 3, state: { kind: "replicate" } });
   });
 
-  test("what is committed makes room for proposals", () => {
+  test("committing entries makes room for proposals", () => {
     const raft = leader();
     expect(raft.propose(new Uint8Array(90))).toMatchObject({ index: 2 });
     expect(raft.propose(new Uint8Array(90))).toBe("busy");
@@ -256,7 +256,7 @@ describe("what a leader believes", () => {
     expect(raft.propose(new Uint8Array(90))).toMatchObject({ index: 3 });
   });
 
-  test("R6: reads end with the leadership that they were asked of", () => {
+  test("R6: pending reads are dropped when leadership ends", () => {
     const raft = leader();
     raft.readIndex("old");
     settle(raft);
@@ -306,7 +306,7 @@ describe("what a leader sends", () => {
     expect(raft.progress.get(2)).toMatchObject({ next: 2, state: { kind: "probe" } });
   });
 
-  test("a transfer ends when its target is no voter any more", () => {
+  test("a transfer ends when its target is no longer a voter", () => {
     const raft = peer(1);
     elect(raft, 2);
     has(raft, 2, 1);
@@ -317,7 +317,7 @@ describe("what a leader sends", () => {
     expect(raft.isTransferring).toBe(false);
   });
 
-  test("a smaller majority may have what a larger one waited for", () => {
+  test("shrinking the majority can commit waiting entries", () => {
     const raft = peer(1, { membership: voters(1, 2) });
     elect(raft, 2);
     has(raft, 2, 1);
@@ -328,7 +328,7 @@ describe("what a leader sends", () => {
     expect(raft.committed).toBe(2);
   });
 
-  test("R7: a leader that is no member any more proposes nothing", () => {
+  test("R7: a leader that is no longer a member proposes nothing", () => {
     const raft = peer(1);
     elect(raft, 2);
     has(raft, 2, 1);
@@ -429,7 +429,7 @@ describe("a group that was just made", () => {
 });
 
 describe("promises", () => {
-  test("R9: elections before their time after a restart are few", () => {
+  test("R9: early elections after a restart are limited", () => {
     const raft = peer(1, { term: 1, isRestarted: true });
     raft.endSilence(1);
     const asked = Array.from({ length: 12 }, () => {
@@ -454,7 +454,7 @@ describe("promises", () => {
     expect(settle(raft)).toMatchObject([{ kind: "voteAnswer", granted: true }]);
   });
 
-  test("a leader whose log is not what is known to be committed leads no more", () => {
+  test("a leader steps down if its log conflicts with entries known to be committed", () => {
     const raft = peer(1, { terms: [1], term: 1 });
     elect(raft, 2);
     expect(raft.learnCommitted([entry(1, 1), entry(3, 2)])).toBe(true);
@@ -462,7 +462,7 @@ describe("promises", () => {
     expect(raft.term).toBe(3);
   });
 
-  test("who stands for election with a log that grew meanwhile stands no more: it was voted for by another one", () => {
+  test("a candidate withdraws if its log grows, since the votes were for a different log", () => {
     const raft = peer(1, { terms: [1], term: 4 });
     raft.campaign();
     settle(raft);

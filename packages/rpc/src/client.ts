@@ -21,7 +21,7 @@ export interface RpcClientOptions {
 }
 
 export interface CallOptions {
-  /** From now; without it, that of the client. Over it the call rejects with `deadline_exceeded`. */
+  /** Relative to now; defaults to the client's. When it passes, the call rejects with `deadline_exceeded`. */
   readonly deadlineMs?: number;
   readonly signal?: AbortSignal;
   /** Headers of the call. */
@@ -51,7 +51,7 @@ export interface ClientStreamListener<A> {
   message(message: A): void;
   /** There is room again after `send` was false. */
   drained?(): void;
-  /** Once, last: null when the server ended the stream with status ok. */
+  /** Called once, at the end, with null if the server ended the stream with status ok. */
   over(error: RpcError | null): void;
 }
 

@@ -40,7 +40,7 @@ export class RpcError extends Error {
   }
 }
 
-/** Whether it is the answer of a call, with this status if one is named. */
+/** Whether this is an `RpcError`, optionally with the given status. */
 export function isRpcError(error: unknown, status?: RpcStatus): error is RpcError {
   return error instanceof RpcError && (status === undefined || error.status === status);
 }

@@ -177,7 +177,7 @@ describe("plain HTTP over HTTP/2", () => {
 
 describe("a third kind of connection, recognised by its prefix", () => {
   const prefix = Uint8Array.of(0x93, 0x41, 0x42, 0x43);
-  /** Answers all that comes, in capitals. */
+  /** Echoes its input in upper case. */
   const prefixed = {
     prefix,
     onConnection: (connection: Duplex) => void connection.on("data", (part: Buffer) => connection.write(capitals(part))),
@@ -235,7 +235,7 @@ describe("a third kind of connection, recognised by its prefix", () => {
     expect(await ended(half)).toBe("");
   });
 
-  test("has room when clients have taken all of theirs, and they get none of it", async () => {
+  test("has its own connection limit, which other clients cannot use", async () => {
     const { port } = await serve({ prefixed: { ...prefixed, connectionsMax: 2 }, limits: { connectionsMax: 1 } });
     const idle = dial(port);
     await new Promise((resolve) => idle.once("connect", resolve));
@@ -245,7 +245,7 @@ describe("a third kind of connection, recognised by its prefix", () => {
     const peer = dial(port);
     peer.write(Buffer.concat([prefix, Buffer.from("text")]));
     expect(await answered(peer, 8)).toBe(said);
-    expect(await ended(dial(port))).toBe(""); // says nothing, and is not let wait for it
+    expect(await ended(dial(port))).toBe(""); // sends nothing, and is not allowed to linger
     idle.destroy();
     await new Promise((resolve) => idle.once("close", resolve));
     await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}/`).catch(() => null))?.status).toBe(200);

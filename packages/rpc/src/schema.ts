@@ -1,6 +1,6 @@
 /**
- * Protobuf schemas: one text a service family, parsed once; messages are plain objects with the schema's own field names.
- * 64-bit integers are decimal strings and enums are names in what is decoded; both and numbers are taken when encoding.
+ * Protobuf schemas: one text per service family, parsed once; messages are plain objects with the schema's own field names.
+ * 64-bit integers are decimal strings and enums are names when decoded; encoding also accepts numbers.
  */
 import protobuf from "protobufjs";
 

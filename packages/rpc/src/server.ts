@@ -43,7 +43,7 @@ export interface ServerOptions {
 export interface PrefixedConnections {
   /** The first bytes of such a connection. The very first is at least 0x80, which no HTTP request starts with. */
   readonly prefix: Uint8Array;
-  /** Beside `ServerLimits.connectionsMax`, so that clients cannot crowd them out. Default 1000. */
+  /** In addition to `ServerLimits.connectionsMax`, so that clients cannot crowd them out. Default 1000. */
   readonly connectionsMax?: number;
   /** The prefix has not been consumed. The connection closes when the server does. */
   readonly onConnection: (connection: Duplex) => void;
@@ -77,7 +77,7 @@ const defaultLimits: ServerLimits = {
   callsMax: 20_000,
 };
 const prefixedMax = 1000;
-/** gRPC clients send what their callers give them along as headers. */
+/** gRPC clients send their callers' metadata as headers. */
 const grpcHeaderBytes = 64 * 1024;
 
 export interface RpcServer extends AsyncDisposable {

@@ -27,7 +27,7 @@ export function unary<Q, A>(request: Codec<Q>, response: Codec<A>): UnaryMethod<
   return { kind: "unary", path: "", requestStream: false, responseStream: false, request, response };
 }
 
-/** Messages both ways, each in its own time. */
+/** Independent message streams in both directions. */
 export function duplex<Q, A>(request: Codec<Q>, response: Codec<A>): StreamMethod<Q, A> {
   return { kind: "stream", path: "", requestStream: true, responseStream: true, request, response };
 }

@@ -74,7 +74,7 @@ export class Simulation {
     return node;
   }
 
-  /** From now on the node's clock runs at `rate` of everyone's: timers that are set, and what it measures. Wall time is skewed instead. */
+  /** Makes the node's timers and monotonic clock run at `rate` times global time. Wall time is skewed instead. */
   drift(name: string, rate: number): void {
     const { drift } = this.node(name);
     const { nowMs } = this.clock;
@@ -162,7 +162,7 @@ export class SeededFaults {
   forLife(isDead: () => boolean): Faults {
     return {
       at: async (point) => {
-        if (isDead()) return new Promise<void>(() => {}); // the dead do not continue
+        if (isDead()) return new Promise<void>(() => {}); // a crashed node never resumes
         this.reached.set(point, (this.reached.get(point) ?? 0) + 1);
         const nth = this.#nth.get(point);
         if (nth !== undefined) {

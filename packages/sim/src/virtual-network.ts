@@ -4,8 +4,8 @@ import type { VirtualClock } from "./virtual-clock.ts";
 import { systemError } from "./virtual-disk.ts";
 
 /**
- * Streams between nodes of a simulation. A stream keeps its order; its parts arrive late by the seed. A partition holds
- * what is under way; what was held arrives after it heals, or the stream is reset, as TCP does.
+ * Streams between simulated nodes. Chunks arrive in order, after a seeded delay. A partition holds data in flight until it heals or the
+ * stream is reset, as TCP does.
  */
 export interface NetworkFaults {
   /** Delay of each part, drawn evenly. */

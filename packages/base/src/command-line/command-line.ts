@@ -110,7 +110,7 @@ export function nameOf(command: CommandShape): string {
   return command.usage.split(" ")[0] as string;
 }
 
-/** The flag's value, else the fallback that the command of `path` knows, else "". */
+/** The flag's value, or its default for the command at `path`, or "". */
 export function flagText(flags: FlagValues, path: readonly CommandShape[], name: string): string {
   const value = flags.get(name);
   return typeof value === "string" ? value : (flagsOf(path).find((flag) => flag.name === name)?.fallback ?? "");
@@ -122,7 +122,7 @@ export function flagList(flags: FlagValues, name: string): readonly string[] {
   return typeof value === "string" ? [value] : value;
 }
 
-/** All flags that a command takes: its own, and the persistent ones of all above. */
+/** A command's own flags, plus the persistent flags of its ancestors. */
 function flagsOf(path: readonly CommandShape[]): readonly Flag[] {
   return [...(path.at(-1)?.flags ?? []), ...path.flatMap((each) => each.persistentFlags ?? []), helpFlag("")];
 }
@@ -160,7 +160,7 @@ function typoHint(path: readonly CommandShape[], word: string | undefined): stri
   return meant === null ? "" : ` ("${word}" is not a command; did you mean "${meant}"?)`;
 }
 
-/** Usage and flags, as printed after a wrong line; ends with a newline. */
+/** Usage and flags, as printed after an invalid command line; ends with a newline. */
 export function usageText(path: readonly CommandShape[]): string {
   const command = path.at(-1) as CommandShape;
   const above = path.slice(0, -1);
@@ -186,7 +186,7 @@ export function usageText(path: readonly CommandShape[]): string {
   return `${parts.join("\n")}\n`;
 }
 
-/** What `--help` prints, and a group without a command, which shows no examples. */
+/** The output of `--help`. A group run without a subcommand prints it too, without the examples. */
 export function helpText(path: readonly CommandShape[], withExamples = true): string {
   const { about, examples } = path.at(-1) as CommandShape;
   const shown = withExamples && examples !== undefined ? `\nExamples:\n${examples.map((line) => `  ${line}`).join("\n")}\n` : "";

@@ -1,8 +1,8 @@
 /**
  * Reading and writing bytes: bounds and byte order live here and nowhere else.
  *
- * A reader borrows its input; what is kept must be copied by the caller (`bytes()` returns a view, `copy()` a copy).
- * Of any bytes `copyBytes` makes a copy, and `subarray` a view. `slice` does the one or the other, and is refused by the linter.
+ * A reader borrows its input; the caller must copy anything it keeps (`bytes()` returns a view, `copy()` a copy).
+ * `copyBytes` always copies and `subarray` never does. `slice` may do either, so the linter rejects it.
  * Multi-byte integers are little endian unless the name says `Be`, because the MySQL protocol is.
  */
 

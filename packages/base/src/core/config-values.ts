@@ -80,10 +80,10 @@ function durationHint(value: unknown): string {
   return parseDuration(short) === null ? "" : `; write "${short}"`;
 }
 
-/** Words of a list, compared without regard to case. */
+/** The allowed values, compared case-insensitively. */
 export interface Words<W extends string = string> {
   readonly words: readonly W[];
-  /** Other words for them. */
+  /** Aliases. */
   readonly also?: Readonly<Record<string, W>>;
 }
 

@@ -68,7 +68,7 @@ describe("secrets", () => {
 });
 
 describe("seeded random", () => {
-  test("the same seed and name draw the same; forks do not shift their parent", () => {
+  test("the same seed and name give the same numbers; forks do not affect their parent", () => {
     const draws = (use: boolean) => {
       const random = seededRandom(42);
       if (use) random.fork("other").u32();

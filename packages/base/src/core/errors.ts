@@ -52,7 +52,7 @@ export class CodedError extends Error implements CodedErrorFields {
     this.workaround = fields.workaround;
   }
 
-  /** The same error seen from another part: only class, scope, level or the next step change, or a line is put before the detail. */
+  /** A copy with a different class, scope, level or workaround, or with a line prepended to the detail. */
   with(change: { class?: string; scope?: ErrorScope; level?: ErrorLevel; annotate?: string; workaround?: string }): CodedError {
     const detail = change.annotate === undefined ? this.detail : `${change.annotate}: ${this.detail}`;
     return new CodedError(
@@ -78,7 +78,7 @@ export function formatCodedError(fields: CodedErrorFields): string {
 }
 
 export interface DefinedError<Args extends readonly unknown[]> extends ErrorDefinition<Args> {
-  /** Makes the error; a second parameter keeps what caused it. */
+  /** Creates the error. The second parameter is its cause. */
   (args: Args, cause?: unknown): CodedError;
   readonly is: (error: unknown) => error is CodedError;
 }

@@ -1,7 +1,7 @@
 /** Keys of the region store, for its servers and clients. */
 import { compareBytes } from "./bytes.ts";
 
-/** `[start, end)` holds the key; an empty end is the end of all keys. */
+/** Whether the key is in `[start, end)`. An empty `end` means unbounded. */
 export function isInRange(key: Uint8Array, start: Uint8Array, end: Uint8Array): boolean {
   return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0);
 }

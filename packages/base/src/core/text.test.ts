@@ -50,7 +50,7 @@ test.each([
     "t.yaml:1: the file has a zero byte, as UTF-16 without a byte-order mark does; save the file as UTF-8",
   ],
   ["UTF-32", Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), "t.yaml:1: the file is in UTF-32; save the file as UTF-8"],
-])("%s is refused with its place", (_what, content, message) => expect(refusal(content)).toBe(message));
+])("%s is rejected with its position", (_what, content, message) => expect(refusal(content)).toBe(message));
 
 test("certificates may have a byte-order mark and arbitrary comments; DER is rejected with a remedy", () => {
   const block = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";

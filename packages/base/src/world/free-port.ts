@@ -35,6 +35,6 @@ export async function isPortFree(world: World, port: number): Promise<boolean> {
     await listener.close();
     return true;
   } catch {
-    return false; // taken, or nothing can be listened on here: `freePort` says so with its last try
+    return false; // in use, or listening is impossible here, which `freePort` reports on its last attempt
   }
 }

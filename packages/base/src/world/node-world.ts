@@ -180,7 +180,7 @@ const nodeNetwork: Network = {
               port: options.port,
               socket: options.over,
               ...(options.alpn && { ALPNProtocols: [...options.alpn] }),
-              // Server name indication has no addresses; without a name the certificate is checked against the host.
+              // SNI does not allow IP addresses. Without a name, the certificate is checked against the host.
               ...serverName(options.tls.serverName ?? options.host),
               ...tlsMaterial(options.tls),
               ...deadPeers,

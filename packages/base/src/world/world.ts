@@ -37,7 +37,7 @@ export interface Timer {
 }
 
 export interface Disk {
-  /** Opens for reading and writing at offsets; `create` makes the file when it is missing (mode 0600 unless said). */
+  /** Opens for reading and writing at offsets; `create` makes the file when it is missing (mode 0600 by default). */
   open(path: string, options?: { readonly create?: boolean; readonly readOnly?: boolean; readonly mode?: number }): Promise<DiskFile>;
   /** The whole file; refuses one that is larger than `limitBytes`. */
   readFile(path: string, options?: { readonly limitBytes?: number }): Promise<Uint8Array>;

@@ -1,5 +1,5 @@
 /**
- * What a benchmark is. The files in `/bench` export one each as `benchmark`; the harness prepares it, lets our side and the
+ * Each file in `/bench` exports a `benchmark`; the harness prepares it, lets our side and the
  * peers run in turn (ours, peer, ours, peer …: a machine that slows down slows both), and prints medians and ratios.
  */
 import type { World } from "@skein/base";
@@ -22,7 +22,7 @@ export interface PreparedBenchmark extends AsyncDisposable {
 
 export interface BenchCase {
   readonly name: string;
-  /** The first one is what ratios and goals are about. */
+  /** Ratios and goals refer to the first one. */
   readonly metrics: readonly Metric[];
   /** In the order in which they run; exactly one is ours. */
   readonly contenders: readonly Contender[];
@@ -30,7 +30,7 @@ export interface BenchCase {
   readonly goals?: Readonly<Record<string, { readonly must: number; readonly aim?: number }>>;
   /** Limits by metric, in its unit or as a multiple of a peer's figure: `{ "rss peak": { must: 400 }, p99: { must: 1.3, times: "etcd" } }` */
   readonly limits?: Readonly<Record<string, { readonly must: number; readonly aim?: number; readonly times?: string }>>;
-  /** Runs of each contender instead of the usual number, for what takes long and varies little. */
+  /** Overrides the number of runs per contender, for slow cases that vary little. */
   readonly runsMax?: number;
 }
 
@@ -48,18 +48,18 @@ export interface Contender {
   readonly runsHere?: boolean;
   /** Why it cannot run on this machine (a program that is not installed); it is listed with the reason instead. */
   readonly missing?: string;
-  /** One measured run from a clean state (making it clean is part of this call, but not of the figures): value by metric name. */
+  /** One measured run, including an unmeasured reset to a clean state. Returns the values by metric name. */
   run(context: BenchContext): Promise<Readonly<Record<string, number>>>;
 }
 
 export interface BenchContext {
   readonly world: World;
   readonly signal: AbortSignal;
-  /** 1 is the documented size; `--scale 0.05` makes a quick look. Multiply row counts with it. */
+  /** Multiplies row counts. 1 is the documented size; `--scale 0.05` gives a quick run. */
   readonly scale: number;
   /** A private folder of this benchmark, removed at its end. */
   readonly folder: string;
-  /** A line of progress for the person who waits. */
+  /** Prints a progress line. */
   say(line: string): void;
 }
 

@@ -2,7 +2,7 @@ import type { World } from "@skein/base";
 import { expect, test } from "vitest";
 import { watchTurns } from "./turn-watch.ts";
 
-test("the longest turn is by how much a timer came late, also the one that is due", () => {
+test("the longest turn is the longest timer delay, including that of an overdue timer", () => {
   let nowMs = 100;
   let due = () => {};
   const clock = {

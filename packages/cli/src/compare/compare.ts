@@ -100,7 +100,7 @@ async function compareWith(left: SqlSession, right: SqlSession, pair: TablePair,
   const sameOrder = key.every((column) => targetColumns.find(({ name }) => name === column.name)?.collation === column.collation);
   const cutBy = sameOrder && key.every(canCutBy) ? key : [];
   const keyIndexes = key.map((column) => columns.indexOf(column));
-  // JSON is text for one family and a type for the other: its bytes differ where its values do not
+  // MariaDB stores JSON as text and MySQL as a binary type, so equal values can differ in bytes.
   const jsonDiffers = columns.some(({ dataType }, i) => (dataType === "json") !== (targetColumns[i]?.dataType === "json"));
   const comparedColumns = jsonDiffers
     ? columns.map((column, i) => (targetColumns[i]?.dataType === "json" ? { ...column, dataType: "json" } : column))

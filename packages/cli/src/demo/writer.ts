@@ -1,4 +1,4 @@
-/** The application that never stops: small transactions against the source, and a heartbeat row by which the lag is measured. */
+/** A continuous workload: small transactions against the source, and a heartbeat row by which the lag is measured. */
 import type { Random, World } from "@skein/base";
 import { openSql, type SqlEndpoint } from "@skein/servers";
 

@@ -90,7 +90,7 @@ export async function startRegionCluster(world: World, folder: string, options: 
   const network = await createNetwork(world, options.network, kept.subnet);
   const cluster = new Cluster(world, folder, options, network);
   try {
-    // others would not be found under the names by which they know each other
+    // The members know each other by address, so they would not find each other on different ones.
     if (options.topology.pds.length > 1 && options.addresses !== undefined && network.subnet !== kept.subnet)
       throw new Error(
         kept.subnet === null

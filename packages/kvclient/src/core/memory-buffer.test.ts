@@ -13,7 +13,7 @@ test("the last write to a key wins, and only its size counts", () => {
   expect([buffer.get(bytes("a"))?.value, buffer.sizeBytes]).toEqual([null, 1]);
 });
 
-test("an insert stays one when it is put again", () => {
+test("an insert is still an insert after a put", () => {
   const buffer = new MemoryBuffer();
   buffer.put(bytes("a"), bytes("1"), true);
   buffer.put(bytes("a"), bytes("2"), false);

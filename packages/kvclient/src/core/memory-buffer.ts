@@ -3,7 +3,7 @@ import { compareBytes, copyBytes, isInRange, keyText } from "@skein/base";
 
 export interface BufferedWrite {
   readonly key: Uint8Array;
-  /** Null: deleted. */
+  /** Null for a delete. */
   readonly value: Uint8Array | null;
   /** The first write to the key was an insert, so the key must not exist at commit time. */
   readonly isInsert: boolean;
@@ -24,7 +24,7 @@ export type Excess = { readonly what: string; readonly size: number; readonly si
 export class MemoryBuffer {
   private readonly limits: BufferLimits;
   private readonly writes = new Map<string, BufferedWrite>();
-  /** Null after a new key came in. */
+  /** Reset to null when a key is added. */
   private order: readonly BufferedWrite[] | null = [];
   private bytes = 0;
 

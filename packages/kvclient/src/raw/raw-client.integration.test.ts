@@ -168,7 +168,7 @@ test("checksums add up over regions", async () => {
   expect(before.keys).toBe(100);
 });
 
-describe("a write whose leader stepped down with it", () => {
+describe("a write in flight when its leader steps down", () => {
   /** The next write commits, but its outcome is reported as unknown. */
   const lossy = () => {
     let held: { readonly reached: () => void; readonly gate: Promise<void> } | null = null;
@@ -195,7 +195,7 @@ describe("a write whose leader stepped down with it", () => {
     return { regions: { random, pause }, lose };
   };
 
-  test("is not sent again when that was not asked for", async () => {
+  test("is not resent if retries are off", async () => {
     const { regions, lose } = lossy();
     await using it = await startTestCluster(world, { regions });
     const raw = it.client.raw({ repeatLostWrites: false });
@@ -205,7 +205,7 @@ describe("a write whose leader stepped down with it", () => {
     expect(text(await raw.get(bytes("k")))).toBe("1");
   });
 
-  test("is sent again else", async () => {
+  test("is resent otherwise", async () => {
     const { regions, lose } = lossy();
     await using it = await startTestCluster(world, { regions });
     const raw = it.client.raw();

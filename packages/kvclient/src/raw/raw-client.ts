@@ -32,14 +32,14 @@ export interface KeyValue {
 }
 
 export interface ScanRange {
-  /** In it. */
+  /** Inclusive. */
   readonly start: Uint8Array;
   /** Exclusive; empty means unbounded. */
   readonly end: Uint8Array;
 }
 
 export interface RawScanOptions extends ScanRange {
-  /** Pairs, at most. */
+  /** The maximum number of pairs. */
   readonly limit: number;
   /** From the end of the range to its start. */
   readonly reverse?: boolean;
@@ -58,7 +58,7 @@ export interface SwapResult {
  * `writeUndetermined` for a write that may have taken effect and must not be retried (`repeatLostWrites`).
  */
 export interface RawClient {
-  /** Null: the key does not exist. */
+  /** Null if the key does not exist. */
   get(key: Uint8Array): Promise<Uint8Array | null>;
   /** Only those that exist, in the order asked. */
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;
@@ -78,9 +78,9 @@ export interface RawClient {
     eachLimit: number,
     options?: Pick<RawScanOptions, "keysOnly" | "reverse">,
   ): Promise<readonly KeyValue[]>;
-  /** `expected` null: only when the key does not exist. */
+  /** If `expected` is null, swaps only if the key does not exist. */
   compareAndSwap(key: Uint8Array, expected: Uint8Array | null, value: Uint8Array, ttlS?: number): Promise<SwapResult>;
-  /** Seconds left, 0 for ever; null: the key does not exist. */
+  /** Seconds left: 0 if the key never expires, null if it does not exist. */
   ttl(key: Uint8Array): Promise<number | null>;
   /** The XOR of the CRC-64 of every pair in the range (key, then value), with their count and size. */
   checksum(range: ScanRange): Promise<{ readonly crc64Xor: bigint; readonly keys: number; readonly bytes: number }>;
@@ -107,7 +107,7 @@ export function createRawClient(world: World, requests: RegionRequests, closing:
       if (answer !== moved) return answer;
     }
   };
-  /** Does batches of the items in their regions; those whose region moved are grouped again. */
+  /** Sends the items in batches by region, and regroups those whose region has moved. */
   const inRegions = async <T>(
     what: string,
     items: readonly T[],

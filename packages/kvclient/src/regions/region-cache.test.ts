@@ -15,7 +15,7 @@ function region(id: number, start: string, end: string, version: number): Region
   return { meta, leader: peer, downPeers: [], pendingPeers: [] };
 }
 
-/** A placement driver that knows these regions, and says that of keys between them. */
+/** A placement driver that knows only these regions, with gaps between them. */
 function start(regions: RegionInfo[], between: () => RegionInfo | null) {
   const simulation = new Simulation({ seed: 1 });
   const world: World = simulation.world("client");

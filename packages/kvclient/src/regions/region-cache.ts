@@ -8,14 +8,14 @@ import { kvErrors } from "../errors.ts";
 import type { Patience } from "../patience.ts";
 import { StoreConnection } from "./store-connection.ts";
 
-/** How boundaries of regions come about: transactions' keys are encoded, raw ones are not. */
+/** The format of region boundaries: transactional keys are encoded, raw keys are not. */
 export type KeyMode = "raw" | "txn";
 
 const noBytes = new Uint8Array(0);
 /** The most regions that one lookup fetches. */
 const scanRegionsMax = 128;
 
-/** The first region begins with the empty key: only "before" it the empty key means the end. */
+/** The empty key is the start of the first region. It means the end only in a "before" lookup. */
 function holds({ startKey, endKey }: RegionFacts, where: "at" | "before", key: Uint8Array): boolean {
   if (where === "at") return isInRange(key, startKey, endKey);
   if (key.length === 0) return endKey.length === 0;

@@ -1,9 +1,9 @@
 /**
- * Requests to regions: finds the leader's store, and deals with what a region may answer besides.
+ * Requests to regions: finds the leader's store, and handles region errors.
  *
  *   send(region, …) ─┬─ answer
- *                    ├─ `moved`: the keys belong to other regions now; the caller groups them anew
- *                    └─ throws: patience ended, or it cannot be repeated
+ *                    ├─ `moved`: the keys belong to other regions now; the caller regroups them
+ *                    └─ throws: timed out, or the request cannot be retried
  */
 import { type Input, isRpcError, type RpcError, type UnaryMethod } from "@skein/rpc";
 import type { errorpb, kvrpcpb, tikvpb } from "@skein/store/wire";
@@ -156,7 +156,7 @@ export class RegionRequests {
         ({ id, region_epoch }) =>
           id === region.id && ((region_epoch?.version ?? 0) < region.version || (region_epoch?.conf_ver ?? 0) < region.confVer),
       );
-      // A store that has not caught up: what the placement driver said was right.
+      // The store is out of date, and the placement driver was right.
       if (isBehind || current_regions.length === 0) await patience.wait("region", cause);
       else {
         this.regions.learn(current_regions, replica.storeId);

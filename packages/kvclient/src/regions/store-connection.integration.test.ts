@@ -91,7 +91,7 @@ test("an unanswered request times out", async () => {
   expect(connection.load).toBe(0);
 });
 
-test("nobody there", async () => {
+test("an unreachable store", async () => {
   const { connection, server } = await start(() => {});
   await server.close();
   await expect(get(connection, "a")).rejects.toMatchObject({ status: "unavailable" });

@@ -16,9 +16,9 @@ import { KvTransaction, type TransactionOptions } from "../txn/transaction.ts";
 
 const stuck = <T>(): Promise<T> => new Promise(() => {});
 
-/** When the client's process ends: from then on none of its code runs. */
+/** When the client crashes. None of its code runs after that. */
 export type ClientDeath =
-  /** With the request of that number (from 1), which does not leave, or is done and never answered. */
+  /** At the nth request (1-based), either before it is sent or after it is executed but before the response. */
   | { readonly at: number; readonly isDone: boolean }
   /** Just before a transaction's background work. */
   | "behind the answer";
@@ -101,7 +101,7 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
         const breaksNow = breaks?.() === true;
         if (!breaksNow) await answer;
         await pause?.();
-        // What was on its way when the process ended has no listener either.
+        // Responses in flight at the time of the crash are dropped too.
         if (isDead) return stuck();
         if (breaksNow || breaks?.() === true) throw reset();
         return (await answer).value;

@@ -2,10 +2,10 @@
  * The commit of one transaction's mutations.
  *
  *   all in one region ─ prewrite that commits (1PC)
- *   few keys          ─ prewrite everywhere; committed once all is locked (async commit); the locks are settled behind the answer
- *   else              ─ prewrite everywhere, then the primary: committed with it (2PC); the secondaries are settled behind the answer
+ *   few keys          ─ prewrite everywhere; committed once all is locked (async commit); the locks are settled in the background
+ *   else              ─ prewrite everywhere, then the primary: committed with it (2PC); the secondaries are settled in the background
  *
- * A store may say no to the first two ways; then it is the third.
+ * If a store declines either of the first two, the commit falls back to 2PC.
  */
 import { compareBytes, keyText, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
@@ -355,7 +355,7 @@ export class Committer {
   }
 }
 
-/** What was written without its lock is checked as in an optimistic transaction: nobody may have changed it since the start. */
+/** Keys written without a lock are checked as in an optimistic transaction: they must be unchanged since the start. */
 function pessimisticAction({ isLocked }: Mutation, { trustsLocks }: CommitOptions): kvrpcpb.PrewriteRequestPessimisticAction {
   if (isLocked) return "DO_PESSIMISTIC_CHECK";
   return trustsLocks === true ? "SKIP_PESSIMISTIC_CHECK" : "DO_CONSTRAINT_CHECK";

@@ -46,7 +46,7 @@ export class Coordinator {
   private readonly locks = new Map<string, HeldLock>();
   private readonly startMs: number;
   private forUpdateTs: bigint;
-  /** Locks up to this timestamp may be removed by a release that is still under way, so new ones need a later timestamp. */
+  /** Locks up to this timestamp may be removed by a release that is still in flight, so new ones need a later timestamp. */
   private releasedTs = 0n;
   private primary: Uint8Array | null = null;
   private heartbeat: Timer | null = null;
@@ -276,7 +276,7 @@ export class Coordinator {
         const region = await this.tools.requests.regions.locate(primary, patience);
         const answer = await this.tools.requests.command(region, "TxnHeartBeat", request, patience);
         if (answer === moved) continue;
-        // A commit that has not come to its primary has nothing to keep alive yet.
+        // There is nothing to keep alive until the commit has written its primary.
         if (answer.error !== null && answer.error.txn_not_found !== null && this.locks.size > 0) this.lostBy = "its primary lock is gone";
         break;
       }

@@ -1,6 +1,6 @@
 /**
- * Transactions of this client among each other: every way to commit, lost answers, moving leaders, splits, and clients whose process ends
- * with any of their requests. The history that all of them saw must be one of snapshot isolation.
+ * Concurrent transactions under every commit protocol, with lost responses, leader changes, splits, and clients that crash at any request.
+ * The combined history must satisfy snapshot isolation.
  */
 import { checkSnapshotIsolation, type RecordedTransaction, Simulation, seeds } from "@skein/sim";
 import { encodeKey } from "@skein/store/wire";
@@ -91,7 +91,7 @@ async function run(seed: number) {
     const life = async () => {
       try {
         await work(transaction, recorded, name);
-        // What was inserted and deleted again, and not locked, is a check and no write.
+        // An unlocked key that was inserted and then deleted is a check, not a write.
         const isWrite = ({ key, value }: Recorded["writes"][number]) =>
           value !== null || !recorded.inserts.includes(key) || lockedAt(transaction, key) !== undefined;
         recorded.writes = recorded.writes.filter(isWrite);
@@ -130,7 +130,7 @@ async function run(seed: number) {
     }
   };
   await simulation.complete(Promise.all([worker(), worker(), worker(), worker(), trouble()]));
-  // Whoever reads last settles all that was left behind.
+  // The final read resolves all leftover locks.
   await simulation.complete(attempt());
   return history;
 }

@@ -1,5 +1,5 @@
 /**
- * Locks of other transactions: finds out at their primary what became of the transaction, and settles what it left.
+ * Resolves other transactions' locks by looking up each transaction's outcome at its primary.
  *
  *   lock ─ CheckTxnStatus(primary) ─┬─ committed, rolled back ─ ResolveLock: the lock is gone
  *                                   ├─ alive ─ readers before its commit pass it; others wait
@@ -118,7 +118,7 @@ export class LockResolver {
     }
   }
 
-  /** Null: neither the lock nor a record of the transaction is at its primary. */
+  /** Null if neither the lock nor a record of the transaction is at its primary. */
   private async status(
     lock: kvrpcpb.LockInfo,
     readTs: bigint,
@@ -153,7 +153,7 @@ export class LockResolver {
     }
   }
 
-  /** By its secondaries: null when one of them was not locked for an async commit. */
+  /** Decides the outcome from the secondaries. Null if one of them was not locked for an async commit. */
   private async fateOfAsyncCommit(primary: kvrpcpb.LockInfo, patience: Patience): Promise<TxnFate | null> {
     let commitTs = primary.min_commit_ts;
     let isMissing = false;

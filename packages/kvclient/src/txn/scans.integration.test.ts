@@ -1,4 +1,4 @@
-/** Scans of a transaction against a model: both ways, over borders of regions, with its own writes between what is stored. */
+/** Checks a transaction's scans against a model: in both directions, across regions, and with buffered writes among the stored keys. */
 import { nodeWorld } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";

@@ -11,7 +11,7 @@ import { moved, type RegionRequests, type SendOptions } from "../regions/region-
 import type { LockResolver } from "./lock-resolver.ts";
 
 export interface SnapshotScan extends ScanRange {
-  /** Pairs in all; default: no limit. */
+  /** The maximum number of pairs; unlimited by default. */
   readonly limit?: number;
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
@@ -23,7 +23,7 @@ export interface SnapshotScan extends ScanRange {
  */
 export interface Snapshot {
   readonly timestamp: bigint;
-  /** Null: the key did not exist then. */
+  /** Null if the key did not exist then. */
   get(key: Uint8Array): Promise<Uint8Array | null>;
   /** Only those that exist, in the order asked. */
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;

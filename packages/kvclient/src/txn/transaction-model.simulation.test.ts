@@ -1,6 +1,6 @@
 /**
- * Every order of what one transaction can do to a key, against a map that does the same step by step; and clients that die with any of
- * their requests: what was acknowledged is there, what was not is there whole or not at all.
+ * Checks every sequence of a transaction's operations on a key against a map, with clients that crash at any request. Acknowledged commits
+ * must be present; the others must be applied entirely or not at all.
  */
 import type { Random } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
@@ -29,7 +29,7 @@ const ways = Object.entries(commits).flatMap(([name, options]) => [
   { name: `${name}, pessimistic`, options: { ...options, isPessimistic: true } },
 ]);
 
-/** What a map says: null when an insert found its key there. */
+/** The model's result; null if an insert hit an existing key. */
 function modelOf(before: State, steps: readonly Step[]): State | null {
   const state = new Map(before);
   for (const [at, [what, key]] of steps.entries()) {
@@ -46,7 +46,7 @@ async function list(reader: Pick<KvTransaction, "scan">, reverse = false): Promi
   return reverse ? found.reverse() : found;
 }
 
-/** Runs the steps and commits; what each reads is what the map has then. */
+/** Runs the steps, checking each read against the model, and commits. */
 async function runSteps(transaction: KvTransaction, before: State, steps: readonly Step[]): Promise<"committed" | "exists"> {
   for (const [at, [what, key]] of steps.entries()) {
     if (what === "lock") await transaction.lock([bytes(key)]);
@@ -151,7 +151,7 @@ test("a locked key has its newest value for every kind of read", async () => {
   await simulation.complete(it());
 });
 
-test("buffers that the caller uses again change nothing that was written, locked or read", async () => {
+test("reusing a buffer does not affect earlier writes, locks or reads", async () => {
   const simulation = new Simulation({ seed: 1 });
   using cluster = createSimulatedCluster(simulation);
   const it = async () => {
@@ -202,7 +202,7 @@ async function oneLife(
   const allowed = result === "exists" || expected === null ? [before] : result === "committed" ? [expected] : [before, expected];
   if (result !== null) expect([what, result]).toEqual([what, expected === null ? "exists" : "committed"]);
   expect([what, result, allowed.map(stateOf)]).toEqual([what, result, expect.arrayContaining([found])]);
-  // It stays so, and nobody is held up for good.
+  // The outcome is stable, and no lock blocks forever.
   await simulation.pass(60_000);
   expect([what, await simulation.complete(stored(cluster))]).toEqual([what, found]);
 }

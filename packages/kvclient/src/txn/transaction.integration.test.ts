@@ -233,7 +233,7 @@ describe("pessimistic locks", () => {
     await b.rollback();
   });
 
-  test("what is written without its lock must not have been changed since the start", async () => {
+  test("a key written without a lock must be unchanged since the start", async () => {
     await using it = await startTestCluster(world);
     const transaction = await it.client.begin(locks);
     await transaction.lock([key(1)]);
@@ -311,7 +311,7 @@ describe("pessimistic locks", () => {
     await expect(transaction.commit()).rejects.toMatchObject({ code: kvErrors.transactionLost.code });
   });
 
-  test("what was locked and not written is free after the commit", async () => {
+  test("the commit releases keys that were locked but not written", async () => {
     await using it = await startTestCluster(world);
     const transaction = await it.client.begin(locks);
     await transaction.lock([key(1), key(2), key(3)]);
@@ -385,7 +385,7 @@ describe("a client that died", () => {
     expect(await list(await it.client.snapshot(), all)).toEqual(["k00000=left", "k00001=left", "k00002=old", "k00003=left"]);
   });
 
-  test("with all locked for an async commit: it is committed", async () => {
+  test("after taking all locks of an async commit: it is committed", async () => {
     await using it = await start();
     await leave(it, [key(1), key(3)], { use_async_commit: true });
     const snapshot = await it.client.snapshot();
@@ -393,7 +393,7 @@ describe("a client that died", () => {
     expect(text(await snapshot.get(key(3)))).toBe("left");
   });
 
-  test("with a part locked for an async commit: it is rolled back, and cannot come back", async () => {
+  test("after taking only some locks of an async commit: it is rolled back for good", async () => {
     await using it = await start();
     const startTs = await it.client.timestamp();
     const half = { use_async_commit: true, secondaries: [key(3)], primary_lock: key(1), start_version: startTs, lock_ttl: 50 };
@@ -441,7 +441,7 @@ test("a transaction whose pessimistic lock was garbage collected cannot relock a
   const context = it.regions.contextFor(encodeKey(key(1)));
   using direct = createRpcClient(world, `127.0.0.1:${(it.stores[context.storeId - 1] as MemoryTikv).port}`);
   const startTs = await it.client.timestamp();
-  // as standard TiKV clients do that lock anew, without a look at the value, when they write
+  // Standard TiKV clients relock like this when they write, without checking the value.
   const lock = async () =>
     await direct.request(tikvpb.tikv.methods.KvPessimisticLock, {
       context: { region_id: context.regionId, region_epoch: { conf_ver: context.confVer, version: context.version } },

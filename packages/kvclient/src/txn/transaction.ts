@@ -1,8 +1,8 @@
 /**
- * A transaction: reads of one snapshot and its own writes; all of them take place at its commit, or none.
+ * A transaction reads one snapshot plus its own writes, and commits atomically.
  *
  * Optimistic: whoever commits first wins, others get `writeConflict`. Pessimistic: `lock` and `getForUpdate` wait for other
- * transactions, and read what is newest.
+ * transactions, and read the latest values.
  */
 import { compareBytes, copyBytes, isInRange, keyText } from "@skein/base";
 import { type BufferLimits, defaultLimits, MemoryBuffer } from "../core/memory-buffer.ts";
@@ -47,7 +47,7 @@ export interface LockOptions {
  */
 export interface Transaction {
   readonly startTs: bigint;
-  /** Null: the key does not exist. */
+  /** Null if the key does not exist. */
   get(key: Uint8Array): Promise<Uint8Array | null>;
   batchGet(keys: readonly Uint8Array[]): Promise<readonly KeyValue[]>;
   scan(scan: SnapshotScan): AsyncIterable<KeyValue>;
@@ -227,7 +227,7 @@ export class KvTransaction implements Transaction {
     this.signal.throwIfAborted();
   }
 
-  /** By key. What was locked and not written keeps its lock until the commit, and leaves a record of it. */
+  /** By key. A key that was locked but not written keeps its lock until the commit, and leaves a record of it. */
   private mutations(): readonly Mutation[] {
     const written = this.buffer.sorted().map(({ key, value, isInsert, isRefused }): Mutation => {
       const held = this.coordinator.held.size === 0 ? undefined : this.coordinator.held.get(keyText(key));

@@ -19,7 +19,7 @@ const busy = () => new RegionError({ kind: "serverIsBusy", reason: "for ever", b
 type Method = "prewrite" | "commit" | "txnHeartBeat" | "pessimisticLock";
 type Step = "does it, and the answer is lost" | "fails" | "is busy" | "answers";
 
-/** What the stores do with the first requests of a kind; the last step is what they do from then on. */
+/** How the stores handle successive requests of a kind. The last step repeats. */
 function script(it: TestCluster, method: Method, steps: readonly Step[], isMeant: (request: object) => boolean = () => true) {
   const seen: object[] = [];
   for (const { transactions } of it.stores) {
@@ -85,7 +85,7 @@ describe("a commit whose answer is lost", () => {
     ["in one phase", {}, "prewrite"],
     ["async", { onePhase: false }, "prewrite"],
   ] as const;
-  test.each(ways)("and of which nothing more is heard, %s, is said to be unknown", async (_name, options, method) => {
+  test.each(ways)("and never confirmed, %s, is reported as undetermined", async (_name, options, method) => {
     for (const later of ["is busy", "fails"] as const) {
       await using it = await startTestCluster(world);
       script(it, method, ["does it, and the answer is lost", later]);
@@ -113,7 +113,7 @@ describe("a commit whose answer is lost", () => {
   });
 });
 
-test.each([{}, twoPhases, { onePhase: false }])("what was inserted and deleted again is a check and no write (%j)", async (options) => {
+test.each([{}, twoPhases, { onePhase: false }])("an insert followed by a delete is a check, not a write (%j)", async (options) => {
   await using it = await startTestCluster(world);
   await it.split(["m"]);
   const transaction = await it.client.begin(options);

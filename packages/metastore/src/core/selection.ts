@@ -5,7 +5,7 @@ import type { KeySelection } from "../metastore.ts";
 
 export interface Bounds {
   readonly from: string;
-  /** Not part of the range; null has no end. */
+  /** Exclusive; null means unbounded. */
   readonly to: string | null;
 }
 
@@ -20,7 +20,7 @@ export function successor(prefix: string): string | null {
   const points = Array.from(prefix, (character) => character.codePointAt(0) as number);
   for (let last = points.pop(); last !== undefined; last = points.pop()) {
     if (last === 0x10ffff) continue;
-    points.push(last === 0xd7ff ? 0xe000 : last + 1); // surrogates are no characters
+    points.push(last === 0xd7ff ? 0xe000 : last + 1); // surrogates are not characters
     return String.fromCodePoint(...points);
   }
   return null;

@@ -21,7 +21,7 @@ describeMetastoreContract("embedded", async () => {
 });
 
 describe("the embedded metastore", () => {
-  test("finds its keys, revisions and leases again", async () => {
+  test("keeps its keys, revisions and leases when reopened", async () => {
     const path = join(folder, "m.sqlite");
     const store = await openEmbeddedMetastore(world, { path });
     const lease = await store.grantLease(60);
@@ -61,7 +61,7 @@ describe("the embedded metastore", () => {
     expect(items.map((item) => item.key)).toEqual(["/busy", "/kept"]);
   });
 
-  test("requests of one turn that fail do not touch those that succeed", async () => {
+  test("a failing request does not affect others in the same turn", async () => {
     await using store = await openEmbeddedMetastore(world, { path: ":memory:" });
     const [good, bad, alsoGood] = await Promise.allSettled([
       store.put("/a", "1"),

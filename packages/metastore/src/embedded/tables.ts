@@ -1,8 +1,8 @@
 /**
  * The embedded store's tables, and the statements on them. All calls are synchronous; writes happen between `begin` and `commit`.
  *
- *   current  one row a living key: what `range` reads
- *   history  one row a change, by (revision, ordinal): what watches and reads of the past see; `value` null is a deletion
+ *   current  one row per live key: what `range` reads
+ *   history  one row per change, by (revision, ordinal): what watches and reads of the past see; `value` null is a deletion
  *   lease    id → seconds
  *   meta     revision, compacted
  */
@@ -51,7 +51,7 @@ export class Tables {
   constructor(path: string) {
     this.#database = new DatabaseSync(path, { timeout: 0 });
     try {
-      // FULL: the log is synced before a commit returns. One sync a commit, however many requests it holds.
+      // FULL: the log is synced before a commit returns. One sync per commit, however many requests it holds.
       this.#database.exec("PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; BEGIN EXCLUSIVE");
       this.#database.exec(schema);
       this.#database.exec("COMMIT");

@@ -27,7 +27,7 @@ export interface EtcdConnectionOptions {
 export interface EtcdCall {
   readonly service: ServiceCodec;
   readonly method: string;
-  /** Carrying it out twice is the same as once: reads, keep-alives. */
+  /** Safe to repeat, like reads and keep-alives. */
   readonly isRepeatable: boolean;
   readonly signal?: AbortSignal;
   /** Context for error messages, which etcd's own lack. */

@@ -121,7 +121,7 @@ export function openEtcdMetastore(world: World, options: EtcdOptions): Metastore
           { revision, physical: true },
         );
       } catch (error) {
-        if (!metastoreErrors.compacted.is(error)) throw error; // it is done already
+        if (!metastoreErrors.compacted.is(error)) throw error; // already done
       }
     },
     grantLease: async (ttlSeconds, id) => {

@@ -238,7 +238,7 @@ async function serveWatch(
 function rangeArguments(message: RangeRequestMessage): [ReturnType<typeof selectionOf>, RangeOptions] {
   const limit = countOf(message.limit);
   const revision = countOf(message.revision);
-  // Orders and filters that the store does not have are applied to its whole answer.
+  // Sorting and filters that the store does not support are applied to its full result.
   const isPlain = message.sort_target === "KEY" || message.sort_target === "CREATE";
   return [
     selectionOf(message.key, message.range_end),

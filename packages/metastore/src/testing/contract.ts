@@ -103,7 +103,7 @@ export function describeMetastoreContract(name: string, open: () => Promise<Cont
         const before = (await store.status()).revision;
         expect(await store.delete({ prefix: "/d/" })).toEqual({ deleted: 2, revision: before + 1 });
         expect(await store.delete({ prefix: "/d/" })).toEqual({ deleted: 0, revision: before + 1 });
-        // A key that comes back starts anew.
+        // A recreated key starts over.
         await store.put("/d/1", "y");
         expect((await store.get("/d/1"))?.version).toBe(1);
       });

@@ -230,7 +230,7 @@ export class Leadership {
     return entry;
   }
 
-  /** Sends what the peer lacks, as far as its window allows. With `evenIfEmpty` one message goes out even without news. */
+  /** Sends what the peer lacks, as far as its window allows. With `evenIfEmpty` one message goes out even if there is nothing new. */
   #sendAppend(progress: Progress, evenIfEmpty: boolean): void {
     let mustSend = evenIfEmpty;
     while (!progress.isPaused(this.#options.inflightMax)) {
@@ -265,7 +265,7 @@ export class Leadership {
       if (progress.rejected(message.index, index)) this.#sendAppend(progress, true);
       return;
     }
-    if (message.index > this.#log.lastIndex) return; // of an earlier life of this log; nothing that this leader sent
+    if (message.index > this.#log.lastIndex) return; // from an earlier incarnation of this log, not from anything this leader sent
     const wasPaused = progress.isPaused(this.#options.inflightMax);
     const isNews = progress.agreed(message.index);
     if (isNews && this.#advanceCommit()) this.#broadcastCommit();
@@ -325,7 +325,7 @@ export class Leadership {
     const progress = this.progress.get(message.from);
     if (progress === undefined) return;
     progress.heardOf(this.#options.inflightMax);
-    // Even without news: an append that was lost at the end of the log is noticed only by a later one that does not fit.
+    // Send even if there is nothing new: a lost final append is detected only when a later one is rejected.
     if (progress.match < this.#log.lastIndex) this.#sendAppend(progress, true);
     progress.heardRound = Math.max(progress.heardRound, message.context);
     if (this.#pendingReads.length > 0) this.#releaseReads();
@@ -346,7 +346,7 @@ export class Leadership {
     for (const { context, from } of this.#earlyReads.splice(0)) this.readIndex(context, from);
   }
 
-  /** A read is good once a majority has confirmed the leader after it was asked; so are all that were asked before it. */
+  /** A read is safe once a majority has confirmed the leader after it was requested, and so are all earlier reads. */
   #releaseReads(): void {
     const confirmed = this.confirmedRound;
     let done = 0;

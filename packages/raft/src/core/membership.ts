@@ -105,7 +105,7 @@ export function encodeChange(change: MembershipChange): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(change.steps.map(({ kind, peer }) => [kind, peer])));
 }
 
-/** Only for what `encodeChange` made and a checksum has protected: throws `SyntaxError` for anything else. */
+/** Expects checksummed output of `encodeChange`. Throws `SyntaxError` otherwise. */
 export function decodeChange(data: Uint8Array): MembershipChange {
   const steps = JSON.parse(new TextDecoder().decode(data)) as [MembershipChange["steps"][number]["kind"], PeerId][];
   return { steps: steps.map(([kind, peer]) => ({ kind, peer })) };

@@ -61,7 +61,7 @@ export class Progress {
     this.next = index + 1;
   }
 
-  /** The peer has everything up to `index`. True when that is news. */
+  /** The peer has everything up to `index`. Returns false if that was already known. */
   agreed(index: number): boolean {
     const isNews = index > this.match;
     if (isNews) this.match = index;

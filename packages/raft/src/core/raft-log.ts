@@ -15,7 +15,7 @@ export class RaftLog {
   #offset: number;
   /** How many of the unstable entries were handed to the driver. */
   #handedOut = 0;
-  /** Readies with entries that were taken and not reported; those of them whose entries were replaced since. */
+  /** The number of Readies whose entries are not yet reported durable, and how many of those have since been superseded. */
   #reportsDue = 0;
   #reportsVoid = 0;
   /** A snapshot that replaces everything, not yet durable. */
@@ -54,7 +54,7 @@ export class RaftLog {
     return this.#snapshot === undefined ? this.#offset - 1 : 0;
   }
 
-  /** Undefined when the index is compacted away or behind the end. */
+  /** Undefined when the index is compacted away or past the end. */
   term(index: number): number | undefined {
     if (this.#snapshot !== undefined) {
       if (index === this.#snapshot.index) return this.#snapshot.term;
@@ -129,7 +129,7 @@ export class RaftLog {
     return true;
   }
 
-  /** A snapshot that this peer received: log and state machine start anew from it. */
+  /** Resets the log and the state machine to a received snapshot. */
   restore(snapshot: SnapshotMeta): void {
     this.#snapshot = snapshot;
     this.#snapshotHandedOut = false;

@@ -605,7 +605,7 @@ export class Raft {
 
   #onAppend(message: Extract<Message, { kind: "append" }>): void {
     if (message.prevIndex < this.#log.committed) {
-      // Older than what is settled: nothing to take, but the leader should learn where this peer is.
+      // These entries are already committed. Just report this peer's position to the leader.
       return this.#sendAfterPersist(message.from, { kind: "appendAnswer", index: this.#log.committed, rejected: false });
     }
     const agreed = this.#log.appendFrom(message.prevIndex, message.prevTerm, message.entries);

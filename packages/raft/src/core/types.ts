@@ -72,7 +72,7 @@ export type MessageBody =
       readonly isTransfer: boolean;
       readonly priority: number;
     }
-  /** With what the voter knows to be committed: the asker may have those entries and not know it (SPEC R10). */
+  /** Carries the voter's commit point: the candidate may have those entries without knowing that they are committed (SPEC R10). */
   | { readonly kind: "voteAnswer" | "preVoteAnswer"; readonly granted: boolean; readonly commit: number; readonly commitTerm: number }
   | { readonly kind: "snapshot"; readonly snapshot: SnapshotMeta }
   | { readonly kind: "timeoutNow" }
@@ -86,11 +86,11 @@ export interface ReadState {
 }
 
 /**
- * What the core wants done. The driver must keep this order (SPEC P1–P4):
+ * Work for the driver. It must keep this order (SPEC P1–P4):
  *
  *   1. send `messages`                     – none of them depends on anything that is not durable yet
  *   2. persist `snapshot`, `entries`, `hardState` in one write, then `core.persisted(…)`
- *   3. send `messagesAfterPersist`         – votes and acknowledgements: a promise must be durable before it is heard
+ *   3. send `messagesAfterPersist`         – votes and acknowledgements: a promise must be durable before it is sent
  *   4. apply `committed`, then `core.reportApplied(…)`; then serve `reads` whose index is applied
  *
  * 2 and 4 may run side by side, and the next Ready may be taken before an earlier one is persisted, as long as persisted()

@@ -4,7 +4,7 @@
  */
 import type { Entry, PeerId } from "../core/types.ts";
 
-/** An entry, and what stood before it in the log that it was first seen in. */
+/** An entry and its predecessor in the log where it was first seen. */
 interface Written {
   readonly data: Uint8Array;
   readonly kind: Entry["kind"];
@@ -64,7 +64,7 @@ export class Checkers {
     if (known !== undefined) throw new Error(`R1: ${known} and ${peer} both lead term ${term}`);
     this.#leaders.set(term, peer);
     for (const [index, { entry, termMax }] of this.committed) {
-      if (termMax >= term) continue; // it may have been elected late: by messages of a time before that commit
+      if (termMax >= term) continue; // it may have been elected late, by votes cast before that commit
       const own = termAt(index);
       if (index > lastIndex || (own !== undefined && own !== entry.term))
         throw new Error(`R4: leader ${peer} of term ${term} lacks entry ${index} of term ${entry.term} (its log ends at ${lastIndex})`);

@@ -35,7 +35,7 @@ export interface ClusterOptions {
   readonly inflightMax?: number;
   /** For the fastest clock. Delays and chances are per step, so more steps speed up everything but the clocks. Default 1. */
   readonly stepsPerTick?: number;
-  /** Leaders read by leases, and restarted peers keep still for an election timeout. */
+  /** Leaders serve lease reads, and restarted peers withhold their votes for an election timeout. */
   readonly leases?: boolean;
   /** Peers have priorities, which change. */
   readonly priorities?: boolean;
@@ -46,7 +46,7 @@ export interface ClusterOptions {
 export interface Mutations {
   /** P1: promises are sent before they are durable. */
   readonly sendsBeforePersist?: boolean;
-  /** P6: a restart may begin with a membership older than the one that was counted by. */
+  /** P6: a restart may begin with a membership older than one already used for a quorum. */
   readonly forgetsMembership?: boolean;
   /** R9: restarted peers vote at once. */
   readonly noSilence?: boolean;
@@ -126,7 +126,7 @@ interface Node {
   durable: { applied: number; membership: Membership }[];
   raft: Raft;
   isUp: boolean;
-  /** Its own clock, in ticks: it runs at its rate of everyone's ticks. */
+  /** Its own clock in ticks, which runs at its own rate. */
   clock: number;
   rate: number;
   priority: number;
@@ -436,7 +436,7 @@ export class RaftCluster {
       if (entry.kind === "change") {
         node.membership = raft.applyChange(entry.data) ?? node.membership;
         if (node.membership.votersOutgoing.length > 0) this.sights.joint++;
-        // Before anybody is counted by it (P6).
+        // Before it is used for any quorum (P6).
         if (this.#options.mutate?.forgetsMembership !== true) node.durable = [];
       }
       node.durable.push({ applied: entry.index, membership: node.membership });
@@ -539,7 +539,7 @@ export function storm(options: ClusterOptions, steps = 400): RaftCluster {
   return cluster;
 }
 
-/** How many of the seeds `1 … seeds` notice that a rule was taken out. */
+/** How many of the seeds `1 … seeds` detect that a rule is disabled. */
 export function noticedBy(seeds: number, options: Omit<ClusterOptions, "seed">, steps = 400): number {
   let noticed = 0;
   for (let seed = 1; seed <= seeds; seed++) {

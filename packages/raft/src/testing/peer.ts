@@ -1,4 +1,4 @@
-/** One peer, its log on a disk that is as quick as a test wants. */
+/** One peer, whose disk writes complete when the test says so. */
 import type { RaftOptions } from "../core/options.ts";
 import { Raft } from "../core/raft.ts";
 import type { Entry, LogView, Membership, Message, PeerId } from "../core/types.ts";

@@ -6,7 +6,7 @@ import type { Entry, HardState, LogView, Membership, MembershipChange, Message, 
 
 interface Node {
   readonly id: PeerId;
-  /** Durable, behind `base`. */
+  /** The durable entries after `base`. */
   readonly entries: Entry[];
   /** The compacted prefix, or the last snapshot. */
   base: SnapshotMeta;
@@ -241,7 +241,7 @@ export class ScenarioGroup {
     this.#out.push(`${message.from}→${message.to} ${describe(message)}`);
   }
 
-  /** `from=`, `to=`, `kind=` choose; what that causes waits for the next `deliver`, unless `all=yes`. */
+  /** `from=`, `to=` and `kind=` select messages. Their responses wait for the next `deliver`, unless `all=yes`. */
   #deliver(options: ReadonlyMap<string, string>, arrives: boolean): void {
     const isChosen = (message: Message) =>
       (!options.has("from") || message.from === number(options.get("from"))) &&

@@ -96,7 +96,7 @@ test("interoperates with another implementation in both directions", () => {
   );
 });
 
-describe("what was not sent", () => {
+describe("an omitted field", () => {
   test("has defaults", () => {
     expect(All.decode(new Uint8Array(0))).toEqual({
       a: 0,
@@ -149,7 +149,7 @@ test("unknown fields of all kinds are skipped, unknown names are reported", () =
   expect(() => All.encode({ j: "unrecognized" })).toThrow(RangeError);
 });
 
-test("numbers beyond 2^53-1 are read as that: clients send the largest number for no limit", () => {
+test("numbers saturate at 2^53-1, because clients send the largest uint64 for no limit", () => {
   const Big = message<{ readonly c: bigint; readonly d: bigint }>("t.Big", { c: big(3), d: big(4) });
   expect(All.decode(Big.encode({ c: 2n ** 64n - 1n, d: 2n ** 63n - 1n }))).toMatchObject({
     c: Number.MAX_SAFE_INTEGER,
@@ -158,7 +158,7 @@ test("numbers beyond 2^53-1 are read as that: clients send the largest number fo
   expect(All.decode(Big.encode({ d: 2n ** 63n })).d).toBe(-Number.MAX_SAFE_INTEGER);
 });
 
-test("what cannot be sent throws, and leaves nothing behind", () => {
+test("a value that cannot be encoded throws, and leaves nothing behind", () => {
   expect(() => All.encode({ a: 1, c: -1 })).toThrow(RangeError);
   expect(() => All.encode({ c: 1.5 })).toThrow(RangeError);
   expect(() => All.encode({ e: 2n ** 64n })).toThrow(RangeError);
@@ -254,7 +254,7 @@ test("a small message does not become a large one: lists have a limit", () => {
   expect(() => All.decode(zeros)).toThrow(tooMany);
 });
 
-test("what is decoded does not change with the message's buffer, as far as it is short", () => {
+test("short decoded values are independent of the message's buffer", () => {
   const bytes = All.encode({ i: Uint8Array.of(1, 2, 3) });
   const decoded = All.decode(bytes);
   bytes.fill(0);

@@ -5,13 +5,13 @@
  *   export const Peer = message<Peer>("metapb.Peer", { id: u64(1), store_id: u64(2), role: names(3, peerRoles) });
  *
  * Decoded messages are plain objects with all fields of the schema, in its order:
- *   uint64, int64   `number`; what is beyond ±(2^53−1) is read as that. `big` fields (timestamps, cluster ids) are `bigint`
- *   bytes           `Uint8Array`; long ones are views into the message: copy what is kept for long
+ *   uint64, int64   `number`; saturates at ±(2^53−1). `big` fields (timestamps, cluster ids) are `bigint`
+ *   bytes           `Uint8Array`; long ones are views into the message: copy them to keep them
  *   enum            the name; "unrecognized" for a number that the schema does not have
  *   message         `null` when it was not sent
  *   repeated        an array; shared and empty when nothing was sent, so never to be changed
  *   oneof           of a message that is nothing else: `{ kind, value }` (`choice`), `null` inside of `embed` fields when none is set
- * Unknown fields are skipped. What is not protobuf, or has lists of more than a million elements, throws `malformedMessage`.
+ * Unknown fields are skipped. Invalid input, or input with lists of more than a million elements, throws `malformedMessage`.
  *
  * To encode, absent fields are defaults, and defaults are not sent.
  */
@@ -36,7 +36,7 @@ export interface Codec<D> {
   readonly encode: (message: Input<D>) => Buffer;
   /** Fills what is absent with defaults. */
   complete(message: Input<D>): D;
-  /** Decodes what stands between the reader's position and `end`; moves it there. */
+  /** Decodes from the reader's position up to `end`, and advances the reader. */
   read(reader: Reader, end: number): D;
   write(writer: Writer, message: Input<D>): void;
 }
@@ -70,7 +70,7 @@ export const double = plain<number>("double");
 export const text = plain<string>("text");
 export const bytes = plain<Uint8Array>("bytes");
 
-/** An enum: names by their numbers; those between that do not exist are "". */
+/** An enum's names, indexed by number. Gaps are "". */
 export function names<N extends string>(number: number, list: readonly N[]): Field<N | "unrecognized"> {
   return { number, kind: "names", repeated: false, names: list, codec: noCodec };
 }
@@ -86,7 +86,7 @@ export function embed<D>(number: number, codec: Codec<D> | (() => Codec<D>)): Fi
   };
 }
 
-/** A repeated field; numbers are packed when sent, and taken both ways. */
+/** A repeated field; numbers are packed when sent, and accepted packed or unpacked. */
 export function many<D>(field: Field<D>): Field<readonly Exclude<D, null>[]> {
   return { number: field.number, kind: field.kind, repeated: true, names: field.names, codec: field.codec };
 }
@@ -180,7 +180,7 @@ function stepOf(name: string, field: Field<unknown>): Step {
   };
 }
 
-/** Steps by the tags under which their values come. */
+/** Steps, indexed by wire tag. */
 function stepsByTag(steps: readonly Step[]): (Step | undefined)[] {
   const byTag: (Step | undefined)[] = [];
   for (const step of steps) {
@@ -280,7 +280,7 @@ class MessageCodec<D> extends BaseCodec<D> {
     this.writeFields(writer, message);
   }
 
-  /** At the first use: messages may refer to those below them. */
+  /** Built on first use, because messages may refer to ones defined later. */
   private prepared(): readonly Step[] {
     return (this.steps ??= Object.entries(this.shape).map(([name, field]) => stepOf(name, field)));
   }
@@ -341,7 +341,7 @@ export function choice<M>(name: string, shape: { readonly [K in keyof M]: Field<
   return new ChoiceCodec<M>(name, shape);
 }
 
-/** Bytes as they came: for those who read and write the messages of a method themselves. */
+/** Raw bytes, for callers that encode and decode a method's messages themselves. */
 export const rawBytes: Codec<Uint8Array> = {
   name: "bytes",
   decode: (bytes) => bytes,

@@ -1,9 +1,10 @@
 /**
- * Reading and writing of one message as a function of its own, made from the table of its fields. Functions that serve all messages see
+ * Generates a decoder and an encoder for each message from its field table. Functions that serve all messages see
  * objects of a hundred shapes and take twice as long; one that serves a single shape is compiled for it.
  *
  *   { id: u64(1), peers: many(embed(5, Peer)) }  ─▶  let v0 = d0, v1 = d1;
- *                                                     while (reader.pos < end) { const tag = reader.u32(); switch (tag) { case 8: v0 = reader.u64(); break; … } }
+ *                                                     while (reader.pos < end) { const tag = reader.u32(); switch (tag) { case 8: v0 =
+ * reader.u64(); break; … } }
  *                                                     return { "id": v0, "peers": v1 };
  *
  * Only names and numbers of our own schemas go into the text: nothing that came from outside.

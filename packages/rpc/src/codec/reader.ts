@@ -16,7 +16,7 @@ const noBytes = new Uint8Array(0);
 /** Short byte strings are copied: it costs less than a view, and keeps no message alive. */
 const copyBytesMax = 64;
 
-/** Elements of lists in one message: two bytes of a message may become an object of a hundred. */
+/** The limit on list elements per message: two bytes of input can become a hundred-byte object. */
 export const listElementsMax = 1_000_000;
 
 export class Reader {
@@ -162,7 +162,7 @@ export class Reader {
   private varint(): void {
     const { bytes } = this;
     let pos = this.pos;
-    // Past the end `undefined` comes, which counts as 0 and so ends the number; the position reveals the overrun.
+    // Reading past the end yields `undefined`, which acts as 0 and ends the number. The position reveals the overrun.
     let byte = bytes[pos++] as number;
     let low = byte & 127;
     let high = 0;

@@ -45,7 +45,7 @@ export class Writer {
     this.bytes[this.pos++] = value ? 1 : 0;
   }
 
-  /** Throws `RangeError` for what is not a whole number of 0…2^53−1. */
+  /** Throws `RangeError` unless the value is an integer in 0…2^53−1. */
   u64(value: number): void {
     this.reserve(10);
     if (value < 128 && value >= 0 && Number.isInteger(value)) {
@@ -116,7 +116,7 @@ export class Writer {
     return this.pos++;
   }
 
-  /** Writes the length of all since `open`: one byte was left for it, more are made room for. */
+  /** Writes the length of everything since `open`, shifting the data if the one reserved byte is not enough. */
   close(place: number): void {
     const length = this.pos - place - 1;
     if (length < 128) {

@@ -13,8 +13,8 @@ const atOnceBytesMax = 64 * 1024;
 let last: Promise<unknown> = Promise.resolve();
 
 /**
- * Calls `done` with the message, at once when it is small. `isWanted` is asked before work begins that had to wait.
- * Errors are `RpcError`: `resource_exhausted` when it has more than `bytesMax`, `internal` when it is not what it says.
+ * Calls `done` with the message, at once when it is small. `isWanted` is checked before queued work starts.
+ * Errors are `RpcError`: `resource_exhausted` when it has more than `bytesMax`, `internal` when it is corrupt.
  */
 export function unpack(
   encoding: Encoding,

@@ -58,7 +58,7 @@ function startStream(call: StreamCall<unknown>, handle: StreamHandler): StreamLi
   const unread: Message[] = [];
   let isEnded = false;
   let onMessage = () => {};
-  /** Each of those who wait: one handler may send from several places. */
+  /** A handler may send from several places, so there can be several waiters. */
   let onRoom: (() => void)[] = [];
   const tellRoom = () => {
     const waiting = onRoom;

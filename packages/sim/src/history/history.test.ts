@@ -149,7 +149,7 @@ function madeHistory(seed: number, flaw: "none" | "stale read"): KeyOperation[] 
 }
 
 describe("linearizability of generated histories", () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i: a right store passes, a store that reads a wrong value does not", (seed) => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])("seed %i: a correct store passes, and one that returns a wrong value fails", (seed) => {
     expect(checkRegisters(madeHistory(seed, "none")).map(describeKeyVerdict)).toEqual([]);
     expect(checkRegisters(madeHistory(seed, "stale read")).length).toBe(1);
   });

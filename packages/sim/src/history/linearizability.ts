@@ -9,7 +9,7 @@
 export interface Operation<Input, Output> {
   readonly process: number;
   readonly input: Input;
-  /** Undefined: the outcome is not known (time-out, lost connection). Operations that surely did nothing do not belong here. */
+  /** Undefined if the outcome is not known (time-out, lost connection). Operations that surely did nothing do not belong here. */
   readonly output: Output | undefined;
   readonly callMs: number;
   /** Ignored while the outcome is not known. */

@@ -45,7 +45,7 @@ export interface KeyVerdict {
   readonly verdict: Exclude<Verdict<RegisterInput, RegisterOutput>, { kind: "linearizable" }>;
 }
 
-/** The keys whose history is not that of one register; empty when all is well. */
+/** The keys whose history is not linearizable. */
 export function checkRegisters(history: readonly KeyOperation[], options: { readonly stepsMax?: number } = {}): KeyVerdict[] {
   const byKey = new Map<string, KeyOperation[]>();
   const seen = new Set<string>();

@@ -4,7 +4,7 @@
  *
  *   reads    at ts   see the newest version with commit ts ≤ ts                       (dirty, stale, fractured and future reads)
  *   writes           no other commit of the key in (base ts, commit ts]               (lost updates; base = start, or the lock's ts)
- *   real time        who begins after an acknowledgement has a start ts that is not below that commit ts (one that a store
+ *   real time        whoever begins after an acknowledgement has a start ts that is not below that commit ts (one that a store
  *                    chose may be the next that the oracle gives)
  */
 

@@ -15,7 +15,7 @@ import { saveResult } from "../results.ts";
 export interface Baseline {
   readonly checkout: string;
   readonly commit: string;
-  /** The wanted benchmarks, by whether the commit has them. */
+  /** The requested benchmarks, split by whether the commit has them. */
   readonly names: readonly string[];
   readonly absent: readonly string[];
 }

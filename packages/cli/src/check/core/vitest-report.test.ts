@@ -40,7 +40,7 @@ test("counts what passed and failed, and lists what the machine cannot run", () 
   });
 });
 
-test("reads from the log how far a run is, and what was left out of a test", () => {
+test("reads progress and skipped parts of tests from the log", () => {
   const log = [
     " ✓ |e2e| tests/a.e2e.test.ts (13 tests) 435259ms",
     "   ✓ one of them 29777ms",

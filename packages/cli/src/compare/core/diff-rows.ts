@@ -1,4 +1,4 @@
-/** Rows of one key range from both sides → what differs. */
+/** Finds the differences between the two sides' rows in one key range. */
 import { isRecord } from "@skein/base";
 import type { ComparedColumn } from "./comparison-sql.ts";
 
