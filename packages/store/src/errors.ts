@@ -49,7 +49,7 @@ export const storeErrors = {
     (path: string, now: string) => `the data folder ${path} was made with storage.enable-ttl = ${now}`,
     "Restore the previous value of storage.enable-ttl: it determines how values are stored.",
   ),
-  /** A warning: most likely a slip of the pen. */
+  /** A warning: most likely a typo. */
   unknownOption: server(
     72307,
     (file: string, key: string) => `${file}: unknown configuration option ${key}`,
@@ -61,7 +61,7 @@ export const storeErrors = {
     (file: string, keys: string) => `${file}: ignored by this store: ${keys}`,
     "Nothing needs to be done. docs/region-store/configuration.md describes what this store does instead.",
   ),
-  /** By checksums: what the store would read from there may be wrong. */
+  /** A checksum failed, so reads from there could return wrong data. */
   dataDamaged: server(
     72309,
     (file: string, offset: number, canMend: boolean) =>

@@ -4,7 +4,7 @@
  */
 import type { EngineReader, Family } from "./engine/engine.ts";
 
-/** Whom a client believes that it talks to (`kvrpcpb.Context`). */
+/** The peer that a client believes it is addressing (`kvrpcpb.Context`). */
 export interface RegionContext {
   readonly regionId: number;
   readonly confVer: number;
@@ -19,7 +19,7 @@ export interface RegionContext {
   readonly readTs?: bigint;
   /** How the request counts in the region's read load. Writes and internal requests do not count. */
   readonly reads?: "get" | "scan" | undefined;
-  /** The answer may be large: only some such are read at once. */
+  /** The response may be large, so only a few such reads run at once. */
   readonly isLarge?: boolean;
   readonly signal?: AbortSignal;
 }
@@ -75,8 +75,8 @@ export interface RegionKv {
   /** Called when a peer of this store begins to lead a region in a term, before it serves anything; and when a merge widens it. */
   onLead(listener: (region: RegionDescription, term: number) => void): void;
   /**
-   * Called at the leader when a replica of the region is to be read at `readTs`. What the answer waits for is in what the replica then
-   * reads; null: for nothing. When it rejects, the read is not answered.
+   * Called on the leader before a replica read at `readTs`. The read waits for the returned promise, if any, and sees the writes that it
+   * waited for. If it rejects, the read is not answered.
    */
   onReplicaRead(listener: (region: RegionDescription, readTs: bigint) => Promise<void> | null): void;
 }

@@ -35,7 +35,7 @@ beforeAll(async () => {
     expect(await checkEngineFiles(world.disk, original, { isAtRest: false })).toEqual([]);
   };
   await write(count - 200);
-  await write(count); // what was left of tables that a compaction had replaced goes when it is opened again
+  await write(count); // reopening deletes the tables that a compaction replaced
   files = (await readdir(original)).filter((name) => /\.(ldb|log)$/.test(name));
 });
 

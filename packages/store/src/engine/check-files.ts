@@ -5,9 +5,9 @@ import { checkTable, type KeySpan, readLog, type TableFacts, tablesOf } from "./
 export interface FileDamage {
   readonly file: string;
   readonly offset: number;
-  /** Keys of the engine (family byte first) that may have changed or gone; null: any. */
+  /** The engine keys (family byte first) that may be corrupt or lost; null if any key may be. */
   readonly span: KeySpan | null;
-  /** Bytes that make the file whole again, without those keys; null when nothing does. */
+  /** Bytes that repair the file by dropping those keys; null if it cannot be repaired. */
   readonly patch: Uint8Array | null;
 }
 
@@ -24,7 +24,7 @@ export interface CheckOptions {
 const fileBytesMax = 1024 * 1024 * 1024;
 const againMs = 200;
 
-/** Found twice: what another process writes at this moment is not what it was a moment ago. */
+/** Damage must be found twice, because another process may be writing the file. */
 export async function findDamage(world: World, folder: string, options: CheckOptions): Promise<FileDamage[]> {
   const first = await checkEngineFiles(world.disk, folder, options);
   if (first.length === 0) return [];
@@ -79,7 +79,7 @@ export async function checkEngineFiles(disk: Disk, folder: string, options: Chec
   return damages;
 }
 
-/** Puts whole blocks in the places of damaged ones; each damage must have a patch. */
+/** Replaces damaged blocks with valid ones. Every entry must have a patch. */
 export async function patchFiles(disk: Disk, damages: readonly FileDamage[]): Promise<void> {
   for (const { file, offset, patch } of damages) {
     if (patch === null) continue;
@@ -92,7 +92,7 @@ export async function patchFiles(disk: Disk, damages: readonly FileDamage[]): Pr
 const families: readonly number[] = [0x64, 0x6b, 0x77];
 const localFamily = 0x6c;
 
-/** Whether what the store keeps of itself and its regions may have changed: then no replica of it can be trusted. */
+/** Whether the store's own metadata may be damaged, in which case none of its replicas can be trusted. */
 export function isOfStoreItself({ span }: FileDamage): boolean {
   return span === null || ((span.first[0] ?? 0) <= localFamily && (span.last[0] ?? 0xff) >= localFamily);
 }

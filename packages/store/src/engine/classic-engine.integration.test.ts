@@ -30,8 +30,8 @@ test("data survives a restart, and a second process may not open it", async () =
 });
 
 /**
- * Power failures. Tables and manifests are durable before LevelDB relies on them; of a write-ahead file is left what was there
- * when it was last synced, or, where the system wrote more back by itself, all of it.
+ * Power failures. Tables and manifests are durable before LevelDB relies on them. A write-ahead file survives up to its last sync, or
+ * entirely if the kernel happened to write it back.
  */
 describe("after a power failure", () => {
   const pairs = 1500;

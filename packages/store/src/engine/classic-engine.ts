@@ -43,7 +43,7 @@ interface Bounds {
 }
 
 export interface ClassicEngineOptions {
-  /** Where `path` is: syncs of LevelDB's files are done beside it. */
+  /** The disk that holds `path`, used to sync LevelDB's files directly. */
   readonly disk: Disk;
   readonly clock: Clock;
   /** A folder of the engine's own; made when it is missing. */
@@ -148,7 +148,7 @@ class ClassicReader implements EngineReader {
     }
   }
 
-  /** Walks on while the ranges are near each other, else jumps: one step of the iterator costs as much as some ten pairs. */
+  /** Steps forward while the ranges are close together, and seeks otherwise: one iterator call costs about as much as ten pairs. */
   async heads(family: Family, ranges: readonly KeyRange[], limit: number): Promise<(readonly Pair[])[]> {
     const heads: Pair[][] = ranges.map(() => []);
     const bounds = ranges.map((range) => boundsOf(family, range));

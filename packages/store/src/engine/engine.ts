@@ -13,7 +13,7 @@ export const families = ["default", "lock", "write", "local"] as const;
 export type EngineWrite =
   | { readonly kind: "put"; readonly family: Family; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: "delete"; readonly family: Family; readonly key: Uint8Array }
-  /** `end` is not in it. */
+  /** `end` is exclusive. */
   | { readonly kind: "deleteRange"; readonly family: Family; readonly start: Uint8Array; readonly end: Uint8Array };
 
 export type KeyWrite = Exclude<EngineWrite, { readonly kind: "deleteRange" }>;
@@ -23,15 +23,15 @@ export type Batch = readonly EngineWrite[] | Generator<KeyWrite>;
 
 /** Keys in the order of their bytes. */
 export interface KeyRange {
-  /** In it. */
+  /** Inclusive. */
   readonly start: Uint8Array;
-  /** Not in it; empty: to the end of the family. */
+  /** Exclusive; empty means the end of the family. */
   readonly end: Uint8Array;
 }
 
 export interface ScanOptions {
   readonly reverse?: boolean;
-  /** Pairs, at most. */
+  /** The maximum number of pairs. */
   readonly limit?: number;
   /** Values stay empty. */
   readonly keysOnly?: boolean;

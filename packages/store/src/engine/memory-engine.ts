@@ -1,5 +1,5 @@
 /**
- * The engine in memory, for simulation: what is not synced is lost by a crash, but for a prefix of it.
+ * The engine in memory, for simulation: a crash keeps only a prefix of the unsynced writes.
  *
  *   platter ── what survives: the synced state, and the writes since (of which a crash keeps some, oldest first)
  *   engine  ── one life on a platter; after a crash its calls neither do anything nor return
@@ -151,7 +151,7 @@ interface Backing {
   readonly sync: () => void;
 }
 
-/** The reader's own, and a Buffer, as the database's binding gives: what does not suit Buffers must fail in simulations, too. */
+/** Returns a copy in a Buffer, as the real binding does, so that code that mishandles Buffers fails in simulations too. */
 const handOut = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes);
 
 class MemoryReader implements EngineReader {

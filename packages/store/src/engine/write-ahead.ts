@@ -3,10 +3,9 @@
  *
  *   000012.log  full, its table is being made     000015.log  written to now
  *
- * LevelDB's own sync reaches only the newest one: what was written to the one before stays in the system's cache until its table
- * is finished, and a power failure meanwhile would take a piece out of the middle of what was written. So the syncs are done
- * here, oldest file first; and before a write that may begin a new file, so that of writes that nobody synced a failure of power
- * leaves a beginning, too.
+ * LevelDB's own sync reaches only the newest one: what was written to the one before stays in the system's cache until its table is
+ * finished, and a power failure meanwhile would take a piece out of the middle of what was written. So the syncs are done here, oldest file
+ * first; and before a write that may begin a new file, so that a power failure also leaves a prefix of the unsynced writes.
  */
 import type { Disk, DiskFile } from "@skein/base";
 
@@ -16,7 +15,7 @@ const bufferBytesMin = 64 * 1024;
 const blockBytes = 4096;
 const ownBlockBytes = 1024;
 const pointerBytes = 8;
-/** In memory beside key and value: sequence number and lengths; and the place in the list, of which the height is drawn. */
+/** Memory overhead per entry: the sequence number and lengths, and a skip list node of random height. */
 const headBytes = 8;
 const nodeBytes = 24;
 /** Random sizes average out over a buffer; this margin covers the remainder, and blocks that are filled differently. */
@@ -78,7 +77,7 @@ export class WriteAheadFiles {
     this.#turned(newest, numbers);
   }
 
-  /** After a write that began, synced, when `mayTurn`; `usedBytes` was `usedBefore` then. */
+  /** Call after a write that was preceded by a sync because `mayTurn` was set. `usedBefore` is the value of `usedBytes` at that time. */
   async look(usedBefore: number): Promise<void> {
     const numbers = await this.#numbers();
     const newest = numbers.at(-1) ?? 0;

@@ -16,7 +16,7 @@ const magic = 0x6c67726b;
 
 export type FrameRead =
   | { readonly kind: "frame"; readonly regions: readonly number[]; readonly recordsFrom: number; readonly end: number }
-  /** The head is whole, the records are not. */
+  /** The header is intact, but the records are not. */
   | { readonly kind: "damagedRecords"; readonly regions: readonly number[]; readonly end: number }
   | { readonly kind: "noFrame" };
 

@@ -1,18 +1,18 @@
 /**
  * The Raft logs of all regions of a store in one sequence of preallocated segment files.
  *
- *   000001.rlog │ frame │ frame │ … │ seal │        each frame is one write and one sync, for whatever regions had news
+ *   000001.rlog │ frame │ frame │ … │ seal │        each frame is one write and one sync, for whatever regions had changes
  *   000002.rlog │ frame │ frame │ zeros ……………… │    the last one is written to; its torn end is cut when the log is opened
  *
  * Records, replayed in order:
  *   entries   from an index on: they replace everything at and after it
  *   hardState the last one counts
- *   reset     the log begins anew after an index (a snapshot was taken in its place)
+ *   reset     the log restarts after an index (a snapshot was taken in its place)
  *   destroy   nothing is kept of the region
  *   image     all that is live of a region: written when the segment that holds it is to go
  *
- * Compaction is in memory only (`compact`): where a log begins is in the engine's apply state, and a segment goes only after the
- * engine was synced. What is damaged in the middle is refused, or salvaged: then the log reports which regions may have lost something.
+ * Compaction is in memory only (`compact`): where a log begins is in the engine's apply state, and a segment goes only after the engine was
+ * synced. A log that is damaged in the middle is refused, or salvaged: then the log reports which regions may have lost something.
  */
 import type { Clock, DiskFile, World } from "@skein/base";
 import { assert, copyBytes } from "@skein/base";
@@ -31,7 +31,7 @@ export interface RaftLogOptions {
   readonly cacheBytes?: number;
   /** Beyond this many segments, the oldest is deleted and its live entries are rewritten. Default 8. */
   readonly segmentsMax?: number;
-  /** Instead of refusing a log that is damaged in the middle, continue with what is whole; see `RaftLogStore.suspects`. */
+  /** Instead of refusing a log that is damaged in the middle, continue with the intact frames; see `RaftLogStore.suspects`. */
   readonly salvage?: boolean;
 }
 
@@ -177,7 +177,7 @@ export class RaftLogStore implements AsyncDisposable {
   #failure: Error | null = null;
   #isWriting = false;
   readonly #frame = new Encoder(256 * 1024);
-  /** Regions that damage may have taken something from; empty unless the log was salvaged. */
+  /** Regions that may have lost records to damage; empty unless the log was salvaged. */
   readonly suspects = new Set<number>();
   readonly damages: Damage[] = [];
   /** Frames, bytes and time of syncs since the log was opened. */
@@ -357,7 +357,7 @@ export class RaftLogStore implements AsyncDisposable {
     return true;
   }
 
-  /** Reads what `log.missing` named into memory, a megabyte of it. */
+  /** Loads a megabyte of entries into memory, starting at `log.missing`. */
   async load(log: RegionLog): Promise<void> {
     const from = log.missing;
     log.missing = null;
@@ -467,7 +467,7 @@ export class RaftLogStore implements AsyncDisposable {
     return `${this.#folder}/${String(number).padStart(10, "0")}.rlog`;
   }
 
-  /** A file of zeros of its full size: a sync after a write into it has no new blocks to note (half the time). */
+  /** Preallocates the file with zeros, so that later syncs record no new blocks and take half the time. */
   async #make(number: number, sizeBytes: number): Promise<Segment> {
     const path = this.#path(number);
     const file = await this.#world.disk.open(path, { create: true });
@@ -475,7 +475,7 @@ export class RaftLogStore implements AsyncDisposable {
     const zeros = new Uint8Array(Math.min(sizeBytes, 1024 * 1024));
     for (let at = 0; at < sizeBytes; at += zeros.length) {
       await file.write(at, zeros.subarray(0, Math.min(zeros.length, sizeBytes - at)));
-      await file.sync(); // in pieces: one sync of it all would hold up those of the log
+      await file.sync(); // in pieces, because one large sync would delay the log's syncs
     }
     await this.#world.disk.syncFolder(this.#folder);
     return { number, path, file, sizeBytes };

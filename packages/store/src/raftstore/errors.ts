@@ -12,7 +12,7 @@ const raftstore = <const Args extends readonly unknown[]>(code: number, message:
 
 /** Errors of the Raft log and of the region peers. Clients get a `RegionError`. */
 export const raftstoreErrors = {
-  /** Frames after the damage are whole, so it is not the torn end of a write. The store could forget a vote if it went on. */
+  /** Frames after the damage are intact, so it is not the torn end of a write. The store could forget a vote if it continued. */
   raftLogDamaged: raftstore(
     72101,
     (file: string, offset: number) => `the Raft log is damaged in ${file} at offset ${offset}`,

@@ -44,7 +44,7 @@ export interface RaftStoreOptions {
   readonly batchSplitMax: number;
   readonly mergeCheckTicks: number;
   readonly mergeLogGapMax: number;
-  /** That are sent at once (`concurrent-send-snap-limit`); and that are received (`concurrent-recv-snap-limit`). */
+  /** Limits on concurrent sends (`concurrent-send-snap-limit`) and receives (`concurrent-recv-snap-limit`). */
   readonly snapshotsMax: number;
   readonly snapshotsReceivedMax: number;
   /** Shared by all snapshots being sent or received (`snap-io-max-bytes-per-sec`). */

@@ -68,7 +68,7 @@ export interface PdLink {
   regionById(regionId: number): Promise<Region | null>;
   /** The region that holds a key, as last reported. */
   regionByKey(key: Uint8Array): Promise<Region | null>;
-  /** Where a store takes messages of other stores; null when it is not known, or gone. */
+  /** A store's address for peer messages; null if the store is unknown or removed. */
   storeAddress(storeId: number): Promise<string | null>;
   askBatchSplit(region: Region, count: number): Promise<readonly SplitPart[]>;
   reportBatchSplit(regions: readonly Region[]): void;
@@ -82,7 +82,7 @@ export interface PdLink {
   onRegionAction(listener: (action: RegionAction) => void): void;
   /** The placement driver may have lost earlier reports. */
   onConnected(listener: () => void): void;
-  /** After a report was not taken: more is taken now. */
+  /** Called when reports are accepted again after one was refused. */
   onRoom(listener: () => void): void;
 }
 
@@ -111,7 +111,7 @@ const changeKinds: Readonly<Record<eraftpb.ConfChangeType, PeerChange["kind"] | 
   unrecognized: null,
 };
 
-/** Null: one of them is not understood. Without it the others would be another change, and none at all the end of a joint one. */
+/** Null if any step is unrecognised. Dropping it would produce a different change, and an empty list would leave a joint configuration. */
 function changesOf(changes: readonly pdpb.ChangePeer[]): PeerChange[] | null {
   const known: PeerChange[] = [];
   for (const { peer, change_type } of changes) {

@@ -1,4 +1,4 @@
-/** The raw requests of `tikvpb.Tikv`, but for their region errors: those are thrown as `RegionError`. */
+/** The raw requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
 import { type Clock, compareBytes, copyBytes, crc64, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { EngineReader, KeyRange, Pair } from "../engine/engine.ts";
@@ -31,7 +31,7 @@ const noValue = new Uint8Array(0);
 const ttlOff = "ttl is not enabled, but get put request with ttl";
 const keyBytesMax = 8 * 1024;
 const valueBytesMax = 8 * 1024 * 1024;
-/** Expired keys that one step of the cleaning takes. */
+/** The number of expired keys removed per cleanup step. */
 const cleanBatch = 256;
 
 export class RawKv {
@@ -354,12 +354,12 @@ export class RawKv {
     if (this.#writes >= this.#writesMax)
       throw new RegionError({ kind: "serverIsBusy", reason: "too many raw writes are under way", backoffMs: 0 }, "busy");
     const names = writes.map((write) => write.family + keyText(write.kind === "deleteRange" ? write.start : write.key));
-    // In one order for all, so that none waits in a circle.
+    // Always acquired in the same order, to avoid deadlock.
     const unique = names.length === 1 ? names : [...new Set(names)].sort();
     this.#writes++;
     let held = 0;
     try {
-      // As it is now, and not after a wait: in a later term another store may have written newer values of the client's.
+      // Captured before any wait: in a later term, the client may have written newer values through another store.
       const term = this.#leads.termOf(context.regionId) ?? (await this.#termNow(context));
       for (const name of unique) {
         const ready = this.#latches.acquire(name, alone);

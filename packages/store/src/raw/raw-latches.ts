@@ -9,7 +9,7 @@ interface Line {
 export class RawLatches {
   readonly #lines = new Map<string, Line>();
 
-  /** Null: the key is free, and taken. Afterwards `release` in any case. */
+  /** Null if the key was free and is now held. Call `release` either way. */
   acquire(name: string, alone: boolean): Promise<void> | null {
     const line = this.#lines.get(name);
     if (line === undefined) {

@@ -84,7 +84,7 @@ async function cleanExpired(world: World, store: RaftStore, raw: RawKv, pollMs: 
         await raw.clean({ regionId: id, confVer, version, peerId: 0, storeId: 0, replicaRead: false, signal });
       } catch (error) {
         if (isAbort(error, signal)) throw error;
-        // A region that moved or split is its next leader's, or the next round's.
+        // A region that moved or split is left to its next leader, or to the next round.
         if (!(error instanceof RegionError)) world.log.warn("expired keys could not be removed", { region: region.id, error });
       }
     }

@@ -71,7 +71,7 @@ wait-for-lock-timeout = "2s"
       expect.stringMatching(/code=72307.*unknown configuration option \[nope\]/),
       expect.stringMatching(/code=72308.*ignored by this store: \[rocksdb\],/),
     ]);
-    // A default that is written down is no wish.
+    // Spelling out a default value causes no warning.
     const idle = config(
       [],
       '[raftstore]\nprevote = true\nstore-pool-size = 4\n[storage.flow-control]\nenable = false\n[security.encryption.master-key]\ntype = "file"\n',
@@ -122,7 +122,7 @@ wait-for-lock-timeout = "2s"
 });
 
 describe("flags", () => {
-  test("print and leave", () => {
+  test("print and exit", () => {
     expect(run(["-V"])).toEqual({ kind: "print", text: "TiKV\nRelease Version: x\n" });
     expect(run(["--help"]).kind).toBe("print");
     expect(run(["--config-check", "--config", "t"], { t: "[server]\nx = 1" })).toEqual({

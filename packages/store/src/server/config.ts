@@ -159,7 +159,7 @@ function finish(
   const get = (key: string) => values.get(key) as string;
   const integer = (key: string) => values.get(key) as number;
   const flag = (key: string) => values.get(key) as boolean;
-  /** `other`: the key that it does not go with, when that is the one in the file. */
+  /** `other` is the conflicting key, if that is the one set in the file. */
   const refuse = (key: string, why: string, other = ""): never => {
     throw storeErrors.badConfig([places.get(key) ?? places.get(other) ?? source, key, why]);
   };

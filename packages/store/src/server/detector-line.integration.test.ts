@@ -19,7 +19,7 @@ test("a cycle across two stores is reported to the transaction that closes it", 
   await regions.transferLeader(regions.regionOf(encodeKey(bytes("z"))).id, 2);
   const stores = new Map<number, MemoryTikv>();
   const detectors = new Map<number, LeaderDetector>();
-  // All that the line asks of the placement driver.
+  // The only placement driver calls that the connection needs.
   const pd = {
     getRegion: async () => ({ leader: { id: 0, storeId: 1 } }),
     getStore: async (id: number) => ({ address: `127.0.0.1:${stores.get(id)?.port}` }),

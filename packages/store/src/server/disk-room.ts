@@ -3,18 +3,18 @@ import type { World } from "@skein/base";
 
 export interface RoomOptions {
   readonly path: string;
-  /** That is kept free for what must be written yet (`storage.reserve-space`); of a small disk a twentieth. 0: nothing is. */
+  /** Space kept free for unavoidable writes (`storage.reserve-space`), capped at a twentieth of the disk. 0 reserves nothing. */
   readonly reserveBytes: number;
-  /** Free only because the store gave it up, and to be held again before there is room for writes. */
+  /** Space that is free only because the store released it. It must be reserved again before writes resume. */
   readonly owedBytes?: () => Promise<number>;
-  /** Called with each look. */
+  /** Called on each poll. */
   readonly onLook?: (hasRoom: boolean, reservedBytes: number) => Promise<void>;
   /** Called when it changes. */
   readonly onChange: (hasRoom: boolean, availableBytes: number) => void;
 }
 
 const lookMs = 1_000;
-/** More than was reserved, so that it does not come and go. */
+/** Requires more than the reserve, so that the state does not flap. */
 const againFactor = 1.2;
 
 /** Polls until the signal aborts. */

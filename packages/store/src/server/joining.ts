@@ -1,6 +1,5 @@
 /**
- * How a store comes to its cluster: it waits for a placement driver as long as it must, and makes sure that nobody else is the store
- * that its data says it is.
+ * Joining a cluster: the store waits for a placement driver, and makes sure that no other process has its identity.
  *
  *   data folder ─ id? ─┬─ none ─────────────────────────────────────────▶ a new store
  *                      └─ the driver's record ─┬─ tombstone ──────▶ 72108
@@ -11,9 +10,9 @@
  *                                                                  ├─ or the folder is older ──────▶ 72110
  *                                                                  └─ silence ────────────────────▶ it has moved
  *
- * The silence must be heard: what was reported before says nothing. A store that has just started, or whose placement driver has, has
- * reported nothing yet, or nothing for long, and runs. Nor is it enough to ask once: a store that was cut off when another was taken for
- * it comes back, so that each asks again and again whether it is still the one.
+ * Silence must be observed over time. An old heartbeat proves nothing, because a running store has no recent one just after it or its
+ * placement driver starts. One check is not enough either: a store that was replaced while cut off may come back, so every store keeps
+ * checking that it still owns its id.
  */
 import type { World } from "@skein/base";
 import type { StoreMeta } from "@skein/placement";
@@ -71,13 +70,13 @@ export interface Claim {
   readonly storeId: number;
   /** As others will dial it. */
   readonly address: string;
-  /** Between the reports of a store. */
+  /** The interval between a store's heartbeats. */
   readonly heartbeatMs: number;
   /** The age recorded in the folder (`folder-age.ts`). */
   readonly folderAge: number;
   /** It is known that the folder is an older one. */
   readonly mayBeOlder?: boolean;
-  /** Which store answers at `address`, other than this process; null: none. */
+  /** Which store answers at `address`, other than this process; null if there is none. */
   readonly whoAnswers: () => Promise<number | null>;
 }
 
@@ -90,7 +89,7 @@ const look = async (pd: Pick<PdClient, "getStore">, storeId: number): Promise<St
   try {
     return await pd.getStore(storeId);
   } catch (error) {
-    if (pdClientErrors.notBootstrapped.is(error)) return null; // its first store died before it was one
+    if (pdClientErrors.notBootstrapped.is(error)) return null; // its first store died before bootstrapping it
     throw error;
   }
 };
@@ -175,8 +174,8 @@ export interface Registered {
 const looksPerAge = 6;
 
 /**
- * Once per interval: is this still the store, by what the placement driver knows? The one that registered last is; every other learns of
- * it here, and calls `end` with `foreignStore`. Ends then, or with the signal.
+ * Checks with the placement driver once per interval that this process still owns the store id. The last to register owns it; any other
+ * finds out here and calls `end` with `foreignStore`. Runs until then, or until the signal aborts.
  */
 export async function keepClaim(
   { clock }: Pick<World, "clock">,
@@ -195,10 +194,10 @@ export async function keepClaim(
       const isOlder = age > 0 && age < folderAge();
       const isElsewhere = there.address !== address;
       if (isNewer || (isElsewhere && !isOlder)) return end(raftstoreErrors.foreignStore([storeId, there.address]));
-      // Where it was before it moved it is looked for in vain.
+      // Otherwise others would keep looking for it at its old address.
       if (age > 0 && (isElsewhere || looks % looksPerAge === 0)) await growOlder();
     } catch {
-      signal.throwIfAborted(); // else it is asked again
+      signal.throwIfAborted(); // otherwise retry
     }
   }
 }

@@ -2,7 +2,7 @@
 import type { World } from "@skein/base";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 
-/** For the leaders to move away. */
+/** How long to wait for the leaders to move. */
 const handOverMsMax = 5_000;
 const handOverStepMs = 200;
 /** Without progress the wait ends early: the other stores may be stopping too. */

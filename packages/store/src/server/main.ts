@@ -1,4 +1,4 @@
-/** The process of tikv-server: its texts and what it knows of itself. */
+/** The entry point of tikv-server. */
 import { readPemFile, readTextFile, runServerProcess } from "@skein/base";
 import { launch, readTls } from "./config.ts";
 import { startTikvServer } from "./tikv-server.ts";

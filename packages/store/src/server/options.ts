@@ -23,7 +23,7 @@ export interface Key {
   readonly max?: number;
   /** The allowed values of an enumeration. */
   readonly words?: Words;
-  /** A duration that may be a number alone: of milliseconds. */
+  /** A duration that also accepts a bare number of milliseconds. */
   readonly isBareMs?: boolean;
   /** 0 lets the store choose. */
   readonly isZeroDefault?: boolean;
@@ -42,7 +42,7 @@ const bareDuration = (value: string, min = 0): Key => ({ ...duration(value, min)
 const word = (value: string, words: Words): Key => ({ kind: "word", value, words });
 const orDefault = (key: Key): Key => ({ ...key, isZeroDefault: true });
 const idle = (key: Key): Key => ({ ...key, isIdle: true });
-/** Whatever it says. */
+/** A key that is ignored, whatever its value. */
 const passed: Key = { kind: "any", value: "", isIdle: true };
 const passedKeys = (section: string, names: string): Record<string, Key> =>
   Object.fromEntries(names.split(/\s+/).map((name) => [section === "" ? name : `${section}.${name}`, passed]));

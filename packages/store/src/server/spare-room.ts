@@ -10,7 +10,7 @@ const mebibyte = 1024 * 1024;
 const bytesMax = 64 * mebibyte;
 /** The largest share of a small disk. */
 const partMax = 1 / 8;
-/** While less is left of it on a disk in use, it is needed now. */
+/** The reserve is released when less than this fraction of it is free on the disk. */
 const lastPart = 1 / 4;
 
 type Place = Pick<World, "disk" | "log">;
@@ -48,6 +48,6 @@ export async function lookAfterSpareRoom(place: Place, folder: string, hasRoom: 
   await using file = await disk.open(`${folder}/${name}`, { create: true });
   for (let at = held; at < bytes; at += mebibyte) {
     await file.write(at, new Uint8Array(Math.min(mebibyte, bytes - at)));
-    await file.sync(); // in pieces: one sync of it all would hold up those of the log
+    await file.sync(); // in pieces, because one large sync would delay the log's syncs
   }
 }

@@ -14,12 +14,12 @@ export interface StatusPages {
   /** Prometheus text. */
   metrics(): Promise<{ readonly type: string; readonly body: string }>;
   config(): Readonly<Record<string, unknown>>;
-  /** Null: not on this store. */
+  /** Null if the region is not on this store. */
   region(id: number): Readonly<Record<string, unknown>> | null;
-  /** Null: it serves; else why it does not. */
+  /** Why the store is not serving, or null if it is. */
   notServing(): string | null;
   setLogLevel(level: LogLevel): void;
-  /** Regions, locks, waits: what a person asks for when something is slow. */
+  /** Regions, locks and waits, for diagnosing slowness. */
   debug(): Readonly<Record<string, unknown>>;
 }
 
@@ -98,7 +98,7 @@ export async function startStatusServer(
   });
 }
 
-/** Null: it was made. Else why not. */
+/** Null on success, otherwise the reason for the failure. */
 type Change = (body: string, pages: StatusPages) => string | null;
 
 function changeAt(method: string | undefined, path: string): Change | null {
@@ -136,7 +136,7 @@ function objectOf(body: string): Readonly<Record<string, unknown>> | null {
   }
 }
 
-/** Null: it is too long. */
+/** Null if it is too long. */
 async function bodyOf(request: IncomingMessage): Promise<string | null> {
   const parts: Buffer[] = [];
   let bytes = 0;

@@ -24,7 +24,7 @@ const children = new Set<ChildProcess>();
 interface Running {
   readonly child: ChildProcess;
   output(): string;
-  /** Its exit code; null: killed by a signal. */
+  /** Its exit code; null if killed by a signal. */
   readonly ended: Promise<number | null>;
 }
 
@@ -178,7 +178,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     await pd.ended;
   });
 
-  test("it serves on while there is none, and says that it is alone", async () => {
+  test("it keeps serving while there is none, and says that it is alone", async () => {
     await writeFile(join(folder, "quick.toml"), `[raftstore]\npd-store-heartbeat-tick-interval = "1s"\n`);
     const first = await startPd("pd-away");
     const ports = (await freePorts(world, 2)) as [number, number];
@@ -222,7 +222,7 @@ describe("a store's process and its placement driver", { timeout: 60_000 }, () =
     store.child.kill("SIGSTOP");
     const older = run("tikv-server", withConfig("store-two", [ports[2], ports[3]]));
     expect([await older.ended, older.output()]).toEqual([1, expect.stringContaining("code=72110")]);
-    // That is meant. The one that stood still comes back, and is not the store any more.
+    // This time it is intentional. The paused process resumes, and no longer owns the store id.
     const moved = run("tikv-server", withConfig("store-two", [ports[2], ports[3]], "older.toml"));
     await says(moved, "the store serves");
     store.child.kill("SIGCONT");

@@ -93,7 +93,7 @@ export async function startTikvServer(
     signal: ending.signal,
   });
 
-  // ── region peers; they begin when all that stands on them is in place ──
+  // ── region peers, which start once everything that depends on them is ready ──
   const link = stack.use(createPdLink(pd, { store: registration.metaOf, space: () => spaceOf(world, config, folder.engine) }));
   const addresses = stack.use(
     new AddressBook(world, {

@@ -6,8 +6,8 @@ export const timestampDriftMs = 3_600_000;
 const pollMs = 10_000;
 
 /**
- * Asks for the time again and again: the placement driver may be set forward, and a machine that slept has a clock that stood still.
- * While it does not answer, this machine's own clock keeps running: only what is far off is refused. Ends with the signal.
+ * Polls the time, because the placement driver's clock may be advanced, and a suspended machine's clock stops. While there is no response,
+ * the local clock stands in, so only far-off timestamps are refused. Runs until the signal aborts.
  */
 export async function keepTimestampLimit(
   { clock }: Pick<World, "clock">,
@@ -20,7 +20,7 @@ export async function keepTimestampLimit(
     try {
       known = { ms: Number((await timestamp()) >> 18n), atMs: clock.monotonicMs() };
     } catch {
-      signal.throwIfAborted(); // else it is asked again
+      signal.throwIfAborted(); // otherwise retry
     }
     if (known !== null) concurrency.setLimit(BigInt(Math.floor(known.ms + (clock.monotonicMs() - known.atMs) + timestampDriftMs)) << 18n);
     await clock.sleep(known === null ? pollMs / 50 : pollMs, signal);

@@ -106,7 +106,7 @@ test("waiting requests count against the shared receive budget; beyond it, the s
   const batchGet = { keys: [new Uint8Array(megabyte)] };
   await first.ask("Prewrite", prewrite);
   await first.ask("BatchGet", { keys: [] });
-  await first.ask("BatchGet", batchGet); // stands in the line
+  await first.ask("BatchGet", batchGet); // queued
   await second.ask("Prewrite", prewrite);
   expect([first.answers, second.answers]).toEqual([[], ["the server has no room for more requests"]]);
   expect(ends).toHaveLength(2);

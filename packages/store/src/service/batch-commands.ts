@@ -40,10 +40,10 @@ const largeKinds: ReadonlySet<string> = new Set(["Scan", "BatchGet", "ScanLock",
 interface Answer {
   readonly id: number;
   readonly kind: string;
-  /** Null: the kind of the request is not known here. */
+  /** Null if the kind of the request is not known here. */
   readonly value: object | null;
   readonly bytes: number;
-  /** Gives its room back, where it took any. */
+  /** Releases its share of the budget, if any. */
   readonly free: (() => void) | null;
 }
 
@@ -185,7 +185,7 @@ const tooMany = {
 /** Smaller requests are not counted: their number has a limit. */
 const countedBytesMin = 4096;
 
-/** Bytes of what can be large in a request; 0 when it is not counted. */
+/** The size of a request's potentially large fields; 0 if it is not counted. */
 function countedBytes(request: object): number {
   const { value, keys, mutations, pairs } = request as {
     readonly value?: Uint8Array;
@@ -200,7 +200,7 @@ function countedBytes(request: object): number {
   return bytes < countedBytesMin ? 0 : bytes;
 }
 
-/** Bytes of what can be large in an answer. */
+/** The size of a response's potentially large fields. */
 function sizeOf(answer: object): number {
   const { value, values, pairs, kvs, locks } = answer as {
     readonly value?: Uint8Array;

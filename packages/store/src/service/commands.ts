@@ -67,7 +67,7 @@ interface Row {
   readonly byReplica: boolean;
   /** Worth stopping when the caller gives up. */
   readonly isLong: boolean;
-  /** Its answer may be. */
+  /** Its response may be large. */
   readonly isLarge: boolean;
   /** How it counts in the region's load. */
   readonly reads: RegionContext["reads"];

@@ -33,7 +33,7 @@ test("a cancelled read leaves the queue", async () => {
   const caller = new AbortController();
   const late = () => kv.snapshot({ ...large, signal: caller.signal });
   const refused = expect(late()).rejects.toThrow("enough");
-  await kv.snapshot(at).then((it) => it[Symbol.dispose]()); // it stands in the line by now
+  await kv.snapshot(at).then((it) => it[Symbol.dispose]()); // it is queued by now
   caller.abort(new Error("enough"));
   await refused;
   await expect(late()).rejects.toThrow("enough");

@@ -1,10 +1,10 @@
-/** Reads with large answers: some at once in the whole process, whichever connections they come by; the others wait for their turn. */
+/** Limits concurrent reads with large responses across the whole process. The rest wait their turn. */
 import { RegionError, type RegionKv } from "../region-kv.ts";
 
 export interface LargeReadLimits {
-  /** Answers of them that are made at once: each may have 48 MiB. */
+  /** How many run at once. Each response may take 48 MiB. */
   readonly runningMax: number;
-  /** That wait for their turn; more are refused as busy. */
+  /** How many may wait; more are refused as busy. */
   readonly waitingMax: number;
 }
 

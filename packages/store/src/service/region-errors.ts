@@ -1,4 +1,4 @@
-/** Between requests' contexts and region errors as the protocol has them, and ours. */
+/** Converts request contexts and region errors between the protocol's types and ours. */
 
 import { assertNever } from "@skein/base";
 import { metapb, regionMessage } from "@skein/placement/wire";

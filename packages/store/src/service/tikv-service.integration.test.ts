@@ -79,7 +79,7 @@ describe("unary calls", () => {
     expect(scan.pairs.map(({ key, value }) => [text(key), text(value)])).toEqual([["a", "va"]]);
   });
 
-  test("an old epoch is answered with the current regions, and a split gives all that came of it", async () => {
+  test("an old epoch is answered with the current regions, and a split gives the resulting regions", async () => {
     await using it = await start();
     const { client, context } = it;
     const old = context("a");

@@ -1,4 +1,4 @@
-/** For the tests of what stands on a store. */
+/** Fixtures for testing code that depends on a store. */
 
 export { LeaderDetector } from "../txn/deadlock.ts";
 export { createMemoryRegions, type MemoryRegions, type MemoryRegionsOptions, type MemoryStore } from "./memory-region-kv.ts";

@@ -1,5 +1,5 @@
 /**
- * Region peers without Raft, for the tests of what stands above them: some stores share one ordered map, each region has one
+ * Region peers without Raft, for the tests of the layers above: some stores share one ordered map, each region has one
  * leader among them, and the test splits regions and moves leaders when it likes.
  *
  *   store 1: RegionKv ─┐            ┌ region 2 ["", "k")  leader: store 1, term 6, log: [write, write …]
@@ -7,7 +7,7 @@
  *                                   └ region 4 ["k", "")  leader: store 2, term 7, log: []
  *
  * A write is checked when it is proposed, waits in the log of its region, and is applied in the order of the log. When the leader
- * moves, a prefix of the log was committed, the rest is lost: who waits learns that it was written, that it was not, or neither.
+ * moves, a prefix of the log was committed, the rest is lost: a waiter learns that it was written, that it was not, or neither.
  */
 import { copyBytes, type Random } from "@skein/base";
 import type { Engine, EngineSnapshot, Family, KeyRange, Pair, ScanOptions } from "../engine/engine.ts";
@@ -38,7 +38,7 @@ export interface MemoryRegionsOptions {
 /** One store's view. */
 export interface MemoryStore extends RegionKv {
   readonly storeId: number;
-  /** Splits at the keys (in the engine's form); answers all regions that came of it, in key order. Rejects with a `RegionError`. */
+  /** Splits at the keys (in the engine's form); returns the resulting regions, in key order. Rejects with a `RegionError`. */
   split(context: RegionContext, keys: readonly Uint8Array[]): Promise<readonly RegionDescription[]>;
   /** Regions that this store leads now. */
   leads(): readonly RegionDescription[];
@@ -78,10 +78,10 @@ interface Region {
   isApplying: boolean;
 }
 
-/** No request needs as many: it goes in circles, and a test would hang without a word. */
+/** No request needs this many unless it is looping, which would hang the test silently. */
 const scansMax = 5000;
 
-/** As strict as a real engine: what reads on after the end of its snapshot fails. */
+/** As strict as a real engine: reading from a disposed snapshot fails. */
 class StrictReader implements EngineSnapshot {
   readonly #snapshot: EngineSnapshot;
   #isOpen = true;
@@ -274,7 +274,7 @@ export function createMemoryRegions(options: MemoryRegionsOptions = {}): MemoryR
       const region = check(storeId, context, term);
       for (const write of writes) {
         const key = write.kind === "deleteRange" ? write.start : write.key;
-        // A timestamp behind a memcomparable key keeps it between the same boundaries.
+        // A timestamp suffix never moves a memcomparable key across a boundary.
         const isInside = covers(region, key) && (write.kind !== "deleteRange" || endsInside(region, write.end));
         if (!isInside) throw refuse({ kind: "keyNotInRegion", key, region: describe(region) });
       }

@@ -1,5 +1,5 @@
 /**
- * What keeps readers and the commits that choose their own timestamp apart (async commit, 1PC):
+ * Orders readers against commits that choose their own timestamp (async commit, 1PC):
  *
  *   reader   1. observe(ts)               2. meets a memory lock? wait    3. takes its snapshot
  *   writer   a. reads maxTs, holds locks in memory (one step)             b. writes, is applied     c. lets go
@@ -29,7 +29,7 @@ interface Held extends HeldLock {
 export class ConcurrencyManager {
   #maxTs = 0n;
   readonly #locks = new Map<string, Held>();
-  /** Beyond it no honest client can be; null: not known. */
+  /** The greatest timestamp that a correct client can have; null if unknown. */
   #limit: bigint | null = null;
 
   get maxTs(): bigint {
@@ -49,7 +49,7 @@ export class ConcurrencyManager {
     return ts !== maxTs && ts > this.#maxTs && this.#limit !== null && ts > this.#limit;
   }
 
-  /** False: the timestamp cannot have come from the placement driver. A read at the end of time waits for locks instead. */
+  /** False if the timestamp cannot have come from the placement driver. A read at the end of time waits for locks instead. */
   observe(ts: bigint): boolean {
     if (this.isBeyond(ts)) return false;
     if (ts !== maxTs && ts > this.#maxTs) this.#maxTs = ts;
@@ -126,8 +126,8 @@ interface Lead extends LedTerm {
 }
 
 /**
- * Regions that a peer of this store began to lead. What the leader before was read at is not known here, so until a timestamp
- * from the placement driver was observed in the term, no commit may choose its own.
+ * Regions that this store has begun to lead. The previous leader's read timestamps are unknown, so no commit may choose its own timestamp
+ * until one from the placement driver has been observed in the term.
  */
 export class Leads {
   readonly #leads = new Map<number, Lead>();
@@ -165,7 +165,7 @@ export class Leads {
     const lead = this.#leads.get(regionId);
     return lead !== undefined && lead.term === term && lead.isSynced;
   }
-  /** Null: the region is not known to be led in the term. */
+  /** Null if the region is not known to be led in the term. */
   led(regionId: number, term: number): LedTerm | null {
     const lead = this.#leads.get(regionId);
     return lead !== undefined && lead.term === term ? lead : null;

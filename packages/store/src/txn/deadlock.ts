@@ -7,7 +7,7 @@ import type { RegionDescription } from "../region-kv.ts";
 import { type Deadlock, type WaitEdge, WaitGraph } from "./core/wait-graph.ts";
 import type { DeadlockDetector } from "./lock-wait.ts";
 
-/** A line to the store that keeps the graph. */
+/** A connection to the store that keeps the graph. */
 export interface DetectorLine {
   detect(edge: WaitEdge): void;
   leave(edge: WaitEdge): void;
@@ -17,8 +17,8 @@ export interface DetectorLine {
 export interface LeaderDetectorOptions {
   readonly clock: Clock;
   /**
-   * Opens a line to the leader of the first region; null when that is this store, or it is not known. `found` is called for each
-   * deadlock, `lost` once when the line breaks.
+   * Opens a connection to the leader of the first region; null when that is this store, or it is not known. `found` is called for each
+   * deadlock, `lost` once when it breaks.
    */
   readonly connect?: (found: (edge: WaitEdge, deadlock: Deadlock) => void, lost: () => void) => Promise<DetectorLine | null>;
 }
@@ -48,7 +48,7 @@ export class LeaderDetector implements DeadlockDetector {
     this.#options = options;
   }
 
-  /** For `RegionKv.onLead`: with the first region the graph came here. */
+  /** For `RegionKv.onLead`: the leader of the first region keeps the graph. */
   readonly began = (region: RegionDescription, term: number): void => {
     if (region.startKey.length > 0) return;
     if (this.#firstRegion?.term !== term) this.graph.clear();

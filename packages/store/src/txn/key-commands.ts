@@ -15,7 +15,7 @@ export type Answer<T extends { readonly region_error: unknown }> = Omit<Input<T>
 
 /** Locks that one step of a resolution settles. */
 const resolveBatch = 256;
-/** Their keys together: each makes up to four writes of a size like the key's, and they share an entry of the log. */
+/** Limits the total size of their keys. Each lock causes up to four writes of about its key's size, all in one log entry. */
 const resolveBytesMax = 512 * 1024;
 
 export class KeyCommands {
@@ -56,7 +56,7 @@ export class KeyCommands {
     return this.#scheduler.run(context, keys, run, names);
   }
 
-  /** Whether the versions that count to a transaction are known without asking the engine: they are noted in the state. */
+  /** Fills in the versions that matter to a transaction if they are known without reading the engine, and returns whether they were. */
   knowsVersions({ led }: Acting, state: KeyState, startTs: bigint, isPresent: boolean): boolean {
     if (led === null) return false;
     state.versions ??= this.#recent.versionsOf(state.name, led, startTs, isPresent);

@@ -1,4 +1,4 @@
-/** Locks that transactions take before they write, and the waiting for those of others. */
+/** Acquires pessimistic locks, and waits for those of other transactions. */
 import type { Clock } from "@skein/base";
 import type { RegionContext } from "../region-kv.ts";
 import type { kvrpcpb } from "../wire/index.ts";
@@ -41,7 +41,7 @@ export class PessimisticLocks {
     }
   }
 
-  /** 0 and the largest number: as long as the store lets wait; negative: not at all. */
+  /** 0 and the maximum value wait as long as the store allows; a negative value does not wait. */
   #waitMs(asked: number): number {
     const max = this.#options.waitForLockMsMax ?? 1000;
     if (asked < 0) return 0;
@@ -102,7 +102,7 @@ export class PessimisticLocks {
         const waitMs = deadlineMs - this.#options.clock.monotonicMs();
         if (outcome.lock === null || waitMs <= 0) return tried;
         const edge: WaitEdge = { txn: startTs, waitFor: outcome.lock.startTs, key: state.userKey, keyHash: hashOf(state.key) };
-        // In line before anyone can let the lock go.
+        // Join the queue before anyone can release the lock.
         acting.afterwards(() => {
           tried.waiting = this.#options.waits.wait(state.key, edge, waitMs, context.signal);
           tried.edge = edge;

@@ -1,9 +1,9 @@
-/** Up to where timestamps can be honest: what the placement driver gives now. */
+/** The upper bound on valid timestamps, based on the placement driver's current time. */
 import type { Clock } from "@skein/base";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { abort, type KeyError } from "./core/key-state.ts";
 
-/** How long an answer about the present spares others; well within what clients may be ahead. */
+/** How long a fetched timestamp is reused; well below how far ahead clients may be. */
 const presentMs = 60_000;
 
 export interface PresentOptions {
@@ -24,8 +24,8 @@ export class Present {
   }
 
   /**
-   * Before a timestamp is refused as one from the far future: the placement driver may have been set forward a moment ago. Whatever it
-   * has given is older than what it gives now.
+   * Call before rejecting a timestamp as too far ahead, since the placement driver's clock may just have been advanced. Every timestamp it
+   * has issued is older than a fresh one.
    */
   async learn(ts: bigint): Promise<void> {
     if (this.#learning !== null) await this.#learning; // asked for before this timestamp came: it may be older

@@ -100,7 +100,7 @@ export function valueOf(
 }
 
 export interface Read {
-  /** Null: not there, or deleted. */
+  /** Null if the key is absent or deleted. */
   readonly value: Uint8Array | null;
   /** 0 when the value is that of a lock whose transaction the caller knows to be committed. */
   readonly commitTs: bigint;
@@ -125,7 +125,7 @@ export function get(
   return version === null ? versionAt(reader, userKey, key, options) : readOfVersion(reader, userKey, key, version, options);
 }
 
-/** Where the versions begin that count to a reader. */
+/** The start of the versions that matter to a reader. */
 export const newestTs = ({ ts, mustBeNewest }: ReadOptions): bigint => (mustBeNewest ? maxTs : ts);
 
 function readOfVersion(

@@ -1,4 +1,4 @@
-/** Reads of random histories, with locks of every kind in between, against a model that looks at all versions; garbage goes meanwhile. */
+/** Checks reads of random histories against a model that sees all versions, with locks of every kind and concurrent garbage collection. */
 import { type Random, seededRandom } from "@skein/base";
 import { Simulation, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
@@ -34,7 +34,7 @@ const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toStrin
 const empty = { overlappedRollback: false, gcFence: null, lastChange: null, source: 0n };
 const timeMax = 2000;
 
-/** Keys that are beginnings of each other, and that end where groups of eight bytes do. */
+/** Keys that are prefixes of each other, and that end on eight-byte group boundaries. */
 const names = ["a", "a\0", "aa", "abcdefgh", "abcdefgh\0", "abcdefghi", "b", "b\xff", "b\xff\xff", "c"];
 
 function historyOf(key: string, random: Random): History {
@@ -81,7 +81,7 @@ function recordsOf({ key, versions, lock }: History): EngineWrite[] {
 
 type Isolation = "SI" | "RC" | "RCCheckTS";
 
-/** Null: not there. What refuses the reader stands in brackets. */
+/** Null if absent. Errors are shown in brackets. */
 function readOf({ versions, lock }: History, ts: bigint, isolation: Isolation): string | null {
   const hasData = lock !== null && (lock.kind === "put" || lock.kind === "delete");
   if (hasData && isolation === "SI" && lock.startTs <= ts && lock.minCommitTs <= ts) return "[locked]";

@@ -1,24 +1,24 @@
 /**
- * What this store's commands wrote of late, so that a transaction that is young need not ask the engine for the newest versions of
+ * Caches this store's recent writes, so that a young transaction need not ask the engine for the newest versions of
  * its keys: an iterator costs many times what all the rest of a command does.
  *
- *   a timestamp   before the floor               at or behind the floor, the region's and that of what was forgotten
+ *   a timestamp   before the floor               at or after the floor, the region's and that of what was forgotten
  *   a key         ask the engine                 not known here: nothing was written to it since
  *
  * The floor of a region is the first timestamp that the placement driver gave in the term: whatever was committed under another
  * leader chose its timestamp before. In the term all writes pass here, under the latches of their keys, and are noted before they
- * are handed to the region, so that those of which nobody learns what became of them are known, too.
+ * are handed to the region, so that even those with an unknown outcome are recorded.
  */
 import { keyText } from "@skein/base";
 import type { RegionDescription } from "../region-kv.ts";
 import type { NotedWrite, Version } from "./core/key-state.ts";
 import { decodeWrite } from "./core/records.ts";
 
-/** One time of leading a region: another one is another object. */
+/** One period of leading a region, compared by identity. */
 export interface LedTerm {
   readonly region: RegionDescription;
   readonly term: number;
-  /** Given by the placement driver in this term; null: not yet. */
+  /** Issued by the placement driver in this term; null until it arrives. */
   readonly floorTs: bigint | null;
 }
 
@@ -53,7 +53,7 @@ export class RecentWrites {
   }
 
   /**
-   * What `KeyState.versions` has for a transaction that began at `startTs`; null: the engine must be asked. With `isPresent` false
+   * What `KeyState.versions` has for a transaction that began at `startTs`; null if the engine must be asked. With `isPresent` false
    * only versions from the start on count, and there are none when the answer is not null.
    */
   versionsOf(name: string, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
@@ -65,7 +65,7 @@ export class RecentWrites {
     return isPresent ? null : [];
   }
 
-  /** The newest put or delete at or before `ts`; null: the engine must be asked. */
+  /** The newest put or delete at or before `ts`; null if the engine must be asked. */
   newestAt(name: string, led: LedTerm, ts: bigint): Version | null {
     const recent = this.#at(name);
     if (recent === undefined || recent.newest === null || recent.led !== led || recent.newestTs > ts) return null;

@@ -106,7 +106,7 @@ export class Removal {
     return {};
   }
 
-  /** Collects garbage of one region, in pieces that the log takes; answers how many versions went. */
+  /** Collects one region's garbage in batches that fit a log entry. Returns the number of versions removed. */
   async gc(safePoint: bigint, context: RegionContext): Promise<number> {
     this.#options.safePoint.learn(safePoint);
     let removed = 0;
@@ -140,7 +140,7 @@ export class Removal {
     }
   }
 
-  /** Keys, from a place on, with versions that would go. */
+  /** Keys with collectable versions, starting at a given position. */
   async #garbageIn(context: RegionContext, from: Uint8Array | null, safePoint: bigint) {
     using snapshot = await this.#options.kv.snapshot(context);
     const { startKey, endKey } = snapshot.region;
@@ -178,7 +178,7 @@ export class Removal {
 
   /** Collects in all regions that this store leads. */
   async gcLed(safePoint: bigint, signal: AbortSignal): Promise<number> {
-    // Also of regions that come here later: their last leader has collected them.
+    // This also covers regions that move here later, which their previous leader has collected.
     this.#options.safePoint.learn(safePoint);
     let removed = 0;
     for (const { id } of this.#options.leads.regions()) {

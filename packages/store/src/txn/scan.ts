@@ -8,7 +8,7 @@ import { decodeLock, decodeWrite, type Lock } from "./core/records.ts";
 import { type KvPair, newestTs, valueOf } from "./reader.ts";
 
 export interface ScanRequest extends ReadOptions {
-  /** Encoded, in the region: the lower bound in it, the upper one not, whichever the direction. */
+  /** Encoded, and within the region. The lower bound is inclusive and the upper exclusive, in either direction. */
   readonly range: KeyRange;
   readonly limit: number;
   readonly keysOnly: boolean;
@@ -17,8 +17,8 @@ export interface ScanRequest extends ReadOptions {
 }
 
 /**
- * Pairs in the order of the scan; a key with a lock in the way is a pair with an error. Null: more than `bytesMax`. An error: it met
- * something newer, and must not.
+ * Pairs in scan order; a key blocked by a lock yields a pair with an error. Returns null if the result exceeds `bytesMax`, and an error if
+ * the scan met a newer version when that is not allowed.
  */
 export async function scan(
   reader: EngineReader,
@@ -247,7 +247,7 @@ class WriteCursor {
     return null;
   }
 
-  /** Null: neither a put nor a delete. */
+  /** Null if the record is neither a put nor a delete. */
   #change({ key, value }: Pair): Version | null {
     const write = decodeWrite(value);
     if (write.kind !== "put" && write.kind !== "delete") return null;

@@ -17,7 +17,7 @@ export interface Acting {
   readonly reader: EngineReader;
   readonly region: RegionDescription;
   readonly term: number;
-  /** Null: the start of the term was not announced. */
+  /** Null if the start of the term was not announced. */
   readonly led: LedTerm | null;
   readonly changes: Changes;
   /** In the step that read `maxTs`: from now on readers meet these. */
@@ -129,7 +129,7 @@ export class Scheduler {
   }
 }
 
-/** Throws when the caller waits no more: it may have asked elsewhere since, and what it wrote there must stay. */
+/** Throws if the caller has stopped waiting: it may since have written through another store, and that write must stand. */
 export function checkWanted({ signal, deadlineMs }: CommandContext, nowMs: () => number): void {
   signal?.throwIfAborted();
   if (deadlineMs !== undefined && nowMs() > deadlineMs)

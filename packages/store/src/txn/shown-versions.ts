@@ -1,4 +1,4 @@
-/** All that is stored of a key, for people. */
+/** Everything stored for a key, for diagnostics. */
 
 import { keyText } from "@skein/base";
 import type { RegionContext, RegionKv } from "../region-kv.ts";

@@ -116,7 +116,7 @@ describe("requests of many keys", () => {
     for (const ts of [10n, 20n]) {
       expect(await walksOf(() => prewrite(keys, ts))).toBe(1);
       expect(await walksOf(() => commit(keys, ts, ts + 5n))).toBe(0);
-      expect(await walksOf(() => commit(keys, ts, ts + 5n))).toBe(1); // said again
+      expect(await walksOf(() => commit(keys, ts, ts + 5n))).toBe(1); // a repeated request
     }
     const read = (version: bigint) =>
       first.batchGet(kvrpcpb.BatchGetRequest.complete({ version, keys: [...keys, "none", keys[3] ?? ""].map(bytes) }), at());

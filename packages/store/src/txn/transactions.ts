@@ -1,4 +1,4 @@
-/** The transactional requests of `tikvpb.Tikv`, but for their region errors: those are thrown as `RegionError`. */
+/** The transactional requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
 import { type Clock, compareBytes, keyText } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { KeyRange } from "../engine/engine.ts";
@@ -138,7 +138,7 @@ export class Transactions {
     const collected = this.#isCollected(options);
     if (collected !== null) return { error: collected, pairs: [{ error: collected }] };
     const { region } = snapshot;
-    // Where the scan begins must be here; where it ends, the region ends it.
+    // The scan must start in this region, and stops at its boundary.
     if (request.reverse) {
       if (range.end.length > 0 && region.startKey.length > 0 && compareBytes(range.end, region.startKey) < 0)
         checkInRegion(range.end, region);
@@ -169,7 +169,7 @@ export class Transactions {
     return start === range.start && end === range.end && this.#isCollected(options) === null ? options : null;
   }
 
-  /** At the leader: from now on no commit chooses a time at or before it, and what has chosen one is waited for. */
+  /** On the leader: makes later commits choose a higher timestamp, and waits for those that have already chosen one at or below it. */
   #readAtReplica({ startKey, endKey }: RegionDescription, ts: bigint): Promise<void> | null {
     const range = { start: startKey, end: endKey };
     if (this.concurrency.observe(ts)) return this.concurrency.whenReleased(range, ts);
@@ -435,7 +435,7 @@ export class Transactions {
   gcOf(request: kvrpcpb.GCRequest, context: RegionContext): Promise<Answer<kvrpcpb.GCResponse>> {
     return this.#removal.gcOf(request, context);
   }
-  /** Collects garbage of one region; answers how many versions went. */
+  /** Collects one region's garbage. Returns the number of versions removed. */
   gc(safePoint: bigint, context: RegionContext): Promise<number> {
     return this.#removal.gc(safePoint, context);
   }

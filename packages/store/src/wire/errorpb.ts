@@ -112,8 +112,8 @@ export type Error = {
   readonly mismatch_peer_id: MismatchPeerId | null;
   readonly bucket_version_not_match: BucketVersionNotMatch | null;
   /**
-   * Beside `stale_command`: it is not known whether it was done. Of our own, and skipped by standard TiKV clients: they have a word
-   * for it, too, but give up on it where repeating is right.
+   * Accompanies `stale_command` when the outcome is unknown. A Skein extension that standard TiKV clients ignore: their own error for this
+   * makes them give up where they should retry.
    */
   readonly is_undetermined: boolean;
 };

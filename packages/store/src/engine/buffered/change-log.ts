@@ -3,7 +3,7 @@
  * as objects, the changes cost more in garbage collection than the buffer saves.
  */
 
-/** The number of no change. */
+/** Stands for "no change". */
 export const none = 0;
 
 // The fields of a change. Its value follows its key.

@@ -1,7 +1,7 @@
 import { copyBytes } from "@skein/base";
 import { type ChangeLog, none } from "./change-log.ts";
 
-/** As many sampled keys stand for a full copy of the stored locks. */
+/** A sample of this size corresponds to a full copy of the stored locks. */
 const keysPerCopy = 32;
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Disjoint pages that equal what the engine holds now. A write removes the pages that it touches before it takes effect, and a page is
- * only added if no write was under way while it was read. So a page is right for every snapshot taken since its generation.
+ * only added if no write was in progress while it was read. So a page is right for every snapshot taken since its generation.
  */
 import { endOfKeys, type Page, type Span } from "./page.ts";
 

@@ -191,7 +191,7 @@ const recordHeadBytes = 7;
 
 export interface LogRead {
   readonly records: readonly Uint8Array[];
-  /** Where a record is damaged with whole ones after it; null when there is none. What ends in the middle was being written. */
+  /** The offset of a damaged record that is followed by intact ones, or null. A truncated final record is just an unfinished write. */
   readonly damagedAt: number | null;
 }
 
@@ -231,7 +231,7 @@ export function readLog(file: Uint8Array): LogRead {
   return { records, damagedAt };
 }
 
-/** The tables that there are after all edits of a MANIFEST. Throws when an edit cannot be read. */
+/** The tables that remain after all edits in a MANIFEST. Throws if an edit cannot be read. */
 export function tablesOf(edits: readonly Uint8Array[]): TableFacts[] {
   const tables = new Map<number, TableFacts>();
   for (const edit of edits) {

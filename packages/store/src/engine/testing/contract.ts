@@ -110,7 +110,7 @@ export function engineContract(open: () => Promise<Engine>): void {
     }
   });
 
-  test("a range deletion takes what the same batch put before it, and nothing put after it", async () => {
+  test("a range deletion removes earlier puts of the same batch, but not later ones", async () => {
     await using engine = await filled();
     const put = (key: string) => ({ kind: "put", family: "default", key: bytes(key), value: bytes("new") }) as const;
     await engine.write([put("bb"), { kind: "deleteRange", family: "default", start: bytes("b"), end: bytes("d") }, put("c")]);

@@ -103,7 +103,7 @@ export class Decoder {
   readonly #end: number;
 
   constructor(input: Uint8Array, at = 0, end = input.length) {
-    // Not a Buffer: whose `slice` would be a view.
+    // Not a Buffer, whose `slice` would be a view.
     this.#input = input.constructor === Uint8Array ? input : new Uint8Array(input.buffer, input.byteOffset, input.byteLength);
     this.#at = at;
     this.#end = end;
@@ -136,7 +136,7 @@ export class Decoder {
     }
     throw new MalformedInput("a number is over 2^53 - 1");
   }
-  /** A count of things that take `bytesEach` at least, so that a false one cannot ask for more memory than the input has. */
+  /** Reads a count of items of at least `bytesEach` bytes, so that a corrupt count cannot allocate more memory than the input's size. */
   count(bytesEach = 1): number {
     const count = this.varint();
     if (count * bytesEach > this.left) throw new MalformedInput("a count is over what the input holds");

@@ -41,7 +41,7 @@ describe("commands in the log", () => {
     expect(decodeCommand(encodeAdmin(new Encoder(), command))).toEqual(command);
   });
 
-  test("writes read back in order; the entry that opens a term is none", () => {
+  test("writes round-trip in order; the entry that opens a term is not a command", () => {
     const out = new Encoder(1);
     beginWrites(out, 4);
     const writes = [

@@ -507,7 +507,7 @@ export function applyStateKey(regionId: number): Uint8Array {
 export function regionStateKey(regionId: number): Uint8Array {
   return idKey(3, regionId, 1);
 }
-/** Where another store was last known to take messages. */
+/** Another store's last known address. */
 export function addressKey(storeId: number): Uint8Array {
   return idKey(6, storeId, 1);
 }

@@ -1,6 +1,6 @@
 /**
  * Writes the committed entries of all regions to the engine in one batch, together with their applied positions (SPEC S4). One batch is
- * under way at a time. Plain writes are not synced: after a crash the log is replayed from the position that is durable.
+ * in flight at a time. Plain writes are not synced: after a crash the log is replayed from the position that is durable.
  */
 import type { Entry } from "@skein/raft";
 import type { EngineWrite } from "../../engine/engine.ts";
@@ -35,7 +35,7 @@ interface Batch {
   readonly writes: EngineWrite[];
   readonly parts: { readonly peer: Peer; readonly results: readonly ApplyResult[]; readonly last: Entry }[];
   bytes: number;
-  /** It changes a region in another way than its members. A second such entry waits for the next batch, as it may concern the same range. */
+  /** Changes more than a region's membership. A second such entry waits for the next batch, as it may affect the same range. */
   hasStructure: boolean;
   /** Membership changes concern only their own regions, so any number of them share one sync. */
   hasMembership: boolean;

@@ -30,7 +30,7 @@ export type ApplyEffect =
 
 export interface ApplyResult {
   readonly entry: Entry;
-  /** Null: it took effect. */
+  /** Null if the entry took effect. */
   readonly refusal: RegionError | null;
   readonly effect: ApplyEffect | null;
 }

@@ -83,7 +83,7 @@ export class Reads {
     });
   }
 
-  /** The reads of one turn share a question to the leader. */
+  /** The reads of one turn share a read-index request. */
   askQueued(peer: Peer): void {
     if (peer.readsNew.length === 0) return;
     const reads = peer.readsNew;

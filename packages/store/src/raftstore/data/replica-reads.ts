@@ -33,7 +33,7 @@ export class ReplicaReads {
     return latest === 0n ? "" : `@${latest}`;
   }
 
-  /** A question of a replica, at the leader. */
+  /** Handles a replica's read-index request on the leader. */
   step(peer: Peer, message: Message, context: string): void {
     const digits = /@(\d{1,20})$/.exec(context)?.[1];
     const waits = digits === undefined ? [] : this.#listeners.flatMap((listener) => listener(peer.region, BigInt(digits)) ?? []);

@@ -17,12 +17,12 @@ export class FolderAge {
     this.#now = bytes === null ? 0 : new Decoder(bytes).varint();
   }
 
-  /** 0: it was never raised. */
+  /** Returns 0 if it was never raised. */
   get now(): number {
     return this.#now;
   }
 
-  /** Above what it was, and `known`. Durable when it resolves. */
+  /** Raises the age above both its current value and `known`. Durable when it resolves. */
   async raise(known = 0): Promise<void> {
     const next = Math.max(this.#now, known) + 1;
     await this.#engine.write([{ kind: "put", family: "local", key: folderAgeKey, value: new Encoder(8).varint(next).take() }], {

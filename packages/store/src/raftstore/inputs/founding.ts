@@ -1,4 +1,4 @@
-/** Whose data an engine holds, and how the first store founds the cluster. */
+/** Identifies the owner of an engine's data, and bootstraps the cluster from the first store. */
 import type { World } from "@skein/base";
 import { pdClientErrors } from "@skein/placement/client";
 import type { Engine, EngineReader, EngineWrite } from "../../engine/engine.ts";
@@ -26,7 +26,7 @@ export function identIn(engine: EngineReader): StoreIdent | null {
   return { clusterId: view.getBigUint64(0), storeId: Number(view.getBigUint64(8)) };
 }
 
-/** Whose store it is; a new one gets its number. Rejects with `foreignCluster` or `dataWithoutIdent`. */
+/** Identifies the store, allocating an id for a new one. Rejects with `foreignCluster` or `dataWithoutIdent`. */
 export async function identify({ engine, pd }: Founder): Promise<StoreIdent> {
   const clusterId = await pd.clusterId();
   const ident = identIn(engine);
@@ -63,8 +63,8 @@ export async function bootstrap({ engine, pd, world }: Founder, storeId: number)
   const { id } = region;
   let isOurs = !(await pd.isBootstrapped()) && (await pd.bootstrap(storeId, region));
   if (!isOurs) isOurs = (await onceServed(world, () => pd.regionById(id)))?.peers.some((peer) => peer.id === region.peers[0]?.id) === true;
-  // It may know a bootstrap and not its region: regions reach its members with heartbeats. The store's record came with the
-  // bootstrap, as this store has registered nowhere yet.
+  // The placement driver may know of a bootstrap but not its region, which its members learn from heartbeats. This store has not registered
+  // yet, so its record can only have come from the bootstrap.
   if (!isOurs) isOurs = (await pd.storeAddress(storeId)) !== null;
   const writes: EngineWrite[] = [{ kind: "delete", family: "local", key: bootstrapKey }];
   if (!isOurs)
@@ -72,11 +72,11 @@ export async function bootstrap({ engine, pd, world }: Founder, storeId: number)
   await engine.write(writes, { sync: true });
 }
 
-/** For a placement driver to serve a cluster that was just bootstrapped. */
+/** How long to wait for a placement driver to serve a newly bootstrapped cluster. */
 const servedTriesMax = 100;
 const servedTryMs = 100;
 
-/** A placement driver that has just taken another store's bootstrap answers nothing of the cluster until it serves it. */
+/** A placement driver that has just accepted another store's bootstrap rejects cluster requests until it starts serving. */
 async function onceServed<T>({ clock }: Pick<World, "clock">, ask: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {

@@ -65,7 +65,7 @@ export class Reports {
 
   tick(): void {
     const { runtime, replicas } = this.#uses;
-    // A part of the leaders with each tick, so that all are reported within an interval, asleep or not.
+    // Each tick reports a share of the leaders, so that all are reported within an interval, even those asleep.
     this.sendWaiting();
     const leaders = replicas.peers.size;
     if (leaders === 0) return;
@@ -147,7 +147,7 @@ export class Reports {
       sendingSnapCount: sending,
       receivingSnapCount: receiving,
       applyingSnapCount: installing,
-      // It is to get no more leaders then.
+      // It should then receive no more leaders.
       isBusy: !runtime.hasRoom,
       bytesWritten: this.#traffic.bytesWritten,
       keysWritten: this.#traffic.keysWritten,
@@ -191,7 +191,7 @@ export class Reports {
   }
 }
 
-/** The leader cannot give it the log alone any more: it waits for a snapshot, or takes one. */
+/** The log alone cannot bring it up to date: it is waiting for a snapshot, or receiving one. */
 export function isPending(leader: Peer, id: number): boolean {
   const progress = leader.raft.progress.get(id);
   return progress !== undefined && (progress.match < leader.truncated.index || progress.state.kind === "snapshot");

@@ -14,12 +14,12 @@ interface Uses {
   readonly lifecycle: Lifecycle;
 }
 
-/** More than a region is split into in the time between two questions. */
+/** More parts than a region can split into between two lookups. */
 const ownersMax = 256;
 
 /**
- * A region that it does not know, and whose keys all have newer owners, was merged: then this replica makes room for others. It stays
- * until one comes, for a neighbour on this store may still need its log to take it in.
+ * If the placement driver does not know the region and all its keys have newer owners, it was merged, and this replica may be replaced. It
+ * stays until then, because a neighbour on this store may still need its log to absorb it.
  */
 export async function askWhatBecame({ runtime, pd, lifecycle, centres }: Uses, peer: Peer): Promise<void> {
   const { region } = peer;
@@ -29,7 +29,7 @@ export async function askWhatBecame({ runtime, pd, lifecycle, centres }: Uses, p
     known = await pd.regionById(region.id);
     if (known === null) owner = await newerOwner(pd, region);
   } catch (error) {
-    runtime.world.log.debug("cannot look up a region in the placement driver", { region: region.id, error }); // it is asked again
+    runtime.world.log.debug("cannot look up a region in the placement driver", { region: region.id, error }); // retried later
     return;
   }
   if (peer.isDestroyed || !sameEpoch(region, peer.region)) return;

@@ -1,4 +1,4 @@
-/** How logs stay short: leaders propose where they may begin, and what is before that goes when the engine is durable. */
+/** Log compaction: leaders propose a truncation point, and earlier entries are discarded once the engine is durable. */
 import type { Peer } from "../state/peer.ts";
 import type { Runtime } from "../state/runtime.ts";
 import type { LogWriter } from "../turn/log-writer.ts";

@@ -71,7 +71,7 @@ export class Orders {
     return peer.raft.proposeMembership(membershipOf(next.region), data);
   }
 
-  /** Splits at `keys` with ids of the placement driver. Gives the regions that came of it, in key order. */
+  /** Splits at `keys`, with ids from the placement driver. Returns the resulting regions in key order. */
   async split(regionId: number, keys: readonly Uint8Array[]): Promise<RegionDescription[]> {
     const { replicas, pd } = this.#uses;
     const peer = replicas.leading(regionId);

@@ -66,7 +66,7 @@ export class RegionChecks {
       const isLarge = measured.bytes >= maxBytes || measured.keys >= maxKeys;
       if (!isLarge || !peer.isLeader || peer.phase.kind !== "normal" || runtime.isClosed) return;
       const keys = measured.boundaries.slice(0, batchSplitMax);
-      // The rest of less than half a region stays with the part before it.
+      // A remainder of less than half a region stays with the preceding part.
       if (keys.length > 1 && measured.rest < 0.5 && keys.length === measured.boundaries.length) keys.pop();
       if (keys.length > 0) await orders.split(peer.regionId, keys).catch(() => {}); // the next check finds it again
     } finally {

@@ -36,7 +36,7 @@ export async function measureRegion(reader: EngineReader, region: Region, steps:
   // A row's long value is in another family than its record of the commit.
   const keys = Math.max(counts.get("write") ?? 0, counts.get("default") ?? 0);
   if (bytes <= steps.bytes && keys <= steps.keys) return { bytes, keys, boundaries: [], rest: 0 };
-  // One family's keys decide where: that of the committed writes where there are any, for every row has one there.
+  // Split points come from one family: that of the committed writes if it has any, since every row has a record there.
   const family: Family = (sizes.get("write") ?? 0) > 0 ? "write" : "default";
   const stepBytes = steps.bytes * ((sizes.get(family) ?? 0) / bytes);
   const boundaries: Uint8Array[] = [];

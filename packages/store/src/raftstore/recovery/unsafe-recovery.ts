@@ -34,7 +34,7 @@ export class UnsafeRecovery {
     this.#uses = uses;
   }
 
-  /** A heartbeat has shown that a recovery or a dry run is under way. */
+  /** A heartbeat has shown that a recovery or a dry run is in progress. */
   join(): void {
     if (this.#isActive) return;
     this.#isActive = true;

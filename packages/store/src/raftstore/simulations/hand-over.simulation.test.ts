@@ -1,4 +1,4 @@
-/** Writes that come while the lead of their region is handed over. */
+/** Writes that arrive during a leader transfer. */
 import { expect, test } from "vitest";
 import { RegionError } from "../../region-kv.ts";
 import type { Region } from "../core/region.ts";

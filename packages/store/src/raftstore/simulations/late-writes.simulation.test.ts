@@ -1,4 +1,4 @@
-/** Writes whose callers have given up: what may become of them when another one has led meanwhile. */
+/** The fate of abandoned writes when another store has led in the meantime. */
 import { expect, test } from "vitest";
 import { RawKv } from "../../raw/raw-kv.ts";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";

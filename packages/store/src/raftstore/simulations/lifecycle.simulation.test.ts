@@ -29,7 +29,7 @@ async function put(cluster: StoreCluster, key: string, value: string): Promise<v
   });
 }
 
-describe("whose data it is", () => {
+describe("data ownership", () => {
   test("a store refuses another cluster's data, and data without a name", async () => {
     const cluster = await started(1);
     const machine = cluster.machines[0] as (typeof cluster.machines)[number];
@@ -167,7 +167,7 @@ describe("replicas are compared", () => {
   });
 });
 
-describe("what clients are told", () => {
+describe("errors returned to clients", () => {
   test("a leader whose store is gone is not named; the next one is", async () => {
     const cluster = await started(11);
     await put(cluster, "k001", "a");
@@ -186,7 +186,7 @@ describe("what clients are told", () => {
     await cluster.until("it is named", () => JSON.stringify(told()).includes(`"storeId":${next}`));
   });
 
-  test("of each way in which a request does not fit", async () => {
+  test("each kind of mismatched request is reported", async () => {
     const cluster = await started(10);
     await put(cluster, "k001", "a");
     const leader = cluster.leader(first(cluster));
@@ -241,7 +241,7 @@ describe("what clients are told", () => {
   });
 });
 
-/** Red runs among some seeds, each with a rule taken out. */
+/** Counts the seeds that fail with a rule disabled. */
 async function redRuns(run: (seed: number) => Promise<unknown>, seedsMax: number): Promise<string> {
   for (let seed = 1; seed <= seedsMax; seed++) {
     try {

@@ -1,4 +1,4 @@
-/** Single histories, of what storms seldom bring about. */
+/** Specific histories that random faults rarely produce. */
 import { pdClientErrors } from "@skein/placement/client";
 import { expect, test } from "vitest";
 import { RegionError } from "../../region-kv.ts";
@@ -150,7 +150,7 @@ test("a replica removed while cut off learns of it from other members, without t
   }
 });
 
-test("S7: a write that was proposed behind a split has no effect: its key may be another region's by then", async () => {
+test("S7: a write proposed after a split has no effect, since its key may belong to another region", async () => {
   const cluster = new StoreCluster({ seed: 4, stores: 3, options: { hibernate: false } });
   await cluster.start(3);
   await write(cluster, "old");

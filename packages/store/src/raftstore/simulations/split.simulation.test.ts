@@ -9,7 +9,7 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const tickMs = 100;
 const electionTicks = 10;
 
-test("they have leaders within half of it, also when leadership moves while the split is under way", async () => {
+test("they have leaders within half an election timeout, even if leadership moves during the split", async () => {
   let moved = 0;
   for (let seed = 1; seed <= 200; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: false, tickMs, electionTicks } });

@@ -7,7 +7,7 @@ const burstMs = 50;
 export class Pace {
   readonly #clock: Pick<Clock, "monotonicMs" | "sleep">;
   readonly #bytesPerMs: number;
-  /** When all that was taken has had its time. */
+  /** When the bytes granted so far will have been paid for. */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Pick<Clock, "monotonicMs" | "sleep">, bytesPerSecond: number) {

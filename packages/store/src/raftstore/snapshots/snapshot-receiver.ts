@@ -72,7 +72,7 @@ export class SnapshotReceiver {
     });
   }
 
-  /** Takes a place to receive with. What waits for one holds a connection and the first chunks: only some may. */
+  /** Acquires a receive slot. Each waiter holds a connection and its first chunks, so the queue is limited. */
   async #arrive(): Promise<void> {
     const { snapshotsReceivedMax } = this.#uses.runtime.options;
     if (this.receiving < snapshotsReceivedMax) this.receiving++;

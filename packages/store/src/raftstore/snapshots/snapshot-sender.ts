@@ -47,7 +47,7 @@ export class SnapshotSender {
     this.#uses.runtime.world.clock.afterTurn(() => this.#sendWaiting());
   }
 
-  /** A store cannot be reached: what waits to be sent there would only keep the places of others. */
+  /** Drops the snapshots queued for an unreachable store, which would only hold up others. */
   unreachable(storeId: number): void {
     for (const wanted of this.#waiting) {
       if (wanted.storeId !== storeId) continue;

@@ -65,7 +65,7 @@ export class Centres {
     return this.#groups.get(storeId) === drGroup;
   }
 
-  /** Null: a plain majority commits. */
+  /** Null if a plain majority commits. */
   commitGroups(peer: Peer): CommitGroups | null {
     if (!this.isEnforced && !(this.#order.phase === "catch_up" && this.isConfirmed(peer))) return null;
     return { groupOf: (id) => this.#groupOf(peer.region, id), membershipAfter: (change) => membershipAfter(peer.region, change) };

@@ -28,7 +28,7 @@ export class ComingSplits {
   }
 }
 
-/** By a split that the entry asks for; none by any other. */
+/** The regions that a split entry creates; none for other entries. */
 function regionsMadeBy({ data }: Entry): readonly number[] {
   const command = isAdministrative(data) ? decodeCommand(data) : null;
   return command?.kind === "split" ? command.parts.map(({ regionId }) => regionId) : [];

@@ -86,7 +86,7 @@ export class Peer {
   applyQueue: Entry[] = [];
   /** The head of `applyQueue` is in the batch that is being applied. */
   isApplying = false;
-  /** The region that took this one in elsewhere; 0 as far as is known here. */
+  /** The region that absorbed this one on other stores; 0 if none is known. */
   mergedInto = 0;
 
   // ── leadership ──
@@ -124,7 +124,7 @@ export class Peer {
   notLeading: Set<number> | null = null;
   /** Another member has restarted, too. */
   othersBegan = false;
-  /** The term that this life began with: it leads none but later ones. */
+  /** The term at startup. This process can only lead in later ones. */
   readonly bornTerm: number;
 
   // ── size and traffic ──

@@ -248,7 +248,7 @@ export class StoreCluster {
     return new Promise((done) => void this.sim.clock.schedule(ms, done));
   }
 
-  /** A store of whom the client believes that it leads the key's region: mostly right. */
+  /** The store that the client believes leads the key's region. It is usually right. */
   #route(key: string, random: Random): { readonly store: RaftStore; readonly peer: Peer } | null {
     const candidates = this.up.flatMap(({ store }) => {
       const peer = store.layers.replicas.ranges.at(rowOf(key));
@@ -349,7 +349,7 @@ export class StoreCluster {
       return this.crash(random.pick(up).machine, random.chance(0.7) ? "power" : "kill");
     }
     if (kind === "drift") {
-      // A lease leaves a third of its time to it: clocks that differ by less than a half are all right.
+      // A lease reserves a third of its length for drift, so clock rates may differ by less than half.
       for (const { name } of this.machines) this.sim.drift(name, slowestRate + random.float() * (fastestRate - slowestRate));
       return;
     }

@@ -6,7 +6,7 @@ export interface Operation {
   readonly client: number;
   readonly key: string;
   readonly kind: "write" | "read";
-  /** Written, or read; null: there was nothing. */
+  /** Written, or read; null if there was nothing. */
   value: string | null;
   readonly invokedAt: number;
   /** Infinite: it is not known whether (or when) it took effect. */

@@ -15,7 +15,7 @@ export class PdModel {
   readonly #connected = new Map<object, () => void>();
   /** Leaders whose store said so last: region → listener. */
   readonly #leaders = new Map<number, object>();
-  /** Asked things fail while it is set. */
+  /** Requests fail while this is set. */
   isDown = false;
   /** Whether there is room for a region's report. */
   takes: (report: RegionReport) => boolean = () => true;
@@ -35,9 +35,8 @@ export class PdModel {
   }
 
   /**
-   * The next step of a move of one of the region's replicas to another store, as a placement driver takes them by what it was told last:
-   * a learner comes, is made a voter as an old one is made a learner, the joint configuration ends, the learner goes. Null: nothing
-   * can be done now.
+   * The next step in moving a replica to another store, based on the region's last report: add a learner, promote it while demoting an old
+   * voter, leave the joint configuration, and remove the demoted peer. Null if nothing can be done now.
    */
   moveOf(regionId: number, random: Random): RegionAction | null {
     const report = this.regions.get(regionId);

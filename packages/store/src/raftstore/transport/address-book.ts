@@ -1,6 +1,6 @@
 /**
- * Where other stores take messages. The placement driver knows; what it said last is kept in the store's own data, so that stores
- * that lost their connections find each other while it is away.
+ * The addresses of other stores. The placement driver's last answer is kept in the store's own data, so that stores
+ * that lost their connections find each other while it is down.
  *
  *   not known ──▶ asked, once
  *   known ──▶ asked, for a moment ─┬─ an answer: kept
@@ -12,16 +12,16 @@ import { addressKey } from "../core/codec.ts";
 
 export interface AddressBookOptions {
   readonly engine: Engine;
-  /** The placement driver's answer; null: it knows no such store, or the store was removed. Rejects when there is none. */
+  /** Asks the placement driver. Null if the store is unknown or removed; rejects if there is no response. */
   readonly ask: (storeId: number) => Promise<string | null>;
   /** The store has left its old address, which another may have taken. */
   readonly moved: (storeId: number) => void;
 }
 
-/** Null: there was none. */
+/** Null if there was none. */
 type Answer = { readonly address: string | null } | null;
 
-/** For the placement driver to answer before the last known address is used. */
+/** How long to wait for the placement driver before using the last known address. */
 const patienceMs = 1_000;
 const againMs = 2_000;
 

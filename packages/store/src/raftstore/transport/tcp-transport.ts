@@ -1,10 +1,10 @@
 /**
- * Messages between stores over TCP: one connection a pair and direction, the messages of a turn in one write; a snapshot on a
+ * Messages between stores over TCP: one connection per pair and direction, the messages of a turn in one write; a snapshot on a
  * connection of its own. Numbers are little endian.
  *
  *   hello:    peerPrefix │ version u8 │ kind u8 (1 messages, 2 snapshot, 3 who) │ cluster id u64 │ store id of the sender u64
  *   frame:    length u32 │ checksum u32 │ body
- *   messages: body = envelope*; an empty body says that the sender lives
+ *   messages: body = envelope*; an empty body is a keepalive
  *   snapshot: first frame = header, then chunks, an empty one ends it; the answer is one byte: 1 taken, 0 refused
  *   who:      nothing more; the answer is the store's id u64
  */
@@ -20,12 +20,12 @@ export interface TcpTransportOptions {
   readonly listen?: { readonly host: string; readonly port: number; readonly tls?: TlsFiles };
   /** Where a store listens for others; null when it is not known. */
   readonly resolve: (storeId: number) => Promise<string | null>;
-  /** To connect to others with. */
+  /** Used for outgoing connections. */
   readonly tls?: TlsFiles;
   /** Bytes that wait for one store; more are dropped (Raft sends again). Default 64 MiB. */
   readonly queueBytesMax?: number;
   readonly frameBytesMax?: number;
-  /** A connection that brought nothing for so long is dead. Default 6 s; a sign of life goes every third of it. */
+  /** A connection that is silent for this long is dead. Default 6 s; keepalives are sent three times per period. */
   readonly silenceMs?: number;
 }
 
@@ -149,7 +149,7 @@ class Transport implements TcpTransport {
     const stream = await this.connect(storeId, kinds.snapshot, signal);
     const stop = () => stream.destroy();
     signal.addEventListener("abort", stop, { once: true });
-    // The other side puts each part on its disk: one that takes so long for it is gone, or as good as.
+    // The receiver writes each chunk to disk. One that takes this long is as good as dead.
     const progress = new Silence(this.world, this.silenceMs * 10, stop);
     try {
       const answer = new Promise<number>((resolve, reject) => {
@@ -179,7 +179,7 @@ class Transport implements TcpTransport {
     return connectPeer(this.world, { address, kind, identity: this.identity, signal, ...(tls === undefined ? {} : { tls }) });
   }
 
-  /** Whatever comes that is not of this cluster, or not whole, ends its connection and nothing else. */
+  /** Corrupt data, or data from another cluster, closes only its own connection. */
   #serve(stream: Duplex): void {
     const parser = new Frames(this.frameBytesMax);
     let hello: Buffer | null = Buffer.alloc(0);
@@ -265,7 +265,7 @@ class Transport implements TcpTransport {
   }
 }
 
-/** The way to one store. */
+/** The outgoing connection to one store. */
 class Link {
   readonly #transport: Transport;
   readonly #storeId: number;
@@ -358,7 +358,7 @@ class Link {
   }
 }
 
-/** Calls when nothing came for a while, once unless it is touched then. */
+/** Fires once after a period of silence. Touching it rearms it. */
 class Silence {
   readonly #world: World;
   readonly #ms: number;
@@ -392,7 +392,7 @@ class Silence {
   }
 }
 
-/** Whole frames out of parts of a stream. */
+/** Reassembles frames from a stream's chunks. */
 class Frames {
   readonly #limit: number;
   #held: Buffer[] = [];

@@ -1,4 +1,4 @@
-/** Group commit: one write of the Raft log is under way at a time, and everything that arrives meanwhile shares the next (SPEC S1). */
+/** Group commit: one write of the Raft log is in flight at a time, and everything that arrives meanwhile shares the next (SPEC S1). */
 import type { Entry, HardState, Message, Ready } from "@skein/raft";
 import { LogBatch, type LogPosition, type RaftLogStore } from "../../raftlog/raft-log-store.ts";
 import type { Peer } from "../state/peer.ts";

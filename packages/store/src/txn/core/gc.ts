@@ -12,8 +12,8 @@ export interface GarbageWalk {
 export const garbageWalk: GarbageWalk = { isDecided: false, last: null };
 
 /**
- * One step over the versions of a key, newest first, from the safe point on. Of what was committed by then only the newest put
- * stays, and nothing when the key was deleted by then.
+ * One step through a key's versions, newest first, starting at the safe point. Only the newest put committed by then is kept, or nothing if
+ * the key had been deleted.
  */
 export function stepGarbage(
   walk: GarbageWalk,

@@ -45,7 +45,7 @@ export interface NotedWrite {
 export class Changes {
   readonly writes: RegionWrite[] = [];
   readonly noted: NotedWrite[] = [];
-  /** Locks that go. */
+  /** The locks being released. */
   readonly unlocked: Uint8Array[] = [];
 
   /** Discards all changes recorded so far. */
@@ -194,6 +194,6 @@ export function conflictError(
   };
 }
 
-/** Texts that clients take for "begin again". */
+/** Messages that make clients restart the transaction. */
 export const retryable = (text: string): KeyError => ({ retryable: text });
 export const abort = (text: string): KeyError => ({ abort: text });

@@ -1,7 +1,7 @@
 /**
  * How user keys become the engine's keys.
  *
- *   memcomparable   groups of 8 bytes, padded with zeros, each behind it 0xFF − padding; the last group has padding, so that
+ *   memcomparable   groups of 8 bytes, padded with zeros, each followed by 0xFF − padding; the last group has padding, so that
  *                   no key is a prefix of another:   "abc" → 61 62 63 00 00 00 00 00 fa      "" → 00×8 f7
  *   lock            memcomparable(user key)
  *   default, write  memcomparable(user key) ++ ^timestamp, big endian: of one key the newest comes first

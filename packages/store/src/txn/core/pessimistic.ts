@@ -35,7 +35,7 @@ export function lockKey(state: KeyState, shouldNotExist: boolean, options: Pessi
   if (lock !== null) {
     if (lock.kind !== "pessimistic")
       return failed(abort(`LockTypeNotMatch { start_ts: TimeStamp(${startTs}), key: "${hexOfKey(state.userKey)}", pessimistic: false }`));
-    // Asked again, or for a newer read.
+    // A retry, or a request for a newer read.
     if (forUpdateTs > lock.forUpdateTs)
       changes.putLock(state, {
         ...lock,

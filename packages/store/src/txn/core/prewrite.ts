@@ -1,8 +1,8 @@
 /**
  * Prewrite: the first phase of a commit, or, when all is in one region (1PC), the whole of it.
  *
- * The commit timestamp of async commit and 1PC is chosen here: it is beyond everything that was read before (`maxTs`), and what
- * reads later meets the lock that the caller keeps in memory from this decision on until the writes are visible.
+ * The commit timestamp of async commit and 1PC is chosen here: it is beyond everything that was read before (`maxTs`), and later readers
+ * meet the lock that the caller keeps in memory from this decision on until the writes are visible.
  */
 
 import { hexOfKey } from "@skein/base";
@@ -42,7 +42,7 @@ export interface PrewriteOptions {
   readonly minCommitTs: bigint;
   /** 0: any. */
   readonly maxCommitTs: bigint;
-  /** Null: no async commit. */
+  /** Null unless async commit is requested. */
   readonly secondaries: readonly Uint8Array[] | null;
   readonly onePc: boolean;
   readonly assertionLevel: kvrpcpb.AssertionLevel;
@@ -54,7 +54,7 @@ export interface Prewritten {
   readonly errors: readonly KeyError[];
   /** 0: the client must ask for a commit timestamp and commit. */
   readonly minCommitTs: bigint;
-  /** Not 0: it is committed. */
+  /** Non-zero if the transaction is committed. */
   readonly onePcCommitTs: bigint;
   /** Readers must meet these until the writes are applied. */
   readonly memoryLocks: readonly { readonly key: Uint8Array; readonly lock: Lock }[];

@@ -5,7 +5,7 @@ import type { Lock } from "./records.ts";
 
 export interface ReadOptions {
   readonly ts: bigint;
-  /** Read committed: locks are looked past. */
+  /** Read committed: locks are ignored. */
   readonly ignoreLocks: boolean;
   /**
    * Read committed with a possibly stale timestamp, which is correct if no newer version exists. The client fetches a new one only on

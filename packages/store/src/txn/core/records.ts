@@ -48,7 +48,7 @@ export interface Write {
   readonly shortValue: Uint8Array | null;
   /** A protected rollback of the transaction that began at this record's commit timestamp. */
   readonly overlappedRollback: boolean;
-  /** Read as absent at and after this timestamp; 0: no more than that the record was written again. */
+  /** Read as absent at and after this timestamp; 0 only marks the record as rewritten. */
   readonly gcFence: bigint | null;
   readonly lastChange: LastChange | null;
   readonly source: bigint;
@@ -140,7 +140,7 @@ class RecordWriter {
     this.tagged(l, ts);
     this.varint(versions);
   }
-  /** The record, and the writer is empty again. */
+  /** Returns the record and resets the writer. */
   take(): Uint8Array {
     const record = this.#bytes.subarray(this.#start, this.#length);
     this.#start = this.#length;
@@ -148,7 +148,7 @@ class RecordWriter {
   }
 }
 
-/** All records are written by one: none is begun before the one before it was taken. */
+/** One writer is shared, since each record is finished before the next begins. */
 const out = new RecordWriter();
 
 export function encodeLock(lock: Lock): Uint8Array {

@@ -13,7 +13,7 @@ const ownLock = (state: KeyState, startTs: bigint): Lock | null => (state.lock?.
 export function commitKey(state: KeyState, startTs: bigint, commitTs: bigint, changes: Changes): KeyError | null {
   const lock = ownLock(state, startTs);
   if (lock === null) {
-    if (outcomeOf(state, startTs).kind === "committed") return null; // said before
+    if (outcomeOf(state, startTs).kind === "committed") return null; // a repeated request
     return retryable(
       `Txn(Mvcc(TxnLockNotFound { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: "${hexOfKey(state.userKey)}" }))`,
     );
@@ -42,8 +42,8 @@ function isDecidedHere(state: KeyState, lock: Lock): boolean {
 }
 
 /**
- * Rolls one key back; `currentTs` not 0: only when its lock has outlived its time. Needs the versions. `committed` when it is
- * too late: the answer is the commit timestamp.
+ * Rolls back one key; with a non-zero `currentTs`, only if its lock has expired. Needs the versions. Returns `committed`, with the commit
+ * timestamp, if it is too late.
  */
 export function rollBackKey(
   state: KeyState,
@@ -133,7 +133,7 @@ export type SecondaryStatus =
   | { readonly kind: "committed"; readonly commitTs: bigint }
   | { readonly kind: "rolledBack" };
 
-/** Whether a secondary of an async commit is in place; one that is not is kept from ever being. Needs the versions. */
+/** Checks whether a secondary of an async commit is locked, and if not, prevents it from being locked later. Needs the versions. */
 export function checkSecondary(state: KeyState, startTs: bigint, changes: Changes): SecondaryStatus {
   const lock = ownLock(state, startTs);
   if (lock !== null && lock.kind !== "pessimistic") return { kind: "locked", lock: lockInfoOf(state.userKey, lock) };
@@ -150,7 +150,7 @@ export function checkSecondary(state: KeyState, startTs: bigint, changes: Change
   return { kind: "rolledBack" };
 }
 
-/** Lengthens the life of a primary's lock; answers the time that it has. */
+/** Extends the TTL of a primary lock, and returns the resulting TTL. */
 export function heartBeat(
   state: KeyState,
   options: { readonly startTs: bigint; readonly ttlMs: number; readonly minCommitTs: bigint },

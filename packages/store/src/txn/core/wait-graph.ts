@@ -1,7 +1,7 @@
 /**
- * Who waits for whom. An edge that would close a circle is not added: its transaction is the one that has to give way.
+ * Who waits for whom. An edge that would close a cycle is not added: its transaction is the one that has to give way.
  *
- *   T1 ─key b→ T2 ─key c→ T3      detect(T3 ─key a→ T1): T1 → T2 → T3 → T1 is a circle
+ *   T1 ─key b→ T2 ─key c→ T3      detect(T3 ─key a→ T1): T1 → T2 → T3 → T1 is a cycle
  */
 export interface WaitEdge {
   readonly txn: bigint;
@@ -11,10 +11,10 @@ export interface WaitEdge {
 }
 
 export interface Deadlock {
-  /** Hash and key of the lock by which the circle closes: the one that the giving transaction holds. */
+  /** The hash and key of the lock that closes the cycle, which the victim holds. */
   readonly keyHash: bigint;
   readonly key: Uint8Array;
-  /** All edges of the circle; the last is the one that was asked about. */
+  /** All edges of the cycle; the last is the one that was asked about. */
   readonly chain: readonly WaitEdge[];
 }
 
@@ -22,7 +22,7 @@ interface HeldEdge extends WaitEdge {
   readonly untilMs: number;
 }
 
-/** Edges of clients that are gone go with time. */
+/** Edges expire, since their clients may be gone. */
 const edgeLifeMs = 30_000;
 export const edgesMax = 100_000;
 
@@ -34,7 +34,7 @@ export class WaitGraph {
     return this.#count;
   }
 
-  /** Adds the edge, or answers the circle that it would close. */
+  /** Adds the edge, or returns the cycle that it would close. */
   detect(edge: WaitEdge, nowMs: number): Deadlock | null {
     if (edge.txn === edge.waitFor) return null;
     const path = this.#path(edge.waitFor, edge.txn, nowMs);
@@ -44,7 +44,7 @@ export class WaitGraph {
     }
     this.remove(edge);
     if (this.#count >= edgesMax) this.#expire(nowMs);
-    if (this.#count >= edgesMax) return null; // a deadlock then ends when the locks' time is over
+    if (this.#count >= edgesMax) return null; // a deadlock then ends when its locks time out
     const edges = this.#edges.get(edge.txn) ?? [];
     edges.push({ ...edge, untilMs: nowMs + edgeLifeMs });
     this.#edges.set(edge.txn, edges);

@@ -1,4 +1,4 @@
-/** A client of transactions as small as it can be, for simulations: it calls stores directly, and loses its way like a real one. */
+/** A minimal transaction client for simulations. It calls stores directly, and hits routing errors like a real one. */
 import type { Clock, Random } from "@skein/base";
 import type { RecordedTransaction } from "@skein/sim";
 import { type RegionContext, type RegionDescription, RegionError } from "../../region-kv.ts";
@@ -19,7 +19,7 @@ export interface ModelClientOptions {
   readonly ttlMs: number;
 }
 
-/** Thrown when a transaction has to begin anew. */
+/** Thrown when a transaction has to restart. */
 export class Aborted extends Error {}
 /** Thrown when the outcome of a commit cannot be determined. */
 export class Unknown extends Error {}
@@ -86,7 +86,7 @@ export class ModelClient {
     }
   }
 
-  /** All pairs from `start` up to `end` (not in it), region by region and page by page. */
+  /** All pairs from `start` up to `end` (exclusive), region by region and page by page. */
   async scan(start: string, end: string, ts: bigint, { reverse, pageMax }: ScanOptions): Promise<KeyText[]> {
     const { regions } = this.options;
     const pairs: KeyText[] = [];
