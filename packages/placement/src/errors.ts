@@ -115,7 +115,7 @@ export const pdErrors = {
     "high",
   ),
   regionCount: pd(63033, (id: number) => `region ${id} is not fully replicated`),
-  /** Asked of a part that this process runs without. */
+  /** The request needs a component that this process does not run. */
   notServed: pd(63034, (what: string) => `${what} is not served by this placement driver`),
   tooManyLabels: pd(
     63035,

@@ -7,7 +7,7 @@ import { pdClientErrors } from "./errors.ts";
 export interface ConnectionOptions {
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
-  /** Until a call that finds no leader gives up. Default 15 000. */
+  /** How long a call looks for a leader before giving up. Default 15 000. */
   readonly patienceMs?: number;
   /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;

@@ -15,7 +15,7 @@ export interface PdClientOptions {
   /** `host:port` or URLs of any members; the others are learned. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
-  /** Until a call that finds no leader gives up. Default 15 000. */
+  /** How long a call looks for a leader before giving up. Default 15 000. */
   readonly patienceMs?: number;
   /** Per attempt. Default 3000. */
   readonly deadlineMs?: number;

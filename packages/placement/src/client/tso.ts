@@ -21,7 +21,7 @@ interface Batch {
 }
 
 const logicalBits = 18;
-/** More than this wait for an answer: it makes the batches larger when the driver is slow. */
+/** The limit on batches in flight. Further requests wait, so batches grow when the driver is slow. */
 const batchesUnderWayMax = 16;
 /** The logical part has 2^18 values for each millisecond. */
 const batchCountMax = 1 << 16;

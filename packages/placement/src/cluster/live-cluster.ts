@@ -12,10 +12,10 @@ import { type PeerKind, RegionIndex } from "./region-index.ts";
 import { metaOf, type RegionRecord, recordOf, takeState, viewOf } from "./region-record.ts";
 
 export interface HeartbeatResult {
-  /** Ranges, peers or epoch changed: to be kept. */
+  /** Its range, peers or epoch changed, so it must be persisted. */
   readonly isMetaChanged: boolean;
   readonly isLeaderChanged: boolean;
-  /** Regions that it took the place of. */
+  /** The regions that it replaced. */
   readonly removed: readonly RegionId[];
 }
 

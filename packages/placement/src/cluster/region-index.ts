@@ -135,7 +135,7 @@ export class RegionIndex {
     } else {
       const previous = at > 0 ? records[at - 1] : this.#blocks[block - 1]?.at(-1);
       const next = records[at] ?? this.#blocks[Math.max(block, 0) + 1]?.[0];
-      // One text for the border of two neighbours.
+      // Neighbours share one string for their boundary.
       if (previous !== undefined && previous.end === record.start) record.start = previous.end;
       if (next !== undefined && next.start === record.end) record.end = next.start;
       if (at === records.length) records.push(record);
@@ -182,7 +182,7 @@ export class RegionIndex {
     if (sizeMib > 0) this.#measured++;
   }
 
-  /** Takes the record out of its stores' counts: before peers, leader, pending peers or size of it change. */
+  /** Removes the record from its stores' counts. Call before changing its peers, leader, pending peers or size. */
   unlink(record: RegionRecord): void {
     const { peers, sizeMib } = record;
     for (let at = 0; at < peers.length; at += peerStride) {

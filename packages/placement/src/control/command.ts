@@ -35,7 +35,7 @@ export interface CommandContext {
    * Rejects with `NoEndpoint` when none can; a status other than 200 is an answer like any other.
    */
   request(method: "GET" | "POST" | "DELETE" | "PATCH" | "PUT", path: string, body?: string): Promise<PdAnswer>;
-  /** GET: prints the body and a newline; `onFailure` makes the text of a failure from `[404] "…"`, which else stands alone. */
+  /** GET: prints the body and a newline; `onFailure` makes the text of a failure from `[404] "…"`, which is otherwise printed as is. */
   get(path: string, onFailure?: (failure: string) => string): Promise<void>;
   /** POST of JSON: `Success! ` and the body without its first quote, or `Failed! [500] …`. */
   post(path: string, body: unknown): Promise<void>;

@@ -135,7 +135,7 @@ describe.each(scenarioFiles(fileURLToPath(new URL("testing", import.meta.url))))
     const words = (args: readonly string[]) => args.map((word) => word.replace(/^(--[\w-]+=)?["'](.*)["']$/, "$1$2"));
     const { actual, expected } = await runScenario(text, async ({ command, args, input }) => {
       if (command === "pd-ctl") return steady(await control(pd, words(args), input === "" ? [] : input.split("\n")), pd);
-      // `until <word> pd-ctl …`: what a scheduler says of itself follows with its next turn.
+      // `until <word> pd-ctl …` polls, because a scheduler's status only changes on its next run.
       if (command === "until") {
         for (;;) {
           const told = await control(pd, words(args.slice(2)));

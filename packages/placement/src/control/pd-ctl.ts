@@ -91,7 +91,7 @@ async function readLines(world: World, options: PdCtlOptions, root: Command, fla
   return 0;
 }
 
-/** A first word that is no command is a mistake; later ones are arguments. */
+/** An unknown first word is an error; later ones are arguments. */
 function lineOf(root: Command, argv: readonly string[]): ParsedLine<Command> {
   const line = parseLine(root, argv);
   if (line.path.length === 1 && line.args[0] === "help") return { ...lineOf(root, line.args.slice(1)), isHelp: true };

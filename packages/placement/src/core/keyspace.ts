@@ -1,6 +1,6 @@
 /**
- * Where a keyspace's keys lie: raw ones behind `r` and three bytes of its id, transactional ones behind `x`; regions have them in the
- * ordered encoding, groups of eight bytes with a byte that says how many of them are filled.
+ * A keyspace's key ranges. Raw keys start with `r` and its three-byte id, transactional keys with `x`. Region boundaries use the
+ * memcomparable encoding: groups of eight bytes, each followed by a byte that says how many are filled.
  */
 export const keyspaceIdMax = 0xffffff;
 

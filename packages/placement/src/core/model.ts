@@ -69,7 +69,7 @@ export interface StoreStats {
   readonly keysRead: number;
   readonly intervalS: number;
   readonly slowScore: number;
-  /** Null: not reported. */
+  /** Null if not reported. */
   readonly slowTrend: SlowTrend | null;
   /** The store is shutting down, so its leaders should move. */
   readonly isStopping: boolean;
@@ -151,7 +151,7 @@ export interface RegionView {
 
 /** The input of checkers and schedulers, backed by the live cluster or, in tests, by a plain list. */
 export interface ClusterView {
-  /** Wall time of this look. */
+  /** The wall time of this view. */
   readonly nowMs: number;
   /** By ascending id; tombstones too. */
   stores(): readonly StoreView[];

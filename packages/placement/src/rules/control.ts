@@ -226,7 +226,7 @@ async function saveBundles(context: CommandContext): Promise<void> {
 async function setBundle(context: CommandContext): Promise<void> {
   const file = await readRuleFile(context);
   const { text, value } = file;
-  // Upstream PD looks for the id alone, and says what it looked into.
+  // Upstream PD decodes only the id, and names that type in its error.
   const type = 'struct { GroupID string "json:\\"group_id\\"" }';
   if (!isRecord(value)) throw new Stop(`json: cannot unmarshal ${jsonKind(value)} into Go value of type ${type}`);
   const { groupId } = decode(context, file, "bundle", readBundle);

@@ -18,7 +18,7 @@ const record = (rule: Record<string, unknown>) => JSON.stringify({ start_key: ""
 async function start(
   kept: Readonly<Record<string, string>>,
   stores: PdServices["cluster"] | null = null,
-  /** Transactions that are written before the metadata is gone. */
+  /** The number of transactions that succeed before the metadata becomes unavailable. */
   writesMax = Number.POSITIVE_INFINITY,
 ) {
   const world = new Simulation({ seed: 1 }).world("pd");

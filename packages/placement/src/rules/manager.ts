@@ -119,7 +119,7 @@ class StoredRules implements RuleManager {
     return warnings;
   }
 
-  /** `max-replicas` follows the count of `pd/default`. Not in turn: the configuration may wait for us at the same time. */
+  /** `max-replicas` follows the count of `pd/default`. This bypasses the queue, because the configuration may be waiting for us. */
   async #tellConfig(services: PdServices, made: Changed): Promise<void> {
     const key = ruleKey(defaultGroup, defaultRuleId);
     const rule = made.changes.rules.get(key);
@@ -308,7 +308,7 @@ function ruleRecord(rule: { readonly groupId: string; readonly id: string }): st
   return `rules/${Buffer.from(rule.groupId).toString("hex")}-${Buffer.from(rule.id).toString("hex")}`;
 }
 
-/** Refusals of the core as answers. */
+/** Converts the core's refusals to HTTP responses. */
 export function asRefusal<T>(run: () => T): T {
   try {
     return run();

@@ -1,6 +1,6 @@
 /**
  * Rules through the whole of scheduling over model stores: the checker suggests, operators are built and carried out step by step, stores
- * die and come back, rules change while peers are on their way. The model holds that no region loses its quorum.
+ * die and come back, rules change while peers are on their way. The model asserts that no region loses its quorum.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";

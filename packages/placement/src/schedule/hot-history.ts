@@ -1,8 +1,8 @@
 /**
- * What was hot in the past: every `hot-regions-write-interval` the peers that are hot are written to this member's own folder, one file a
+ * The history of hot regions: every `hot-regions-write-interval` the peers that are hot are written to this member's own folder, one file a
  * day, and files older than `hot-regions-reserved-days` are removed. Each member knows of the times when it led.
  *
- *   <data-dir>/hot-region/2026-11-21.jsonl     one record a line, in the order of time
+ *   <data-dir>/hot-region/2026-11-21.jsonl     one record per line, in time order
  */
 import { isAbort, type World } from "@skein/base";
 import { hexOfKey } from "../core/keys.ts";
@@ -42,7 +42,7 @@ export interface HotHistory {
 const dayMs = 86_400_000;
 const lookMs = 1000;
 const readBytes = 1 << 20;
-/** An answer of some ten MB. */
+/** Keeps a response to a few tens of megabytes. */
 export const recordsMax = 50_000;
 /** The last moment whose day has four digits for its year. */
 const lastMs = Date.UTC(9999, 11, 31);
@@ -150,7 +150,7 @@ export async function keepHotHistory(state: HotState, signal: AbortSignal): Prom
   let writtenMs = clock.monotonicMs();
   try {
     for (;;) {
-      // An interval that was made shorter holds at once.
+      // A shortened interval takes effect at once.
       await clock.sleep(lookMs, signal);
       const { hotRegionsWriteIntervalMs, hotRegionsReservedDays } = config.current.schedule;
       if (clock.monotonicMs() - writtenMs < hotRegionsWriteIntervalMs) continue;

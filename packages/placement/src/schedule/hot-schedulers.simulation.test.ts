@@ -44,7 +44,7 @@ const storesOf = (id: number) =>
     ?.meta.peers.map((peer) => peer.storeId)
     .sort();
 
-test("grant-hot-region brings hot regions to its stores and their leads to one, and leaves cold ones", async () => {
+test("grant-hot-region brings hot regions to its stores and their leaders to one, and leaves cold ones", async () => {
   const { sim, state, ids } = await start(5, 6);
   for (const name of ["balance-hot-region-scheduler", "balance-region-scheduler", "balance-leader-scheduler"])
     pauseScheduler(state, name, 100_000);
@@ -212,7 +212,7 @@ test.each(seeds({ fixed: 6, fresh: 1 }))(
           pending.size === 0 && leaderPeerId !== 0 && meta.peers.length === 3 && meta.peers.every((peer) => peer.role === "voter"),
       );
     await sim.run({ until: isWhole, timeMaxMs: 3_600_000 });
-    // Each key is in one region: the ends meet.
+    // The regions cover all keys without gaps or overlaps.
     const sorted = [...started.regions.values()].map(({ meta }) => meta).sort((a, b) => compareBytes(a.startKey, b.startKey));
     for (const [index, { endKey }] of sorted.entries())
       expect(hexOfKey(endKey)).toBe(index === sorted.length - 1 ? "" : hexOfKey((sorted[index + 1] as (typeof sorted)[number]).startKey));

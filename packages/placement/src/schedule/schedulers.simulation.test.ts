@@ -52,7 +52,7 @@ test("evict-leader empties a store of leaders and keeps it so; removed, they com
   await sim.run({ until: () => leaders(1) >= 5, timeMaxMs: 300_000 });
 });
 
-test("grant-leader gathers all leads on a store, and others do not take them away", async () => {
+test("grant-leader gathers all leaders on a store, and others do not take them away", async () => {
   const { sim, state } = await start(3, 20);
   await sim.complete(addScheduler(state, grantLeaderScheduler, withStore({}, 2)));
   await sim.run({ until: () => leaders(2) === 20, timeMaxMs: 300_000 });
@@ -97,7 +97,7 @@ test("scatter-range balances within its range", async () => {
   for (const id of [1, 2, 3]) expect(leaders(id)).toBeGreaterThan(10);
 });
 
-test("scatter spreads a table's regions over stores, leads too", async () => {
+test("scatter spreads a table's regions over stores, including their leaders", async () => {
   const { sim, state } = await start(6, 30, { schedule: { regionScheduleLimit: 0, leaderScheduleLimit: 0 } });
   const ids = [...model.regions.keys()];
   const result = await sim.complete(scatterRegions(state, ids, "table-1"));

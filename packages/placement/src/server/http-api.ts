@@ -307,7 +307,7 @@ function replicationText(status: ReturnType<Pd["replicationStatus"]>): string {
   return `mode:DR_AUTO_SYNC dr_auto_sync:<${parts.join("")}> `;
 }
 
-/** The first region has all its replicas: only then a cluster survives the loss of a store. */
+/** The first region has all its replicas: only then can a cluster survive the loss of a store. */
 function isInitialized(pd: Pd): boolean {
   if (!pd.isServing) return false;
   if (pd.cluster.regionCount > 1) return true;

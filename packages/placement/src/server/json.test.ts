@@ -35,7 +35,7 @@ test("a million brackets are refused without blocking", () => {
   expect(() => parseGoJson(new TextEncoder().encode("[".repeat(1_000_000)))).toThrow();
 });
 
-test("depth has a limit, brackets in strings do not count, and the reader looks at each value only for numbers of 64 bits", () => {
+test("depth has a limit, brackets in strings do not count, and values are inspected only if there are 64-bit numbers", () => {
   const parse = (text: string) => parseGoJson(new TextEncoder().encode(text));
   const deep = (levels: number) => "[".repeat(levels) + "]".repeat(levels);
   expect(() => parse(deep(10_001))).toThrow(HttpRefusal);

@@ -21,7 +21,7 @@ export function goJsonWide(value: unknown): string {
 
 /** As Go's decoder has it. */
 const depthMax = 10_000;
-/** Numbers that may be beyond 2^53, outside of strings; sometimes something in a string looks so, too. */
+/** Matches numbers that may exceed 2^53. Text inside a string can match too. */
 const wideNumber = /(?:^|[[:,\s])-?\d{16,}\s*(?:[,\]}]|$)/;
 /** The limit for a body with such numbers, which takes twenty times as long to parse. */
 const wideBytesMax = 1024 * 1024;

@@ -146,7 +146,7 @@ export class Members {
     return this.#options.cluster === null;
   }
 
-  /** Says who shall lead next; holds for as long as the lease of the name does. */
+  /** Names the next leader, until that key's lease expires. */
   async nominate(name: string, seconds: number): Promise<void> {
     const lease = await this.#options.store.grantLease(seconds);
     await this.#options.store.put(nextLeaderKey(`/pd/${this.#options.clusterId}`), name, { lease: lease.id });

@@ -5,7 +5,7 @@ import type { Metadata } from "./services.ts";
 
 export interface Lead {
   readonly guard: Comparison;
-  /** False from the moment on at which another may lead: by the lease's time on this machine's monotonic clock. */
+  /** False once another member may have become the leader, judged by the lease on this machine's monotonic clock. */
   isValid(): boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Questions for metrics go to the storage that the configuration names, and come back as it answered. */
+/** Metric queries are forwarded to the configured storage, and its responses are returned unchanged. */
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";

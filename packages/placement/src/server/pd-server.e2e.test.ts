@@ -260,7 +260,7 @@ describe("three members on etcd", () => {
     const header = { cluster_id: await client.clusterId() };
     expect((await direct.request(pdpb.pd.methods.GetMembers, {})).leader?.name).toBe(leader.name);
     await expect(direct.request(pdpb.pd.methods.AllocID, { header })).rejects.toThrow("Unavailable desc = not leader");
-    // T2: its own address in a spelling that it does not know is no way round in a circle: the second time nothing is sent on.
+    // T2: an unrecognised spelling of its own address causes no loop: a request is never forwarded twice.
     const itself = { "pd-forwarded-host": follower.url.replace("127.0.0.1", "LocalHost") };
     await expect(direct.request(pdpb.pd.methods.AllocID, { header }, { metadata: itself })).rejects.toThrow("not leader");
     const metadata = { "pd-forwarded-host": leader.url };

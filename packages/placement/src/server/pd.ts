@@ -121,7 +121,7 @@ export class Pd implements PdServices {
   get isServing(): boolean {
     return this.#isServing;
   }
-  /** Leads, and has read what it needs for that. */
+  /** This member is the leader and has loaded its state. */
   get isLeader(): boolean {
     return this.#isLeader && this.#leadership?.isValid() === true;
   }
@@ -339,7 +339,7 @@ export class Pd implements PdServices {
     else await this.metadata.delete(recoveringKey);
   }
 
-  /** Drops what is known of a region, also what is kept of it for the next start. False: it is not known. */
+  /** Forgets a region, both in memory and on disk. Returns false if it is unknown. */
   dropRegion(id: RegionId): boolean {
     const isKnown = this.cluster.region(id) !== null;
     this.#options.storage.delete(id);

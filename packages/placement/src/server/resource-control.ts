@@ -55,7 +55,7 @@ export interface ResourceControl {
   deleteGroup(name: string): Promise<void>;
 }
 
-/** `write` holds only while this member leads; false when what was compared does not hold. */
+/** `write` succeeds only while this member leads. It returns false if a comparison fails. */
 export function createResourceControl(
   store: Metastore,
   write: (compare: readonly Comparison[], operations: readonly Operation[]) => Promise<boolean>,

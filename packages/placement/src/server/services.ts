@@ -11,7 +11,7 @@ export interface PdServices {
   readonly log: Logger;
   readonly random: Random;
   readonly clusterId: bigint;
-  /** The cluster as it is; reading it costs no await. Of a PD that does not lead it is empty. */
+  /** The current cluster, readable synchronously. Empty on a follower. */
   readonly cluster: ClusterView;
   readonly stores: StoreAdmin;
   readonly regions: RegionAdmin;
@@ -29,7 +29,7 @@ export interface PdServices {
   publishFile(name: "DR_STATE", text: string): void;
 }
 
-/** Metadata under `/pd/<cluster id>/`. All writes hold only while this member leads; throws `pdErrors.notLeader` else. */
+/** Metadata under `/pd/<cluster id>/`. Writes throw `pdErrors.notLeader` unless this member leads. */
 export interface Metadata {
   /** Key without the root, for example `rules/7064-64656661756c74`. */
   get(key: string): Promise<Uint8Array | null>;
@@ -93,7 +93,7 @@ export interface StoreAdmin {
   /** Schedulers stop leaders from going in or out; `by` is the scheduler's name, and the same one takes it back. */
   pauseLeader(id: StoreId, direction: "in" | "out", by: string): boolean;
   resumeLeader(id: StoreId, direction: "in" | "out", by: string): void;
-  /** Calls after each change of a store (put, state, labels, stats); for statistics and caches. */
+  /** Called after each change of a store (put, state, labels, stats); for statistics and caches. */
   onChange(listener: (store: StoreView) => void): () => void;
 }
 
@@ -103,7 +103,7 @@ export interface RegionAdmin {
   forgetAll(): void;
   /** Forgets regions on disk too, so that a restart does not bring them back. */
   drop(ids: readonly RegionId[]): void;
-  /** Calls for each region that came, changed its range, peers or leader; and with null for one that is gone. */
+  /** Called for each region that appears or changes its range, peers or leader, and with null for one that is removed. */
   onChange(listener: (id: RegionId, region: RegionView | null) => void): () => void;
 }
 

@@ -4,7 +4,7 @@ import { pdErrors } from "../errors.ts";
 import type { TsoRequest, TsoResponse } from "../wire/pdpb.ts";
 import type { Pd } from "./pd.ts";
 
-/** Batches over this take more than one of a millisecond's counters could give. */
+/** Larger batches would exceed one millisecond's logical counter. */
 const countMax = 2 ** 17;
 const waitsMax = 10;
 

@@ -23,7 +23,7 @@ export interface TsoOptions {
 export interface TsoSource extends Disposable {
   /** The last of `count` consecutive timestamps. Null if none are available yet: `wait`, then retry. Throws `notLeader`. */
   take(count: number): OracleTime | null;
-  /** Calls when the oracle has moved. False when too many wait already. */
+  /** Calls back when the oracle has advanced. Returns false if there are too many waiters. */
   wait(run: () => void): boolean;
   /** Sets the oracle forward. Throws `tsoReset`. */
   reset(to: OracleTime, options: { readonly gapMaxMs: number; readonly isLargerForced: boolean }): Promise<void>;

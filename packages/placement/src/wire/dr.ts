@@ -79,7 +79,7 @@ export type Report = {
   readonly state_id: number;
   /** The longest time for which a leader here has waited for the other centre, with an entry that a majority has. */
   readonly stalled_ms: number;
-  /** Null: not measured again since the previous report. */
+  /** Null if not measured again since the previous report. */
   readonly lag: StoreLag | null;
 };
 

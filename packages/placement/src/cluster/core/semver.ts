@@ -17,7 +17,7 @@ export function isSemver(text: string): boolean {
   return parse(text) !== null;
 }
 
-/** Below, equal or above 0; a text that is no version is the oldest. */
+/** Negative, zero or positive. An invalid version sorts first. */
 export function compareVersions(a: string, b: string): number {
   const left = parse(a);
   const right = parse(b);
@@ -38,7 +38,7 @@ export function isCompatible(cluster: string, store: string): boolean {
   return compareVersions(cluster, store) < 0 || (left.major === right.major && left.minor === right.minor);
 }
 
-/** Without the leading v and what stands after the numbers. */
+/** Strips the leading v and any suffix after the numbers. */
 export function plainVersion(text: string): string {
   const version = parse(text);
   return version === null ? text : `${version.major}.${version.minor}.${version.patch}${version.pre === "" ? "" : `-${version.pre}`}`;

@@ -35,7 +35,7 @@ describe("put", () => {
     expect(same).toEqual({ ...before, folderAge: 5 });
     const restarted = putStore([before], meta(1, { folderAge: 6, startTimestampS: 200 }), rules);
     expect(restarted).toMatchObject({ folderAge: 6, labels: [{ key: "zone", value: "east" }] });
-    // Stores that know of no age register as ever.
+    // Stores that report no age register as usual.
     expect(putStore([meta(1, { labels: [] })], meta(1), rules)).toMatchObject({
       folderAge: 0,
       labels: [{ key: "zone", value: "east" }],

@@ -16,7 +16,7 @@ import { isCompatible, isSemver } from "./semver.ts";
 export const disconnectedAfterMs = 20_000;
 export const unhealthyAfterMs = 600_000;
 export const tombstoneKeptMs = 30 * 24 * 3_600_000;
-/** Heartbeats make the time of the last one durable this often at most. */
+/** The minimum interval at which the time of the last heartbeat is persisted. */
 export const persistHeartbeatMs = 300_000;
 
 const labelKeyForm = /^[$]?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/;

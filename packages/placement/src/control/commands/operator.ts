@@ -3,7 +3,7 @@ import { notUint } from "../../core/value-words.ts";
 import { type Command, type CommandContext, failureText } from "../command.ts";
 import { change, parseJson, prettyJson, wholeNumber } from "./helpers.ts";
 
-/** Numbers of a line; null after the text that upstream pd-ctl prints for a word that is not a number. */
+/** Parses the arguments as numbers. If one is invalid, prints upstream pd-ctl's message and returns null. */
 function numbers(context: CommandContext, words: readonly string[]): number[] | null {
   const bad = words.find((word) => !wholeNumber.test(word));
   if (bad === undefined) return words.map(Number);

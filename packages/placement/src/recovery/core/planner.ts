@@ -29,7 +29,7 @@ const repairs = [
   { stage: "demote failed voter", plan: (survey: Survey) => [...demotions(survey), ...tombstones(survey)] },
 ] as const;
 
-/** Null: every key has a region that can elect a leader. A round without actions waits for replicas to catch up. */
+/** Null if every key has a region that can elect a leader. A round without actions waits for replicas to catch up. */
 export function nextRound(survey: Survey, previous: Stage): Round | null {
   // The stages take turns, so that a region that is stuck in one does not hold up the others.
   const first = repairs.findIndex(({ stage }) => stage === previous) + 1;

@@ -9,7 +9,7 @@ interface Group extends Placement {
 
 export class Placements {
   readonly #groups = new Map<string, Group>();
-  /** Null: no leader has reported the region to this member, so its peers may be out of date. */
+  /** Null if no leader has reported the region to this member, so its peers may be out of date. */
   readonly #byRegion = new Map<RegionId, Group | null>();
 
   get regionCount(): number {

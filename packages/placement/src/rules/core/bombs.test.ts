@@ -1,4 +1,4 @@
-/** Bodies that are small and ask for much: rules of one name, rules that all overlap. Each is done or refused at once. */
+/** Small bodies that could be expensive: rules with the same name, or that all overlap. Each must be handled or refused quickly. */
 import { expect, test } from "vitest";
 import { type ChangeFacts, separateTwins, setRules } from "./changes.ts";
 import type { RuleInput } from "./rule.ts";

@@ -386,7 +386,7 @@ class RegionCheck {
       if (worst === null || isolation < worstIsolation || (isolation === worstIsolation && size > worstSize))
         [worst, worstIsolation, worstSize] = [store, isolation, size];
     }
-    // Nothing is further apart than different on the coarsest label from all others.
+    // Isolation is maximal when the coarsest label differs from that of every other peer.
     if (worst === null || worstIsolation >= (around.length - 1) * 100 ** (labels.length - 1)) return null;
     const from = worst;
     const others = around.filter((store) => store !== from);

@@ -1,4 +1,4 @@
-/** Whatever the rules, the stores and the first peers are: the checker's suggestions end, and end in a fit, without losing a majority. */
+/** For any rules, stores and initial peers, the checker's suggestions converge on a fit without losing a majority. */
 import { seededRandom } from "@skein/base";
 import { repeatCommand, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";

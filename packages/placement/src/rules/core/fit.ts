@@ -29,12 +29,12 @@ export function isSatisfied(fit: RegionFit): boolean {
   return fit.fits.length > 0 && fit.orphans.length === 0 && fit.fits.every(isRuleSatisfied);
 }
 
-/** Above 0: `a` is better. */
+/** Positive if `a` is better. */
 export function compareRuleFit(a: RuleFit, b: RuleFit): number {
   return a.peers.length - b.peers.length || b.differentRole.length - a.differentRole.length || a.isolationScore - b.isolationScore;
 }
 
-/** Above 0: `a` is better. Of the same rules; fewer orphans decide when the rules are served alike. */
+/** Positive if `a` is better. Both fits must be for the same rules; ties go to the one with fewer orphans. */
 export function compareRegionFit(a: RegionFit, b: RegionFit): number {
   for (let i = 0; i < a.fits.length; i++) {
     const difference = compareRuleFit(a.fits[i] as RuleFit, b.fits[i] as RuleFit);

@@ -13,7 +13,7 @@ export interface RegionLabel {
   readonly ttl: string;
   /** RFC 3339; "" when there is no ttl. */
   readonly startAt: string;
-  /** Wall time at which it ends; null: never. */
+  /** The wall time at which it expires; null if it never does. */
   readonly endsMs: number | null;
 }
 

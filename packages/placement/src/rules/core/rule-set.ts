@@ -24,7 +24,7 @@ export interface RuleSet {
   readonly ranges: readonly RuleRange[];
 }
 
-/** Null takes one away. Keys of rules are those of `ruleKey`. */
+/** Null deletes an entry. Rules are keyed by `ruleKey`. */
 export interface RuleChanges {
   readonly rules: ReadonlyMap<string, Rule | null>;
   readonly groups: ReadonlyMap<string, RuleGroup | null>;
@@ -39,7 +39,7 @@ export function buildRuleSet(rules: ReadonlyMap<string, Rule>, groups: ReadonlyM
   return { rules, groups, ranges: buildRanges([...rules.values()], groups) };
 }
 
-/** Throws `RuleRefusal` and changes nothing. Groups that say what the default says are not kept. */
+/** Throws `RuleRefusal` and changes nothing. Groups with default settings are not kept. */
 export function applyChanges(set: RuleSet, changes: RuleChanges): RuleSet {
   const rules = new Map(set.rules);
   for (const [key, rule] of changes.rules) {
@@ -122,7 +122,7 @@ export function rangeAt(set: RuleSet, key: Uint8Array): RuleRange {
 
 const none: readonly Rule[] = [];
 
-/** The rules that count for a region; none when it reaches over a border. */
+/** The rules that apply to a region; none if it crosses a rule boundary. */
 export function rulesFor(set: RuleSet, startKey: Uint8Array, endKey: Uint8Array): readonly Rule[] {
   const range = rangeAt(set, startKey);
   return endsNoLater(endKey, range.endKey) ? range.effective : none;

@@ -25,7 +25,7 @@ export interface RuleInput {
   readonly id: string;
   readonly index: number;
   readonly isOverride: boolean;
-  /** Hex, in the letters in which it was sent. */
+  /** Hex, in its original case. */
   readonly startKeyHex: string;
   readonly endKeyHex: string;
   readonly role: string;
@@ -98,7 +98,7 @@ export function ruleKey(groupId: string, id: string): string {
   return `${groupId.length}:${groupId}/${id}`;
 }
 
-/** For people. */
+/** For display. */
 export function ruleName(rule: { readonly groupId: string; readonly id: string }): string {
   return `${rule.groupId}/${rule.id}`;
 }

@@ -16,7 +16,7 @@ export interface SimulationFacts {
   readonly stores: readonly StoreView[];
   /** Silent for longer than max-store-down-time. */
   readonly isDown: (store: StoreView) => boolean;
-  /** Null when the store may take peers at all. */
+  /** Why the store can take no peers at all, or null if it can. */
   readonly lastingHindrance: (store: StoreView) => string | null;
   readonly regionScore: (store: StoreView, deltaMib: number) => number;
   /** Levels of failure besides the store, from coarse to fine. */
@@ -220,7 +220,7 @@ class SurvivalCount {
   }
 }
 
-/** For people. */
+/** Human-readable output. */
 export function dryRunText(run: DryRun, rules: RuleSet, warnings: readonly string[]): string {
   const lines = ["Dry run: nothing was changed.", ""];
   for (const warning of warnings) lines.push(`warning: ${warning}`);

@@ -61,6 +61,6 @@ export type RuleVerdict =
   | { readonly kind: "suggestion"; readonly suggestion: RuleSuggestion; readonly blocks: readonly RuleBlock[] }
   /** Something is missing, and nothing can be done about it now. */
   | { readonly kind: "blocked"; readonly blocks: readonly RuleBlock[] }
-  /** The region reaches over a border of the rules: it must be split first. */
+  /** The region crosses a rule boundary: it must be split first. */
   | { readonly kind: "split"; readonly keys: readonly Uint8Array[] }
   | { readonly kind: "leaderless" };

@@ -51,7 +51,7 @@ export function checkRule(input: RuleInput, groupId: string | null, facts: Valid
   return { ...input, groupId: group, role, constraints, startKey, endKey };
 }
 
-/** A rule that was persisted: only what could not be worked with is refused. */
+/** Validates a persisted rule, rejecting it only if it is unusable. */
 export function reviveRule(input: RuleInput): Rule {
   return checkRule(input, null, { keyType: "raw", maxReplicas: Number.MAX_SAFE_INTEGER, stores: [] });
 }

@@ -12,7 +12,7 @@ export interface WhyFacts {
   /** The description of the running operator, if any. */
   readonly operator: string | null;
   readonly isSchedulingHalted: boolean;
-  /** A label of the region's range forbids to schedule it. */
+  /** A label on the region's range forbids scheduling it. */
   readonly isDenied: boolean;
 }
 

@@ -26,7 +26,7 @@ export interface PlanOptions {
   readonly region: RegionView;
   /** Stores and the roles that peers on them should have; a store that is not named loses its peer. */
   readonly target: ReadonlyMap<StoreId, TargetRole>;
-  /** Where the lead should be in the end; null: wherever it may. */
+  /** The final leader; null allows any eligible peer. */
   readonly leader?: StoreId | null;
   /** By rules, labels and the store's state. */
   readonly mayLead: (storeId: StoreId) => boolean;

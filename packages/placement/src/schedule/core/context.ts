@@ -28,13 +28,13 @@ export interface PlacementPolicy {
   wantedPeers(region: RegionView): number;
   /** By rules alone. */
   mayLead(region: RegionView, storeId: StoreId): boolean;
-  /** A peer on `to` in place of the one on `from` is as good: same rules met, as well apart from the others. */
+  /** Whether a peer on `to` would satisfy the same rules as the one on `from`, and be as well isolated. */
   isAsGood(region: RegionView, from: StoreId, to: StoreId): boolean;
   /** Keys inside of the range (its borders excluded) at which regions must end. */
   borders(startKey: Uint8Array, endKey: Uint8Array): { readonly keys: readonly Uint8Array[]; readonly description: string } | null;
-  /** A label of the region's range forbids to schedule it. */
+  /** A label on the region's range forbids scheduling it. */
   isDenied(region: RegionView): boolean;
-  /** A label of the region's range forbids to merge it. */
+  /** A label on the region's range forbids merging it. */
   isMergeDenied?(region: RegionView): boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The operators that run, at most one a region, as a state machine without a clock: time, regions and answers come in, actions for
+ * The operators that run, at most one per region, as a state machine without a clock: time, regions and answers come in, actions for
  * the regions' leaders go out.
  *
  *   add ──▶ running ──(heartbeat or tick: look at the region)──▶ next step's action │ ended ──▶ record
@@ -67,7 +67,7 @@ export interface OperatorController {
   history(fromMs: number, nowMs: number): readonly RunningOperator[];
   count(kind: OperatorKind): number;
   influence(): Influence;
-  /** Calls for each operator that ended: the region deserves another look. */
+  /** Called for each operator that ends, so that its region can be checked again. */
   onEnded(listener: (ended: RunningOperator) => void): void;
 }
 

@@ -89,7 +89,7 @@ test("split-bucket cuts the hottest bucket out of its region", () => {
   expect(splitOf(buckets, contextOf(2))).toBeNull();
 });
 
-test("a bucket at the region's border needs one key, one that is all of it none, one of another region's keys is left", () => {
+test("a bucket at the region's edge needs one split key, one that spans it needs none, and one outside it is skipped", () => {
   const buckets = createHotBuckets();
   report(buckets, 1, 1, ["a", "c", "g"], [50_000, 0], 3);
   expect(splitOf(buckets)).toEqual({ region: 1, keys: ["c"] });

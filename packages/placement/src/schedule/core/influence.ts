@@ -20,7 +20,7 @@ export function influenceOn(influence: Influence, storeId: StoreId): Readonly<St
   return influence.get(storeId) ?? none;
 }
 
-/** Adds what the steps from `from` on still will change. */
+/** Adds the effect of the remaining steps, starting at `from`. */
 export function addInfluence(into: Map<StoreId, StoreInfluence>, operator: Operator, region: RegionView, from: number): void {
   for (let index = from; index < operator.steps.length; index++) {
     const step = operator.steps[index] as Step;

@@ -93,7 +93,7 @@ export interface Operator {
   /** `mv peer: store [1] to [4]` */
   readonly brief: string;
   readonly regionId: RegionId;
-  /** The region's when the plan was made. */
+  /** The region's epoch when the plan was made. */
   readonly epoch: RegionEpoch;
   readonly kinds: readonly OperatorKind[];
   readonly priority: Priority;

@@ -85,7 +85,7 @@ function hasChanged(
   );
 }
 
-/** Why the step can never be done on the region as it is now; null: continue. */
+/** Why the step can never be done on the region as it is now; null if it can continue. */
 export function stepObstacle(step: Step, region: RegionView, view: ClusterView): string | null {
   switch (step.kind) {
     case "transferLeader":

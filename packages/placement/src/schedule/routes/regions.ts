@@ -234,7 +234,7 @@ function hexText(value: unknown): Uint8Array {
   return key;
 }
 
-/** An absent key is a refusal: as the whole range it would do more than was asked. "" is the first or the last key. */
+/** A missing key is rejected, because defaulting to the whole range would do more than was asked. "" is the first or the last key. */
 function keyInBody(body: Readonly<Record<string, unknown>>, name: string): Uint8Array {
   const value = body[name];
   if (value === undefined) throw inputRefusal(`${name} is missing; "" stands for the ${name === "end_key" ? "end" : "start"} of all keys`);

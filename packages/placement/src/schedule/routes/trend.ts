@@ -70,7 +70,7 @@ function storesOf(state: SchedulingState, nowMs: number): unknown {
     });
 }
 
-/** How often leads and peers went from one store to another. */
+/** How often leaders and peers moved from one store to another. */
 function entriesOf(records: readonly RunningOperator[]): unknown {
   const counts = new Map<string, { from: number; to: number; kind: string; count: number }>();
   const add = (from: number, to: number, kind: string) => {

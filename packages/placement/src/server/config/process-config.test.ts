@@ -123,7 +123,7 @@ test("flags win over the file", () => {
 });
 
 describe("values are taken as people write them, and as upstream PD's documents have them", () => {
-  test("sizes, addresses, lists, words, days; 0 and nothing leave the default", () => {
+  test("sizes, addresses, lists, words, days; 0 and empty values keep the default", () => {
     const config = run(
       [],
       `name = 1.10

@@ -213,7 +213,7 @@ async function lead(world: World, member: Member, store: Metastore, options: Ter
           root: pd.root,
           name: member.name,
           value: new TextEncoder().encode(member.name),
-          // who has a shorter one waits less than the others were promised
+          // a member with a shorter lease would wait less than the others were promised
           leaseS: options.mutation === "silence" && member.name !== "a" ? 1 : leaseS,
           log: world.log,
         },
@@ -266,7 +266,7 @@ function freezable(world: World, member: Member): World {
   return { ...world, clock: own };
 }
 
-/** The store as one member reaches it: late, sometimes not, and sometimes without an answer to what was done. */
+/** One member's view of the store: requests are delayed, sometimes dropped, and sometimes executed without a response. */
 function faulty(
   sim: Simulation,
   store: Metastore,

@@ -56,7 +56,7 @@ export class Oracle {
     return { nextMs, saveUntilMs: nextMs + this.#windowMs };
   }
 
-  /** Null: nothing to do. */
+  /** Null if there is nothing to do. */
   plan(nowMs: number): OraclePlan | null {
     let nextMs: number;
     if (nowMs - this.#physical > guardMs) nextMs = nowMs;
@@ -79,7 +79,7 @@ export class Oracle {
     this.#logical = 0;
   }
 
-  /** `count` in a row, of which the answer is the last; null when this millisecond has no more: plan, move, and ask again. */
+  /** Takes `count` consecutive timestamps and returns the last. Null if this millisecond is exhausted: plan, move, and try again. */
   take(count: number): OracleTime | null {
     if (this.#physical === 0 || this.#logical + count >= logicalMax) return null;
     this.#logical += count;

@@ -9,7 +9,7 @@ import type { ScheduleContext } from "../context.ts";
 import type { Operator, PeerAt, Step } from "../operator.ts";
 import { isHealthy, isInJointState, leaderStore, peerOn } from "../regions.ts";
 
-/** Beyond this a merged region would soon be split: MiB. */
+/** The size in MiB beyond which a merged region would soon be split again. */
 const mergedSizeMax = 256;
 
 export interface MergeMemory {

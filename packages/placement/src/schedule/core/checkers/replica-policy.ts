@@ -130,7 +130,7 @@ export function createReplicaPolicy(contextOf: () => ScheduleContext): Placement
     isDenied: () => false,
   };
 
-  /** The voter that is the least apart from the others; then the fullest store, not the leader's. */
+  /** The least isolated voter. Ties go to the fullest store, then to one that does not hold the leader. */
   function worstPeer(context: ScheduleContext, region: RegionView): StoreView | null {
     const labels = context.replication.locationLabels;
     const stores = storesOf(context, region).filter((store) => peerOn(region.meta, store.meta.id)?.role === "voter");

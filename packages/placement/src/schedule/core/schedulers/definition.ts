@@ -63,7 +63,7 @@ export interface Scheduler {
   readonly name: string;
   readonly definition: SchedulerDefinition;
   config: SchedulerConfig;
-  /** Wall times; 0: it does not pause. */
+  /** Wall times; 0 if it is not paused. */
   pausedAtMs: number;
   resumeAtMs: number;
   intervalMs: number;

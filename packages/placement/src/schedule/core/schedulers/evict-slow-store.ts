@@ -19,7 +19,7 @@ export const evictSlowStoreScheduler = defineScheduler({
   run: evictFound("no single store is slow"),
 });
 
-/** Slow scores go from 1 (well) to 100. */
+/** Slow scores go from 1 (healthy) to 100. */
 const slowFrom = 80;
 const wellAgainAt = 1;
 

@@ -10,7 +10,7 @@ import { isDown, isHealthy, isInJointState, isPending, leaderOf, leaderStore, pe
 import { regionScore } from "../store-facts.ts";
 
 export interface ScheduleResult {
-  /** Each a whole: one operator, or the pair of a merge. */
+  /** Each entry is one operator, or the pair for a merge. */
   readonly operators: readonly (readonly Operator[])[];
   /** For `scheduler describe`: what it is doing, or why it is idle. */
   readonly summary: string;

@@ -28,7 +28,7 @@ export const shuffleHotRegionScheduler = defineScheduler({
     context.operators.count("hot-region") >= Number(config["limit"]) ? idle("its limit is reached") : shuffleHotRegion(context, hot),
 });
 
-/** A hot region's lead to another store, with its peer when there is none yet. */
+/** Moves a hot region's leader to another store, along with its peer if that store has none. */
 function shuffleHotRegion(context: ScheduleContext, cache: HotCache): ScheduleResult {
   const { view, random } = context;
   const kind = random.pick(hotKinds);

@@ -53,7 +53,7 @@ test("a store whose latency rises while throughput falls is evicted after a roun
   // Not all have reported since.
   const half = [...trending([slow], nowMs + 10_000), ...trending([calm, felt, calm, calm]).slice(1)];
   expect(slowTrend(contextOf(half, nowMs + 11_000), seen, 600)).toEqual(seen);
-  // It was a moment's.
+  // The slowness was only momentary.
   expect(twoLooks([slow, felt, calm, calm], [calm, calm, calm, calm])[1]).toEqual(noTrend);
 });
 

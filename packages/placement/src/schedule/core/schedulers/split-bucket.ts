@@ -8,7 +8,7 @@ import { defineScheduler, wholeNumberItems } from "./definition.ts";
 import { idle, isFree, one, type ScheduleResult } from "./scheduler.ts";
 
 export interface SplitBucketConfig {
-  /** From which degree on a bucket is worth it. */
+  /** The minimum degree at which a bucket is split off. */
   readonly degree: number;
   /** Splits that run at once. */
   readonly "split-limit": number;

@@ -191,7 +191,7 @@ export function takeSection<T extends object>(
   return Object.freeze(next) as T;
 }
 
-/** `DR_AUTO_SYNC` → `dr-auto-sync`; null for what is no mode. */
+/** `DR_AUTO_SYNC` → `dr-auto-sync`; null for an unknown mode. */
 export function modeOf(text: string): ReplicationModeConfig["mode"] | null {
   const plain = text.toLowerCase().replaceAll("_", "-");
   return plain === "majority" || plain === "dr-auto-sync" ? plain : null;
