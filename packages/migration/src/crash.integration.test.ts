@@ -1,6 +1,6 @@
 /**
  * Workers that are killed or frozen at any transaction or DDL of the full copy and of replication, as the units run them, between
- * real servers, while the source is written to: at the end both sides are equal, and who was frozen has written nothing since.
+ * real servers, while the source is written to: at the end both sides are equal, and a frozen worker has written nothing since.
  */
 import { nodeWorld, type Random, seededRandom, type World } from "@skein/base";
 import { openConnection } from "@skein/mysql";

@@ -58,7 +58,7 @@ describe.each([
     );
   };
 
-  test("a good task passes, with what is worth knowing as warnings", async () => {
+  test("a valid task passes, with warnings where useful", async () => {
     const outcome = await checkTask(world, [subtask()]);
     expect(outcome.passed).toBe(true);
     expect(outcome.report.summary).toMatchObject({ passed: true, total: 13, failed: 0 });
@@ -185,7 +185,7 @@ describe.each([
     await server.sql("DROP TABLE target_db.merged");
   });
 
-  test("an online DDL that is under way fails", async () => {
+  test("an online DDL in progress fails the check", async () => {
     await server.sql("CREATE TABLE shop._ord_gho (id INT PRIMARY KEY)");
     expect(await problemsOf(subtask())).toContainEqual(
       "fail online ddl checker: a gh-ost or pt-online-schema-change run is in progress: `shop`.`_ord_gho`",
@@ -201,7 +201,7 @@ describe.each([
     await server.sql("DROP TABLE shop.ORD");
   });
 
-  test("servers that cannot be asked are 10001, with their side", async () => {
+  test("unreachable servers give 10001, with their scope", async () => {
     await expect(checkTask(world, [subtask({}, { password: "wrong" })])).rejects.toMatchObject({ code: 10001, scope: "upstream" });
     const made = subtask();
     await expect(checkTask(world, [{ ...made, to: { ...made.to, password: new Secret("wrong") } }])).rejects.toMatchObject({

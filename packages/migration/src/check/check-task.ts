@@ -36,7 +36,7 @@ export interface CheckOutcome {
 }
 
 export interface CheckOptions {
-  /** Items that are listed at most, each kind. Default 10. */
+  /** The maximum number of items listed per kind. Default 10. */
   readonly errorsMax?: number;
   readonly warningsMax?: number;
   /** The `--start-time` flag, which overrides `meta`. Empty if unset. */

@@ -23,7 +23,7 @@ export interface Source {
   readonly subtask: SubtaskConfig;
   readonly connection: Connection;
   readonly tables: readonly SourceTable[];
-  /** Shadow tables of an online DDL that is under way. */
+  /** Shadow tables of an online DDL in progress. */
   readonly shadowTables: readonly string[];
   readonly grants: Grants;
 }
@@ -88,7 +88,7 @@ export async function unmatchedSchemas({ subtask, connection }: Source, signal: 
   });
 }
 
-/** Some at a time. */
+/** With limited concurrency. */
 export async function readTables(
   connection: Connection,
   names: readonly { readonly schema: string; readonly table: string }[],
@@ -114,7 +114,7 @@ async function readTable(connection: Connection, schema: string, table: string, 
   }
 }
 
-/** With what the session's roles give. */
+/** Includes the privileges of the session's roles. */
 export async function readGrants(connection: Connection, signal: AbortSignal): Promise<Grants> {
   let statement = "SHOW GRANTS";
   if (connection.flavor === "mysql" && !connection.isTiDB && !connection.serverVersion.startsWith("5.")) {

@@ -1,4 +1,4 @@
-/** Whether the rules of a file can be carried out: said when the file is read, not when the task runs. */
+/** Validates a file's rules when it is read, rather than when the task runs. */
 import { dmErrors } from "../errors.ts";
 import { compileExpression } from "../expression/core/compile.ts";
 import { ExpressionError } from "../expression/core/token-reader.ts";

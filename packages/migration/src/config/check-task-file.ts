@@ -101,7 +101,7 @@ function checkInstances(shape: TaskShape, needsMeta: boolean): void {
       dmErrors.validatorMissing([index, name]),
     );
   }
-  // Allow lists may lie idle; other blocks that nobody names are a slip of the pen.
+  // Allow lists may go unused; any other unreferenced block is a mistake.
   const fields = ["routes", "filters", "mydumpers", "loaders", "syncers", "expression-filter", "validators"] as const;
   const unused = fields.flatMap((field) =>
     Object.keys(shape[field]).flatMap((name) => (used.get(field)?.has(name) === true ? [] : [{ field, name }])),

@@ -64,7 +64,7 @@ describe("source.yaml", () => {
 });
 
 describe("task.yaml", () => {
-  test("becomes one subtask a source, with defaults and the instance's thread counts", () => {
+  test("becomes one subtask per source, with defaults and the instance's thread counts", () => {
     const [subtask] = makeSubtasks(parseTask(base), sources);
     expect(subtask).toMatchObject({
       name: "t1",

@@ -24,7 +24,7 @@ export function parseSecretKey(text: string): Uint8Array {
   return Buffer.from(hex, "hex");
 }
 
-/** Throws 20067 with the path of a file that cannot be read, or is no text. */
+/** Throws 20067 with the path of a file that cannot be read, or is not text. */
 export async function readSecretKey(disk: Disk, path: string): Promise<Uint8Array> {
   let text: string;
   try {

@@ -41,7 +41,7 @@ export interface IdleKey<Name extends string = string> {
   readonly name: Name;
   readonly schema: TSchema;
   readonly about: string;
-  /** Printed files have it all the same: tools of the field read it. */
+  /** Still included in printed files, because standard tools read it. */
   readonly printed: unknown;
 }
 
@@ -180,7 +180,7 @@ export function choice<const Name extends string, const Word extends string>(
   }: More & {
     /** The error that is known for this key. */
     readonly refuse?: (text: string) => Error;
-    /** Other words for the same. */
+    /** Aliases. */
     readonly also?: Readonly<Record<string, Word>>;
     /** How an unset key reads; `null` when it has to be set. */
     readonly fallback?: Word | "" | null;
@@ -280,7 +280,7 @@ export function byName<const Name extends string, T extends Keys>(
   return { name, schema: Type.Record(Type.String(), inner.schema, { default: {} }), about, inner, ...same };
 }
 
-/** Keys of other versions are let pass. */
+/** Keys from other versions are tolerated. */
 export function lenient<T extends Keys>({ schema }: Block<T>): TUnsafe<ShapeOf<T>> {
   const { additionalProperties: _, ...rest } = schema;
   return rest;

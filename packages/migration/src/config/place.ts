@@ -1,4 +1,4 @@
-/** Where in the user's file a refusal has its cause: kept with the coded error, and reported once the file's name is known. */
+/** The location in the user's file that caused an error. It is kept with the coded error, and reported once the file's name is known. */
 import { CodedError, isCodedError, lineOf, ValueRefusal } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 

@@ -45,7 +45,7 @@ join = ":8261, http://b:8261/"
     expect(worker('join = ":8261"')).toMatchObject({ config: { join: ["127.0.0.1:8261"] } });
   });
 
-  test("what TiDB DM's `config worker` prints is a file", () => {
+  test("the output of TiDB DM's `config worker` is a valid file", () => {
     expect(worker('join = "a:1"\nconfig-file = "w1.toml"\nssl-ca-base64 = ""\nlog-rotate = ""')).toMatchObject({ kind: "run" });
   });
 });
@@ -63,7 +63,7 @@ test.each([
   expect(master(file)).toEqual({ kind: "refuse", message: expect.stringContaining(message) });
 });
 
-test("a flag that is wrong is not laid at the file's door", () => {
+test("an invalid flag is not blamed on the file", () => {
   expect(master('log-level = "info"', ["-L", "loud"])).toEqual({
     kind: "refuse",
     message: 'invalid configuration: command line: log-level: "loud" is not one of debug, info, warn, error, fatal',

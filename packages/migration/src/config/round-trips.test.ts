@@ -1,4 +1,4 @@
-/** Every task and every source survives every way round: printed and read, stored and opened, shown by the OpenAPI and sent back. */
+/** Every task and every source survives every round trip: printed and read, stored and opened, shown by the OpenAPI and sent back. */
 import { Secret } from "@skein/base";
 import { seeds } from "@skein/sim";
 import * as fc from "fast-check";

@@ -45,7 +45,7 @@ export const filterKeys = block({
   tablePattern: text("table-pattern", "", "tables that it applies to; all by default"),
   events: texts("events", "names of events, or of groups such as `all dml`"),
   sqlPatterns: texts("sql-pattern", "regular expressions for DDL statements"),
-  // Has to be given: a rule that was meant to ignore would let nothing else through as `Do`.
+  // Required: if a rule meant to ignore events defaulted to `Do`, it would block everything else.
   action: choice("action", ["Do", "Ignore", "Error"], "what happens to these events; `Do` replicates only these", {
     fallback: null,
   }),

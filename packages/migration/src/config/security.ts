@@ -1,4 +1,4 @@
-/** TLS material in configuration files: contents travel as base64, so that only the machine of the one who types needs the files. */
+/** TLS material in configuration files: contents travel as base64, so that only the user's machine needs the files. */
 import type { TlsFiles } from "@skein/base";
 import type { SecurityShape } from "./rule-keys.ts";
 

@@ -43,7 +43,7 @@ export function sourceToShape(source: SourceConfig, options: PrintOptions = {}):
   return sourceKeys.write({ ...source, from: endpointToShape(source.from, options) });
 }
 
-/** The file again; with `mask`, passwords are stars. */
+/** Prints the file. With `mask`, passwords are replaced by asterisks. */
 export function sourceToYaml(source: SourceConfig, options: PrintOptions = {}): string {
   return stringify(sourceToShape(source, options), { singleQuote: true, lineWidth: 0, indentSeq: false });
 }

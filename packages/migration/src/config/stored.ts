@@ -77,7 +77,7 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
 }
 
 /**
- * `source` null: the source's part is what was stored with the subtask, enough to show it, not to run it. `decrypt` gives
+ * If `source` is null, the source's part is what was stored with the subtask, enough to show it, not to run it. `decrypt` gives
  * passwords in clear. Throws 20004 for a text that was not written by `subtaskToToml` or TiDB DM.
  */
 export function subtaskFromToml(

@@ -1,4 +1,4 @@
-/** A task's file, taken apart: what the task wants of each of its sources. Names have to lead somewhere; `parseTask` looks first. */
+/** Splits a task file into its settings for each source. All references must resolve; `parseTask` checks that first. */
 import { checkShape } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { defaultShadowRules, defaultTrashRules } from "../filter/core/online-ddl.ts";
@@ -12,7 +12,7 @@ import { type InstanceShape, metaKeys, type TaskShape, taskKeys } from "./task-k
 import { dumperKeys, loaderKeys, syncerKeys, validatorKeys } from "./unit-keys.ts";
 import { dumperOf, loaderOf, syncerOf, validatorOf } from "./units.ts";
 
-/** One part an instance. The target's password stays as it is written; `readFile` reads its TLS paths. */
+/** One part per instance. The target's password stays as it is written; `readFile` reads its TLS paths. */
 export function taskParts(shape: TaskShape, readFile?: FileReader): TaskPart[] {
   const task = taskKeys.read(shape, "");
   if (shape["target-database"] === undefined) throw dmErrors.targetMissing([]);

@@ -1,5 +1,5 @@
 /**
- * task.yaml: read and checked, joined with its sources into subtasks, one a source; and put together again from them, because
+ * task.yaml: read and checked, joined with its sources into subtasks, one per source; and put together again from them, because
  * only subtasks are stored.
  */
 import { stringify } from "yaml";
@@ -54,7 +54,7 @@ export function parseTask(yaml: string, options: { readonly file?: string } = {}
 }
 
 /**
- * One subtask a source. Throws 20031 for a source that is not known, 20011 where a start point is needed and missing.
+ * One subtask per source. Throws 20031 for a source that is not known, 20011 where a start point is needed and missing.
  * `decrypt` gives passwords in clear; `readFile` reads TLS paths of the target.
  */
 export function makeSubtasks(
@@ -94,7 +94,7 @@ export function withSource(task: TaskPart, source: SourceConfig, decrypt: (text:
   });
 }
 
-/** The file again. */
+/** Printing the file. */
 export function taskToYaml(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "own">)[], options: PrintOptions = {}): string {
   const shape = taskToShape(subtasks, options);
   // An instance's unset keys are printed with empty values.

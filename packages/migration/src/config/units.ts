@@ -28,7 +28,7 @@ function chunkBytes(text: string): number {
 
 export const dumperToShape = (dumper: DumperConfig): DumperShape => dumperKeys.write(dumper);
 
-/** The task's name is put behind the folder, but where an existing folder is named. */
+/** The task's name is appended to the folder, unless an existing folder is named. */
 export function loaderOf(shape: LoaderShape, task: string, mode: TaskMode, where: string): LoaderConfig {
   const { poolSize, dir: written, importMode, onDuplicateLogical, ...physical } = loaderKeys.read(shape, where);
   if (importMode !== "logical") throw dmErrors.unitNotBuilt([`\`import-mode: ${importMode}\``]);
@@ -48,7 +48,7 @@ export function loaderToShape(loader: LoaderConfig, task?: string, mode?: TaskMo
   return loaderKeys.write({ ...rest, ...physical, dir: isAdded ? dir.slice(0, -task.length - 1) : dir });
 }
 
-/** `session`: of the target. */
+/** `session` holds the target's session variables. */
 export function syncerOf(shape: SyncerShape, session: Readonly<Record<string, string | number | boolean>>, where: string): SyncerConfig {
   const { checkpointFlushInterval, safeModeDuration: text, ...syncer } = syncerKeys.read(shape, where);
   const checkpointFlushIntervalMs = checkpointFlushInterval * 1_000;

@@ -60,7 +60,7 @@ export async function runDmctl(world: World, options: DmctlOptions): Promise<num
   }
 }
 
-/** `-master-addr x` is understood as `--master-addr x`: so the tools of earlier versions call it. */
+/** `-master-addr x` is understood as `--master-addr x`: older tools call it that way. */
 function twoDashes(word: string): string {
   return /^-(version|config|master-addr|rpc-timeout|ssl-ca|ssl-cert|ssl-key)(=|$)/.test(word) ? `-${word}` : word;
 }

@@ -4,7 +4,7 @@ import { readControlFile } from "./config-file.ts";
 import { fileText, taskName } from "./files.ts";
 import { withTlsContents } from "./tls-contents.ts";
 
-test("a file is taken however its text was saved, and refused with its name and line when it is none", async () => {
+test("a file is accepted however its text was saved, and rejected with its name and line if it is not text", async () => {
   const world = new Simulation({ seed: 1 }).world("dmctl");
   await world.disk.writeFileAtomic("/utf16.yaml", Buffer.from("\uFEFFsource-id: größe\r\n", "utf16le"));
   await world.disk.writeFileAtomic("/latin1.yaml", Buffer.from("source-id: a\nfrom: größe\n", "latin1"));

@@ -13,7 +13,7 @@ export async function fileText(world: World, path: string): Promise<string> {
   return textOfFile(bytes, path);
 }
 
-/** Throws a coded error when the bytes are no text. */
+/** Throws a coded error when the bytes are not text. */
 export function textOfFile(bytes: Uint8Array, path: string): string {
   try {
     return decodeText(bytes, path);
@@ -37,7 +37,7 @@ export async function taskName(world: World, argument: string): Promise<string> 
   try {
     return readYaml(nameShape, await fileText(world, argument), argument).name || argument;
   } catch (error) {
-    // the file is there, and is no text: its name would not be the task's
+    // the file exists but is not text, so its path is not a task name
     if (dmErrors.configMissingFile.is(error)) throw error;
     return argument;
   }

@@ -59,7 +59,7 @@ export interface CopyTable {
   restarts: number;
   /** How its rows are read and written; null until it is read in chunks. */
   reading: TableReading | null;
-  /** Where its rows are read, and its structure there; null: at any moment. */
+  /** Where its rows are read, and its structure there; null if they may be read at any time. */
   snapshot: { readonly shared: SharedSnapshot; readonly source: SourceDefinition } | null;
 }
 
@@ -78,7 +78,7 @@ export interface TableReading {
   readonly constants: readonly ByteString[];
   readonly fields: readonly string[];
   useLoad: boolean;
-  /** Null: not by prepared statements. */
+  /** Null if prepared statements are not used. */
   readonly prepared: PreparedShape | null;
 }
 

@@ -39,7 +39,7 @@ export interface CopyState {
   /** Every table that was there at this position is known. */
   readonly end: Position;
   readonly tables: readonly CopiedTable[];
-  /** Null: the copy knows nothing of this table, its changes count from `lowest` on. */
+  /** Null if the copy does not know this table, in which case its changes apply from `lowest` on. */
   table(schema: string, table: string): CopiedTable | null;
 }
 

@@ -41,7 +41,7 @@ describe.each([
     ["auto", 1], // each row is a prepared statement
     ["load", 512 * 1024],
     ["insert", 512 * 1024],
-  ] as const)("brings every type, exactly (writer %s, statements of %i bytes)", async (writer, statementBytes) => {
+  ] as const)("copies every type exactly (writer %s, statements of %i bytes)", async (writer, statementBytes) => {
     await clean(source, target);
     await source.sql(`${zeroDates} CREATE DATABASE d CHARACTER SET utf8mb4; ${everyType}
       CREATE TABLE d.plain AS SELECT id, a, b, c, d, e, f, g, h, k, l, m, n, o, p, q, r, s, t, u, v, w, x, ucs, si FROM d.every_type;

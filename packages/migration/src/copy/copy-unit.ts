@@ -68,7 +68,7 @@ class CopyUnit implements Unit {
   #ended: Promise<void> = Promise.resolve();
   #wake: (() => void)[] = [];
   #hasStarted = false;
-  /** Snapshots are still to come, which release tables. */
+  /** More snapshots are pending, and will release more tables. */
   #isOpening = false;
 
   constructor(world: World, config: SubtaskConfig, options: CopyUnitOptions) {
@@ -409,7 +409,7 @@ function turns(tables: readonly CopyTable[]): (table: CopyTable) => number | nul
   };
 }
 
-/** Beside the threads that copy rows. */
+/** In addition to the threads that copy rows. */
 function builders(threads: number): number {
   return Math.max(1, Math.floor(threads / 2));
 }

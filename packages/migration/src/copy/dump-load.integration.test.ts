@@ -41,7 +41,7 @@ describe.each([
     };
   };
 
-  test("have the documented layout, and bring every row when they are loaded", async () => {
+  test("have the documented layout, and restore every row when they are loaded", async () => {
     await using dump = createDumpUnit(world, config({ mode: "dump" }));
     await dump.run(never);
     expect(dump.status()).toMatchObject({ kind: "Dump", dump: { totalTables: 4, completedTables: 4, finishedRows: 3009 } });

@@ -226,7 +226,7 @@ class DumpUnit implements Unit {
 
 /** `2024-01-31 23:59:59`, UTC. */
 function timeText(nowMs: number): string {
-  // The calendar by arithmetic: the World brings milliseconds only.
+  // Computes the date arithmetically, since the World only provides milliseconds.
   const seconds = Math.floor(nowMs / 1000);
   const days = Math.floor(seconds / 86_400);
   const z = days + 719_468;

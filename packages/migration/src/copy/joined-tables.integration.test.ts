@@ -1,6 +1,6 @@
 /**
- * Rows that foreign keys carry away, or to another number, while the full copy runs: the log names the first table only, so both
- * sides are equal at the end only when all of them were copied as of one moment.
+ * Cascading deletes and updates during the full copy. The binlog names only the parent table, so both sides end up equal only if all the
+ * tables were copied from one snapshot.
  */
 import { type Random, seededRandom } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";

@@ -29,7 +29,7 @@ const transactionBytes = 8 * 1024 * 1024;
 const statementBytesMax = 256 * 1024 * 1024;
 const metadataBytesMax = 16 * 1024 * 1024;
 const schemaBytesMax = 64 * 1024 * 1024;
-/** More connections give nothing: the target's rate is reached with few. */
+/** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
 /** A time that may be beyond the target's TIMESTAMP range. Only strict mode reports that. */
 const lateTime = /['"](?:203[89]|20[4-9]\d|210\d)-\d\d-\d\d /;

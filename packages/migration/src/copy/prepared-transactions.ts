@@ -38,7 +38,7 @@ export async function preparedByXa(connection: Connection, signal: AbortSignal):
   }
 }
 
-/** Returns when these have committed, or are rolled back. @param list tells which there are by now */
+/** Returns when these have committed, or are rolled back. @param list returns those still pending */
 export async function whenCommitted(
   world: World,
   prepared: Prepared,

@@ -24,7 +24,7 @@ export interface PreparedShape {
   readonly columns: number;
   /** Literals that follow them. */
   readonly constants: readonly ByteString[];
-  /** A table's rows are longer than the server's estimate said: lowered then, for all who copy it. 0: the server prepares none. */
+  /** Lowered for all of a table's workers if its rows are longer than the server estimated. 0 if the server cannot prepare statements. */
   rowsPerStatement: number;
 }
 
@@ -46,7 +46,7 @@ export function rowsPerStatement(columns: number, meanRowBytes: number, statemen
 export class PreparedStatements {
   readonly #known = new WeakMap<Connection, Map<string, PreparedStatement>>();
 
-  /** Null: the server prepares no such statement. */
+  /** Null if the server prepares no such statement. */
   async get(connection: Connection, shape: PreparedShape, signal: AbortSignal): Promise<PreparedStatement | null> {
     let statements = this.#known.get(connection);
     if (statements === undefined) this.#known.set(connection, (statements = new Map()));

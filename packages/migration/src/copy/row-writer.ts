@@ -47,7 +47,7 @@ export async function writeRows(
   }
 }
 
-/** Warnings would be errors elsewhere, so they are none here. */
+/** These warnings would be errors with the other methods, so they are not tolerated here. */
 async function load(
   connection: Connection,
   { place, fields }: TableReading,

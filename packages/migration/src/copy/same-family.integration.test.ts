@@ -118,7 +118,7 @@ describe("MariaDB to MariaDB", () => {
       "k VARCHAR(9) COLLATE utf8mb4_bin PRIMARY KEY, v INT, UNIQUE (v)",
     ],
     ["a shorter key", "k VARCHAR(9) COLLATE utf8mb4_bin PRIMARY KEY, v INT", "k VARCHAR(9) COLLATE utf8mb4_bin, v INT, UNIQUE (k(1))"],
-  ])("rows that the target's key takes for the same stop the task: %s", async (_what, own, there) => {
+  ])("rows that the target's key treats as duplicates stop the task: %s", async (_what, own, there) => {
     await source.sql(
       `CREATE DATABASE d CHARACTER SET utf8mb4; CREATE TABLE d.t (${own}); INSERT INTO d.t VALUES ('a', 1), ('A', 1), ('ab', 2)`,
     );
@@ -147,7 +147,7 @@ describe("MariaDB to MariaDB", () => {
     });
   });
 
-  test("numbers of a table that was there continue where the source's do", async () => {
+  test("an existing table's counter continues from the source's", async () => {
     await source.sql("CREATE DATABASE d; CREATE TABLE d.t (no INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 50");
     await target.sql("CREATE DATABASE d; CREATE TABLE d.t (no INT AUTO_INCREMENT PRIMARY KEY)");
     await copy(subtask(source, target));
@@ -186,7 +186,7 @@ describe("MariaDB to MariaDB", () => {
     });
   });
 
-  test("a folder beside the schemas is no schema", async () => {
+  test("a folder beside the schemas is not a schema", async () => {
     const folder = `${source.dataFolder}/.snapshot.1`;
     await world.disk.makeFolder(folder);
     expect(await source.sql("SHOW DATABASES LIKE '#mysql50#%'")).toHaveLength(1);

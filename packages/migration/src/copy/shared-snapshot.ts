@@ -10,7 +10,7 @@ import type { SourceReader } from "./source-link.ts";
 
 export class SharedSnapshot {
   readonly position: Position;
-  /** The rows are those of `position`; else of somewhere after it. */
+  /** Whether the rows are exactly as of `position`, rather than some later point. */
   readonly isExact: boolean;
   readonly #free: Connection[];
   #failure: SourceFailure | null = null;

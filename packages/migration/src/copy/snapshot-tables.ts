@@ -1,5 +1,5 @@
 /**
- * Tables that are read at one position: those that foreign keys carry changes between, those without a key, and all when a consistent
+ * Tables that are read at one position: those joined by cascading foreign keys, those without a key, and all when a consistent
  * snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a connection is
  * lost, or when a table was changed since, is planned again with its whole group.
  */

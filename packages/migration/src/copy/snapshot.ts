@@ -18,7 +18,7 @@ import { endOfLog, lockWaitSeconds, lowWatermark, openSource, snapshotPlace, sna
 export interface Snapshot extends AsyncDisposable {
   readonly connections: readonly Connection[];
   readonly position: Position;
-  /** The rows are those of `position`; else of somewhere after it. */
+  /** Whether the rows are exactly as of `position`, rather than some later point. */
   readonly isExact: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The source as the copy sees it: sessions, positions that nothing visible lies behind, and structures. */
+/** The source as the copy sees it: sessions, watermark positions, and structures. */
 
 import type { World } from "@skein/base";
 import {
@@ -47,7 +47,7 @@ export function sourceTable(schema: string, table: string): string {
 
 /** Snapshot attempts on a busy source before making it scan its binlog for the GTIDs. */
 const quietSnapshotsMax = 5;
-/** Others that write wait behind a lock that waits, so it is given up soon. */
+/** Writers queue behind a waiting lock, so it times out quickly. */
 export const lockWaitSeconds = 20;
 
 /**
@@ -153,7 +153,7 @@ export interface SourceDefinition {
   readonly definition: TableDefinition;
   /** The SHOW CREATE TABLE text without the AUTO_INCREMENT counter. */
   readonly text: string;
-  /** The same whole, as a statement: options that the source's server does not know are no comments in it. */
+  /** The full text as a statement, without commenting out the options that the source does not recognise. */
   readonly create: string;
 }
 

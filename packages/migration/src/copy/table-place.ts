@@ -9,7 +9,7 @@ import { createSchema, finishTargetTable, prepareTargetTable, type TargetTablePl
 
 const rowsRemovedAtOnce = 50_000;
 
-/** @param create the source's structure by now, for the number that its next row gets */
+/** @param create the source's current definition, for its AUTO_INCREMENT counter */
 export async function finishTable(run: CopyRun, table: CopyTable, high: Position, create: string, signal: AbortSignal): Promise<void> {
   const { isTargetOurs, definition } = table.row;
   const options = { isOurs: isTargetOurs, nextNumber: nextNumberOf(create) };

@@ -29,7 +29,7 @@ export function planReading(run: CopyRun, table: CopyTable, text: string, key: C
   };
 }
 
-/** The chunk had so many rows and bytes: the next ones are made accordingly. */
+/** Sizes the next chunks from this one's rows and bytes. */
 export function learn(run: CopyRun, reading: TableReading, chunk: Chunk, seen: { readonly rows: number; readonly bytes: number }): void {
   const { prepared, place, key } = reading;
   if (seen.rows > 0) {

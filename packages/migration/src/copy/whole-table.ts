@@ -44,7 +44,7 @@ export async function copyWhole(
     move(table, { kind: "chunkDone" });
   } catch (error) {
     if (!(error instanceof SourceFailure)) throw error;
-    await source.recover(error, 1, signal); // throws what does not come from a change or a lost connection
+    await source.recover(error, 1, signal); // rethrows errors not caused by a schema change or a lost connection
     move(table, { kind: "break" });
   }
 }

@@ -106,7 +106,7 @@ export const masterErrors = {
     (task: string, reason: string) => `cannot start task ${task}: ${reason}`,
     "Please enable the source, or leave it out.",
   ),
-  /** Ours. */
+  /** Not an upstream code. */
   unitNotBuilt: master(
     38101,
     (what: string) => `this build does not run ${what}`,

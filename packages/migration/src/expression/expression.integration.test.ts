@@ -88,7 +88,7 @@ function predicates(count: number, seed: number): string[] {
 describe.each([
   ["MariaDB", "mariadb", startMariadb],
   ["MySQL", "mysql", startMysql],
-] as const)("expressions beside %s", (_name, flavor, start) => {
+] as const)("expressions compared with %s", (_name, flavor, start) => {
   let server: DatabaseServer;
   beforeAll(async () => {
     server = await start(nodeWorld());

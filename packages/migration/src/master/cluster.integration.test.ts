@@ -308,7 +308,7 @@ describe("one master, two workers", () => {
     expect(journal).not.toContain("x1 stops Sync");
     await until("it is back", async () => journal.includes("x1 runs Sync") && (await subtask())?.stage === "Running");
 
-    // A stage that nobody can read is its own task's trouble.
+    // An unreadable stage affects only its own task.
     await store.put(keys.stage("src-1", "t9"), "{");
     expect(await service.OperateTask({ op: "Pause", name: "t1" })).toMatchObject({ sources: [{ result: true }] });
     expect(await service.OperateTask({ op: "Resume", name: "t1" })).toMatchObject({ sources: [{ result: true }] });

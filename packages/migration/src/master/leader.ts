@@ -29,7 +29,7 @@ export interface LeaderOptions {
   readonly leadership: Leadership;
   readonly log: Logger;
   readonly tls?: TlsFiles;
-  /** Something is wrong that only a fresh start as leader mends. */
+  /** A failure that only a fresh term as leader can repair. */
   readonly onBroken: (error: unknown) => void;
 }
 
@@ -199,7 +199,7 @@ class LeaderWork implements Leader {
   async #probeOn(worker: string, signal: AbortSignal): Promise<void> {
     const { world, tls } = this.#options;
     let liveness: Liveness = aliveAt(world.clock.monotonicMs());
-    // A keepalive that comes back was put by a process that lives: its units must start, whatever was thought of it before.
+    // A keepalive key that reappears comes from a live process, so its units must start regardless of its previous state.
     let isAnnounced = false;
     for (;;) {
       const addr = this.#state.workers.get(worker)?.addr;

@@ -31,7 +31,7 @@ export async function probe(
         stream.write(`GET /status HTTP/1.0\r\nHost: ${addr}\r\n\r\n`);
       });
     } finally {
-      stream.on("error", () => {}); // what happens to it from here on is nobody's concern
+      stream.on("error", () => {}); // later errors do not matter
       stream.destroy();
     }
   } catch (error) {

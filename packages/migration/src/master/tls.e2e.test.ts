@@ -70,7 +70,7 @@ async function until<T>(what: string, look: () => Promise<T | null | false>, lim
       const logs = await Promise.all(children.map(async ({ name }) => `── ${name}\n${(await logOf(name)).slice(-3000)}`));
       throw new Error(`${what}: not within ${limitMs} ms; last: ${String(last)}\n${logs.join("\n")}`);
     }
-    await world.clock.sleep(50); // the processes can only be asked
+    await world.clock.sleep(50); // there is no event to wait for
   }
 }
 

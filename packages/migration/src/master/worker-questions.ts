@@ -140,7 +140,7 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
   return { ask, queryOne, queryUnlessDoubted, waitForStage, waitForSource };
 }
 
-/** 38032 with the errors as the field prints them. */
+/** 38032 with the errors in the standard format. */
 function workerErrorText(errors: readonly ProcessErrorMessage[]): string {
   const shown = errors.map((error) => {
     const parts = [`ErrCode:${error.ErrCode}`];

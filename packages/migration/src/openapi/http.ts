@@ -24,7 +24,7 @@ const bodyBytesMax = 8 * 1024 * 1024;
 export function createMasterHttp(options: MasterHttpOptions): RequestListener {
   const document = `${JSON.stringify(openApiDocument(options.version), null, 4)}\n`;
   return (request, response) => {
-    // `//` and `http://[` pass HTTP's grammar and are no URLs; thrown here, it would end the process.
+    // `//` and `http://[` pass HTTP's grammar and are not URLs; throwing here would end the process.
     const url = URL.parse(request.url ?? "/", "http://master");
     if (url === null) return send(response, 400, "text/plain; charset=utf-8", "400 bad request\n");
     const signal = signalOf(response);

@@ -38,7 +38,7 @@ interface WithSecrets {
   readonly security?: ApiSecurity | null;
 }
 
-/** A task's target or a source for a client's eyes. */
+/** A source, or a task's target, as shown to clients. */
 export function withoutSecrets<T extends WithSecrets>(server: T): T {
   const { security = null } = server;
   return { ...server, password: hidden, security: security && { ...security, ssl_key_content: security.ssl_key_content && hidden } };

@@ -56,7 +56,7 @@ async function migrateTargets(request: ApiRequest, context: ApiContext): Promise
   );
 }
 
-/** `*` and `?` of the OpenAPI's patterns in SQL's words. */
+/** Converts the OpenAPI's `*` and `?` wildcards to SQL's. */
 function likePattern(pattern: string): string {
   return pattern
     .replace(/[\\%_]/g, "\\$&")

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
-/** The log says as little of columns as it does by default, and packets have the usual size. */
+/** The binlog has only the default column metadata, and packets have the usual size. */
 const settings = { "binlog-row-metadata": "MINIMAL", "max-allowed-packet": "16M" };
 
 describe("the target accepts the rows that the source accepted", () => {

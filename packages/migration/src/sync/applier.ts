@@ -1,11 +1,11 @@
 /**
  * Applies batches of net changes, one batch at a time, each over several connections.
  *
- *   building (open for changes) ── dispatch ──▶ under way (lanes commit on their own) ──▶ applied
+ *   building (open for changes) ── dispatch ──▶ in flight (lanes commit on their own) ──▶ applied
  *
- * Order of effects: the checkpoint that allows a batch (its horizon) is durable before the batch begins; the checkpoint that
- * counts a batch as done is written after all its lanes are committed, or, for a batch of one lane, in its transaction. What may
- * be applied only once has its place in the transaction that applies it.
+ * Order of effects: the checkpoint that allows a batch (its horizon) is durable before the batch begins; the checkpoint that counts a batch
+ * as done is written after all its lanes are committed, or, for a batch of one lane, in its transaction. Changes that may be applied only
+ * once record their position in the same transaction.
  */
 import type { World } from "@skein/base";
 import { type Connection, MysqlServerError, type Position, type Row } from "@skein/mysql";
@@ -30,13 +30,13 @@ export interface ApplierOptions {
   readonly order: LogOrder;
   readonly guard: PositionGuard;
   readonly limits: BatchLimits;
-  /** A batch is full with so many row changes, or so many bytes of events. */
+  /** A batch is full at this many row changes, or this many bytes of events. */
   readonly batchChangesMax: number;
   readonly batchBytesMax: number;
   readonly flushIntervalMs: number;
   /** Everything up to here is in the target. */
   readonly start: Position;
-  /** Statements that belong into the next checkpoint: structures of tables. */
+  /** Statements to include in the next checkpoint, which save table definitions. */
   readonly extraStatements: () => readonly string[];
   /** The statement that advances a table's checkpoint row to this position. */
   readonly placeStatement: (table: SourceTable, place: TablePlace) => string;
@@ -50,7 +50,7 @@ export interface BatchPlace {
   readonly gtid: string | null;
   /** Number of the rows event in its transaction. */
   readonly rowsEvent: number;
-  /** Changes of that transaction so far in tables that no key finds, by `keyOf`. */
+  /** Changes of that transaction so far in tables without a key, by `keyOf`. */
   readonly changes: ReadonlyMap<string, number>;
 }
 
@@ -110,11 +110,11 @@ export class Applier {
   get isFull(): boolean {
     return this.#changes.changeCount >= this.#options.batchChangesMax || this.#bytes >= this.#options.batchBytesMax;
   }
-  /** More than that is held for no transaction's end. */
+  /** Beyond this, a batch does not wait for the end of a transaction. */
   get isOverfull(): boolean {
     return this.#changes.changeCount >= 2 * this.#options.batchChangesMax || this.#bytes >= 2 * this.#options.batchBytesMax;
   }
-  /** Changes were taken in whose transaction continues. */
+  /** Whether it has accepted changes of an unfinished transaction. */
   get isPartial(): boolean {
     return this.#isPartial;
   }
@@ -124,7 +124,7 @@ export class Applier {
   get isBuilding(): boolean {
     return !this.#changes.isEmpty;
   }
-  /** Settles when the batch under way is done; at once when there is none. Failures show at the next call of another method. */
+  /** Settles when the batch in flight is done; at once when there is none. Failures show at the next call of another method. */
   get settled(): Promise<void> {
     return this.#inFlight ?? Promise.resolve();
   }
@@ -215,7 +215,7 @@ export class Applier {
     return this.#options.world.clock.monotonicMs() - this.#flushedMs >= this.#options.flushIntervalMs && this.#flushed !== this.#applied;
   }
 
-  /** Nothing is held and nothing is under way: the last boundary is reached. */
+  /** Nothing is held and nothing is in flight: the last boundary is reached. */
   #settleBoundary(): void {
     if (this.#boundary === null) return;
     this.#applied = this.#boundary;
@@ -271,7 +271,7 @@ export class Applier {
           : target.transaction(lane.statements, { signal, repeat: () => lane.repeat() });
       run.catch(() => {}); // it is looked at below, with the others
       running.push(run);
-      // The statements of so many rows are made: others may have their turn before the next ones.
+      // Yields to the event loop after building the statements for this many rows.
       rows += lane.rowCount;
       if (rows < turnRowsMax) continue;
       rows = 0;
@@ -282,7 +282,7 @@ export class Applier {
     if (failed !== undefined) throw failed.reason;
   }
 
-  /** The checkpoint stays behind it, so its tables say themselves how far they are. */
+  /** The checkpoint lags behind this batch, so its tables record their own progress. */
   async #applyOnce(lane: Lane, { end, gtid, rowsEvent, changes }: BatchPlace): Promise<void> {
     const { store, target, placeStatement, signal } = this.#options;
     const placeOf = ({ schema, table }: SourceTable) => ({

@@ -291,7 +291,7 @@ async function runSeed(
 }
 
 describe("workers that die or freeze while changes are applied", () => {
-  test("target equals source, and who was replaced cannot write", async () => {
+  test("target equals source, and a replaced worker cannot write", async () => {
     let deaths = 0;
     let fenced = 0;
     let failovers = 0;

@@ -48,7 +48,7 @@ export interface DdlOutcome {
   readonly changes: readonly TrackedChange[];
   /** Statements that ran in the target. */
   readonly executed: number;
-  /** To be committed with the checkpoint behind the statement. */
+  /** To be committed with the checkpoint after the statement. */
   readonly statements: readonly string[];
 }
 

@@ -1,9 +1,9 @@
 /**
- * Each DDL takes effect once. The target cannot change a structure and a checkpoint in one transaction, so before each step there
- * stands what the tables concerned looked like, beside the step's number. Who finds the record of its own statement again
- * compares: what looks different has run.
+ * Each DDL takes effect once. The target cannot change a structure and a checkpoint in one transaction, so each step first records its
+ * number and the definitions of the affected tables. A worker that finds a record for its statement compares them: if they have changed,
+ * the step has run.
  *
- *   record (place, step, before) → DDL in the target → … → checkpoint behind the statement
+ *   record (place, step, before) → DDL in the target → … → checkpoint after the statement
  */
 import { MysqlServerError, type QueryEvent, quoteTable } from "@skein/mysql";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
@@ -109,7 +109,7 @@ export class DdlSteps {
     if (isRepeatable) return look;
     for (const { schema, name } of tables) {
       const text = await this.#firstValue(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal);
-      // The next number moves by itself when a server restarts, and a table's own name is the key here.
+      // The AUTO_INCREMENT counter can change when a server restarts, and the table's own name is already the key.
       look[quoteTable(schema, name)] = text?.replace(/ AUTO_INCREMENT=\d+/, "").replace(/^[^(]*/, "") ?? null;
     }
     if (exchanged !== undefined && !this.#target.isTiDB) {

@@ -159,7 +159,7 @@ describe.each([
     }
   });
 
-  test("gh-ost's and pt's runs are seen, and happen to the real table; names like theirs are names like others", async () => {
+  test("gh-ost and pt runs are detected and applied to the real table; lookalike names are ordinary tables", async () => {
     const config = testSubtask(source, target, { name: "tools" });
     const running = start(config);
     try {
@@ -206,7 +206,7 @@ describe.each([
     }
   });
 
-  test("an account without rights of administration runs them", async () => {
+  test("an account without administrative privileges runs them", async () => {
     const rights = "SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, ALTER, INDEX, REFERENCES, LOCK TABLES, PROCESS";
     await target.sql(`CREATE USER IF NOT EXISTS mover@'%' IDENTIFIED BY 'p'; GRANT ${rights} ON *.* TO mover@'%'`);
     const config = testSubtask(source, target, { name: "rights" });

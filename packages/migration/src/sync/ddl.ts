@@ -266,7 +266,7 @@ export class DdlHandler {
     });
   }
 
-  /** Whether the event filter has nothing against the statement, nor against any part of it. */
+  /** Whether the event filter allows the statement and all its parts. */
   #isLetPass(event: QueryEvent, sqlMode: string): boolean {
     const { eventFilter, tracker } = this.#options;
     if (eventFilter.isEmpty) return true;
@@ -383,7 +383,7 @@ function refuseRewrite(sql: string, problem: string | null): void {
   throw dmErrors.ddlJob([sql], new Error(`${problem}; use \`binlog replace\` with a statement that has the same effect there`));
 }
 
-/** The tables that are there before the statement; in a row of renames some are only by the renames before them. */
+/** The tables that exist before the statement. In a chain of renames, some are only created by earlier renames. */
 function existing(outline: StatementOutline, defaultSchema: string): readonly PlaceName[] {
   const made = new Set<string>();
   return outline.names.flatMap((each) => {
@@ -394,7 +394,7 @@ function existing(outline: StatementOutline, defaultSchema: string): readonly Pl
   });
 }
 
-/** Null: it keeps its name. */
+/** Null if it keeps its name. */
 function nameAfter(place: PlaceName, renames: readonly Rename[]): PlaceName | null {
   let now: PlaceName | null = null;
   for (const { from, to } of renames) {

@@ -11,7 +11,7 @@ const families = [
   ["mysql", startMysql],
 ] as const;
 
-/** Two servers of which the second repeats the first, in log files of names that come before the first's. */
+/** A primary and its replica, whose binlog file names sort before the primary's. */
 async function startPair(start: typeof startMariadb, options: DatabaseServerOptions = {}) {
   const first = await start(world, { ...options, gtid: true, settings: { "log-bin": "second-half" } });
   const second = await start(world, { ...options, gtid: true, settings: { "log-bin": "first-half" } });

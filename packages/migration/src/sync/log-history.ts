@@ -20,7 +20,7 @@ export interface TransactionEnd {
   readonly outline: TransactionOutline;
 }
 
-/** Servers count it among no replicas, so it shuts out none. */
+/** Servers do not count this id as a replica, so it disconnects no other. */
 const readerServerId = 0;
 
 export class LogHistory {
@@ -91,7 +91,7 @@ export class LogHistory {
   }
 }
 
-/** The name of a transaction in `XA COMMIT X'…',X'…',1`, as the event has it that prepared it. */
+/** The transaction's name in `XA COMMIT X'…',X'…',1`, in the form used by its prepare event. */
 export function xidOf(sql: string): string {
   return sql.replace(/^\s*XA\s+(?:COMMIT|ROLLBACK)\s+/i, "").trim();
 }

@@ -3,7 +3,7 @@
  * then they go to the applier. Statements run on their own, and reading stops only where a transaction ends.
  *
  *   rows ──▶ held ──▶ commit: applied · rollback: dropped · XA prepare: kept by name until XA COMMIT or XA ROLLBACK
- *             └ more than is held: the log is asked how the transaction ends, and the rest passes or is left out
+ *             └ too large to hold: its outcome is looked up in the log, and the rest passes or is left out
  */
 import type { Logger, World } from "@skein/base";
 import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, type Row, type RowsEvent } from "@skein/mysql";
@@ -62,7 +62,7 @@ interface Transaction {
   heldBytes: number;
   /** Looked up in advance, because the transaction was too large to buffer. */
   knownEnd: TransactionEnd | null;
-  /** Changes so far of tables that no key finds, by `keyOf`. */
+  /** Changes so far in tables without a key, by `keyOf`. */
   changes: ReadonlyMap<string, number>;
 }
 
@@ -127,7 +127,7 @@ export class LogReader {
     }
   }
 
-  /** The next events, or null when the batch under way is done or someone called. */
+  /** The next events, or null when the batch in flight is done or someone called. */
   async #either<T>(next: Promise<T>): Promise<T | null> {
     const { applier } = this.#options;
     const called = Promise.withResolvers<null>();
@@ -149,7 +149,7 @@ export class LogReader {
     for (const event of events) {
       progress.events++;
       progress.bytes += event.sizeBytes;
-      // Most events are done with at once, and a wait for each would cost as much as they do.
+      // Most events are handled synchronously, and awaiting each would double their cost.
       const work = this.#handleOne(event, signal);
       if (work !== null) await work;
       if (event.endsTransaction) {
@@ -250,7 +250,7 @@ export class LogReader {
     return transaction.heldBytes > this.#limits.heldBytesMax ? this.#learnEnd(transaction, signal) : null;
   }
 
-  /** More than is held: what is to become of it is in the log already. */
+  /** Too large to buffer, but its outcome is already in the binlog. */
   async #learnEnd(transaction: Transaction, signal: AbortSignal): Promise<void> {
     transaction.knownEnd = await this.#options.history.endOf(transaction.start, signal);
     if (transaction.knownEnd.kind === "committed") await this.#applyHeld(transaction, transaction.knownEnd.outline, signal);
@@ -279,7 +279,7 @@ export class LogReader {
     }
   }
 
-  /** Its rows wait by its name. What is more than may wait is read from the log again when it is committed. */
+  /** Its rows are buffered under its name. If they exceed the limit, they are reread from the binlog at commit. */
   #prepare(xid: string): void {
     const transaction = this.#transaction;
     if (transaction === null || transaction.knownEnd !== null) return;

@@ -23,7 +23,7 @@ async function tablesOf(server: DatabaseServer): Promise<TableDefinition[]> {
 describe.each([
   ["MariaDB", startMariadb],
   ["MySQL", startMysql],
-] as const)("%s to its like: whatever is done to tables and rows arrives", (_family, startServer) => {
+] as const)("%s to the same family: random DDL and row changes are replicated", (_family, startServer) => {
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {

@@ -14,7 +14,7 @@ describe.each([
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {
-    // The log says as little of columns as it does by default.
+    // The binlog has only the default column metadata.
     const settings = { "binlog-row-metadata": "MINIMAL" };
     [source, target] = await Promise.all([startServer(world, { settings }), startServer(world, { settings })]);
   });

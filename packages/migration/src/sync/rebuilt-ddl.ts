@@ -202,7 +202,7 @@ export class RebuiltDdl {
     const [rename] = statementRenames(statement);
     if (names.some(({ schema, name }) => !tables.isWanted(schema, name))) {
       if (rename === undefined || !tables.isWanted(rename.from.schema ?? event.schema, rename.from.name)) return nothingDone;
-      // It leaves what is migrated: in the target it goes.
+      // It is renamed out of the task, so the target drops it.
       return await this.#real({ kind: "dropTables", tables: [rename.from], ifExists: true }, event, signal);
     }
 

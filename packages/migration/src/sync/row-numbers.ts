@@ -27,7 +27,7 @@ function hasKey(before: TableDefinition): boolean {
   );
 }
 
-/** Tables that are compared row by row: numbers and sums of so many fit in memory. */
+/** The row limit for comparing tables row by row, so that their ids and checksums fit in memory. */
 const comparedRowsMax = 1_000_000;
 
 /**

@@ -52,7 +52,7 @@ export class SchemaCharsets {
     return (await this.#ofTarget(to, signal))?.collation === source.collation ? null : source;
   }
 
-  /** After CREATE, ALTER or DROP DATABASE ran as it was written; `to` null: the target's schema may be an older one. */
+  /** After CREATE, ALTER or DROP DATABASE ran as it was written; `to` is null if the target's schema may be an older one. */
   async note(schema: string, to: string | null, signal: AbortSignal): Promise<void> {
     const charset = to === null ? null : await this.#ofTarget(to, signal);
     if (charset === null) this.#followed.delete(schema);

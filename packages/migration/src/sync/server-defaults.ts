@@ -8,7 +8,7 @@ export interface ServerDefaults {
   readonly version: number;
   readonly charset: string | null;
   readonly collation: string | null;
-  /** Charset → collation of `CHARACTER SET x` without more: MariaDB 11's `@@character_set_collations`, MySQL's choice for utf8mb4. */
+  /** Charset → collation of `CHARACTER SET x` without COLLATE: MariaDB 11's `@@character_set_collations`, MySQL's choice for utf8mb4. */
   readonly collations: Readonly<Record<string, string>>;
   readonly lowerCaseTableNames: 0 | 1 | 2;
 }
@@ -63,7 +63,7 @@ export async function supportedEngine(target: Pick<Target, "query">, engine: str
   return (await target.query(supported, signal)).rows.length === 0 ? null : engine;
 }
 
-/** `11.8.6-MariaDB…` → 110806, in both families. MariaDB before 11 says 5.5.5 first, for clients of old. */
+/** `11.8.6-MariaDB…` → 110806, in both families. MariaDB before 11 prefixes 5.5.5 for old clients. */
 export function commentVersion(text: string): number {
   const [, major = "0", minor = "0", patch = "0"] = /^(?:5\.5\.5-)?(\d+)\.(\d+)\.(\d+)/.exec(text) ?? [];
   return Number(major) * 10_000 + Number(minor) * 100 + Number(patch);

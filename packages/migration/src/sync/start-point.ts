@@ -32,7 +32,7 @@ export interface StartPoint {
   readonly safeUntil: Position | null;
 }
 
-/** A start time starts over: where the task was, as a whole and in single tables, says nothing of it. */
+/** A start time starts over, so earlier global and per-table positions are irrelevant. */
 export function isAtStartTime(options: StartOptions, copy: CopyWatermarks | null): boolean {
   return options.startTime !== "" && copy === null;
 }

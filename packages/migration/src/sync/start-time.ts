@@ -1,5 +1,5 @@
 /**
- * Where in a source's binlog a time is: the first transaction with an event that is not older.
+ * Finds a time in a source's binlog: the first transaction with an event that is not older.
  *
  *   YYYY-MM-DD hh:mm:ss   or with T between   then: nothing (the source's time zone), Z, ±hh:mm or ±hhmm
  */
@@ -18,8 +18,8 @@ export interface StartTimeSource {
 }
 
 /**
- * A time before the oldest file gives that file's head, and says so. Throws 20057 when nothing is that late, and for a text that is no
- * time; what the source refuses is thrown as the binlog stream throws it.
+ * A time before the oldest file gives that file's head, and says so. Throws 20057 when nothing is that late, and for an invalid time; what
+ * the source refuses is thrown as the binlog stream throws it.
  */
 export async function positionAtTime(
   world: World,

@@ -56,7 +56,7 @@ export class Statements {
     try {
       await applier.drain();
     } catch (error) {
-      this.#current = null; // what failed are rows before the statement
+      this.#current = null; // the failure was in rows before the statement
       throw error;
     }
     // From here a crash leaves it open whether the statement ran: the horizon says so.

@@ -6,7 +6,7 @@
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     error-commands: `binlog`     schema-commands: `binlog-schema`
  *
- * While one batch is under way the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
+ * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
  */
 

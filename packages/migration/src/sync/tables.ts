@@ -43,7 +43,7 @@ export interface CopyWatermarks {
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
-  /** Null: the copy knows nothing of this table. */
+  /** Null if the copy does not know this table. */
   table(
     schema: string,
     table: string,
@@ -59,13 +59,13 @@ export interface TableState {
   readonly schema: string;
   readonly table: string;
   readonly map: TableMap;
-  /** Null: rows of this table are not wanted. */
+  /** Null if the table's rows are not replicated. */
   readonly rows: {
     readonly plan: TablePlan;
     readonly decoder: RowDecoder;
     /** The index of a system-versioned table's row-end column. */
     readonly periodEnd: number | null;
-    /** Null: no expression is for this table. */
+    /** Null if no expression filter applies to this table. */
     readonly filter: RowFilter | null;
     readonly ignoresInsert: boolean;
     readonly ignoresUpdate: boolean;
@@ -89,7 +89,7 @@ export interface TablesOptions {
   readonly router: Router;
   readonly eventFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;
-  /** Null: `online-ddl: false`. */
+  /** Null if `online-ddl` is off. */
   readonly online: OnlineDdl | null;
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
   readonly saved: ReadonlyMap<string, TableDefinition>;
@@ -168,7 +168,7 @@ export class Tables {
     return unsaved;
   }
 
-  /** After a DDL: what was compiled from the structures is void. */
+  /** Call after a DDL to discard everything compiled from the definitions. */
   forget(): void {
     this.#states.clear();
     this.#targets.clear();

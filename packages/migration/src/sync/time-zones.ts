@@ -13,18 +13,21 @@ export interface TimeZonesOptions {
 
 export class TimeZones {
   readonly #options: TimeZonesOptions;
-  /** Names that the target knows, or not. */
+  /** Caches whether the target knows each zone name. */
   readonly #known = new Map<string, boolean>();
 
   constructor(options: TimeZonesOptions) {
     this.#options = options;
   }
 
-  /** A name, by which literals of another season keep their hour; an offset where the target has no tables of zones. */
+  /**
+   * Prefers a name, so that literals on the other side of a daylight saving change keep their hour. Falls back to an offset if the target
+   * has no time zone tables.
+   */
   async of({ timeZone, timestamp }: QueryEvent, signal: AbortSignal): Promise<string> {
     // SYSTEM is the source's machine, which only the source itself knows.
     const zone = timeZone === "SYSTEM" ? await this.#offsetOfSource(timestamp, signal) : (timeZone ?? this.#options.timezone);
-    // Only what cannot be anything else than a zone gets into a statement.
+    // Only text that can be nothing but a zone is put into a statement.
     if (!/^[A-Za-z0-9_+:/-]{1,64}$/.test(zone)) return "+00:00";
     if (/^[+-]/.test(zone)) return zone;
     let isKnown = this.#known.get(zone);

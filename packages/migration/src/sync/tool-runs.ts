@@ -20,7 +20,7 @@ export class ToolRuns {
     this.#options = options;
   }
 
-  /** Before each statement. `parsed` is asked for a statement on a table that looks like a shadow only. */
+  /** Call before each statement. `parsed` is called only for tables that look like shadows. */
   async watch(outline: StatementOutline, event: QueryEvent, parsed: () => readonly DdlStatement[]): Promise<void> {
     const { online, save, takeAway } = this.#options;
     const subject = outline.names.find(({ role }) => role === "subject");

@@ -6,7 +6,7 @@ import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 describe.each([
   ["mariadb", startMariadb],
   ["mysql", startMysql],
-] as const)("what became of a transaction of %s", (family, startSource) => {
+] as const)("transaction outcomes on %s", (family, startSource) => {
   let source: DatabaseServer;
   let target: DatabaseServer;
   beforeAll(async () => {

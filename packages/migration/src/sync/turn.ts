@@ -1,6 +1,6 @@
 import type { World } from "@skein/base";
 
-/** Lets the process see to everything else that is due: long work without a wait would keep heartbeats and status back. */
+/** Yields to the event loop, so that long synchronous work does not delay heartbeats and status requests. */
 export function turnOf(clock: Pick<World["clock"], "afterTurn">): Promise<void> {
   return new Promise((resolve) => clock.afterTurn(resolve));
 }

@@ -13,9 +13,9 @@ import type { Target } from "./target.ts";
 
 export interface GlobalCheckpoint {
   readonly position: Position;
-  /** Null: nothing after `position` was applied. */
+  /** Null if nothing after `position` was applied. */
   readonly horizon: Position | null;
-  /** The server whose files the positions are of; null when it was not written down. */
+  /** The server that the positions refer to; null if it was not recorded. */
   readonly server: string | null;
 }
 
@@ -23,9 +23,9 @@ export interface TableCheckpoint {
   readonly schema: string;
   readonly table: string;
   readonly position: Position;
-  /** Number of the rows event within its transaction, which `position` is the end of; 0 when it is of none. */
+  /** The number, within its transaction, of the rows event that ends at `position`; 0 if there is none. */
   readonly rowsEvent: number;
-  /** Of the transaction that the rows event is of, and changes of the table in it so far: right on any server of the source's. */
+  /** The rows event's transaction, and the table's changes in it so far. Valid on any server in the source's topology. */
   readonly gtid: string | null;
   readonly changes: number;
   /** The tracked structure as JSON text; null when none is kept. */
@@ -136,7 +136,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     async save(global, statements, signal) {
       const all = [...statements, ...(global === null ? [] : [store.globalStatement(global)])];
       if (all.length === 0) return;
-      // Saying the same twice is harmless, so an unknown outcome is simply repeated.
+      // The write is idempotent, so it is simply repeated if the outcome is unknown.
       await target.transaction(all, { repeat: () => all, ...(signal === undefined ? {} : { signal }) });
     },
   };

@@ -35,7 +35,7 @@ export class Control {
     if (ids.length === 0) return;
     const startedMs = this.#world.clock.monotonicMs();
     for (;;) {
-      // Numbers are used again after a restart of the server: only sessions of this account are ended.
+      // Connection ids are reused after a server restart, so only this account's sessions are killed.
       const alive = await this.run(
         (control) =>
           control.query(

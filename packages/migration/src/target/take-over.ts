@@ -58,7 +58,7 @@ export async function takeOverSource(world: World, control: Control, claim: Clai
   }
 }
 
-/** @param epochBefore when this take-over was cut off before: a greater one of somebody else means that it came too late. */
+/** @param epochBefore set when retrying an interrupted take-over; if another worker has a greater epoch, this one is too late */
 async function raiseEpoch(
   world: World,
   connection: Connection,

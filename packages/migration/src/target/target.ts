@@ -81,7 +81,7 @@ export interface Target extends AsyncDisposable {
   readonly metaSchema: string;
   /** 0 until `takeOver`. */
   readonly epoch: number;
-  /** Statements that were tried again so far, and what the last of them met: for `query-status --why`. */
+  /** The number of retried statements and the last error, for `query-status --why`. */
   readonly retries: { readonly count: number; readonly last: string };
   /** `` `meta`.`task_suffix` ``, quoted. */
   metaTable(suffix: string): string;
@@ -409,7 +409,7 @@ class FencedTarget implements Target {
 
   async #commit(connection: Connection, signal: AbortSignal): Promise<void> {
     await this.#world.faults.at("target:commit");
-    // Lost before COMMIT was sent: the server rolls back, so this is no unknown outcome.
+    // Lost before COMMIT was sent: the server rolls back, so the outcome is known.
     if (!connection.isOpen) throw new MysqlConnectionError("CLOSED", this.#config.endpoint, "the connection was lost before COMMIT");
     try {
       await connection.execute("COMMIT", signal);

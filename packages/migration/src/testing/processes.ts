@@ -100,7 +100,7 @@ export function createProcessCluster(world: World) {
         );
         throw new Error(`${what}: not within ${limitMs} ms; last: ${String(last)}\n${logs.join("\n")}`);
       }
-      await world.clock.sleep(50); // the processes can only be asked
+      await world.clock.sleep(50); // there is no event to wait for
     }
   }
 

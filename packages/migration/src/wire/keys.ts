@@ -53,7 +53,7 @@ export interface StageValue {
   readonly source: string;
   readonly task: string;
 }
-/** Durations are texts such as `60s`; "" is not given. */
+/** Durations are strings such as `60s`; "" means unset. */
 export interface CliArgsValue {
   readonly start_time: string;
   readonly safe_mode_duration: string;

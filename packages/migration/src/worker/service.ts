@@ -39,7 +39,7 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
         const op = text(request, "op") as Parameters<SyncControl["handleError"]>[0]["op"];
         const binlogPos = text(request, "binlogPos");
         const answer = await syncControlOf(subtask).handleError({ op, binlogPos, sqls: (request["sqls"] as string[] | undefined) ?? [] });
-        // An operator that mends the present error lets the subtask run on by itself.
+        // An instruction that fixes the current error resumes the subtask automatically.
         if (op !== "List" && subtask.state.stage === "Paused" && subtask.state.result?.isCanceled === false) source.resume(subtask.name);
         return answer;
       })) as never,

@@ -11,7 +11,7 @@ import { SourceWorker } from "./source-worker.ts";
 const checker = { checkEnable: false, backoffRollbackMs: 1000, backoffMaxMs: 1000, checkIntervalMs: 1000, backoffMinMs: 1000 };
 const source = { sourceId: "src", checker: { ...checker, backoffJitter: false, backoffFactor: 2 } } as unknown as SourceConfig;
 
-test("a resume waits for the configuration of now, however slow the store is", async () => {
+test("a resume waits for the current configuration, however slow the store is", async () => {
   const simulation = new Simulation({ seed: 1 });
   const world = simulation.world("worker");
   let text = "old";

@@ -150,7 +150,7 @@ export class SourceWorker implements AsyncDisposable {
     }
   }
 
-  /** `isListing`: it may have been seen before, so a stage that holds already is no command. */
+  /** With `isListing`, the stage may have been seen before, so an unchanged one is not a command. */
   #expect(task: string, text: string, isListing: boolean): void {
     let stage: Stage;
     try {
@@ -174,7 +174,7 @@ export class SourceWorker implements AsyncDisposable {
         const { subtask } = entry;
         if (stage === "Running") {
           if (subtask.state.stage === "Running") return;
-          // The store has just spoken, and may hold another configuration than the run before had.
+          // The store has just responded, and its configuration may have changed since the last run.
           entry.known = null;
           subtask.run();
         } else if (stage === "Paused") await subtask.pause();

@@ -1,4 +1,4 @@
-/** Server ids of a source's streams, one a task. They are kept in the metadata store, so that the next worker takes the same. */
+/** Server ids of a source's streams, one per task. They are kept in the metadata store, so that the next worker reuses them. */
 import type { World } from "@skein/base";
 import { decodeHexKey, type KeyValue, textOf } from "@skein/metastore";
 import { listReplicas, openConnection, replicaHost } from "@skein/mysql";

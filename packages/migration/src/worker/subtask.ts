@@ -33,7 +33,7 @@ export interface SubtaskOptions {
   readonly onFailed?: (unit: string, isResumable: boolean) => void;
 }
 
-/** Opening a unit (connections, checkpoints) takes no longer. */
+/** The time limit for opening a unit (connections, checkpoints). */
 const openUnitMsMax = 60_000;
 const tooSlow = "The worker retries automatically. Please check that the source and target are responding and not overloaded.";
 
@@ -195,7 +195,7 @@ export class Subtask {
     signal.addEventListener("abort", onAbort, { once: true });
     let unit: Unit;
     try {
-      // A unit may keep the signal for its whole life, so it gets the one that lives on; the time limit races beside it.
+      // A unit may keep its signal for life, so it gets the long-lived one, and the timeout is raced separately.
       unit = await openedInTime(units.openUnit(step, this.#context(config, start, signal)), opening.signal);
     } finally {
       timer.cancel();

@@ -277,7 +277,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
     expect(((query as { sqlMode: bigint }).sqlMode & 4n) === 4n).toBe(true);
   }, 20_000);
 
-  test("queries tell what a charset without a collation means, and what comes after that", async () => {
+  test("queries carry each charset's default collation, and the status fields after it", async () => {
     const { variable, value, number } =
       family === "mysql"
         ? { variable: "default_collation_for_utf8mb4", value: "utf8mb4_general_ci", number: 45 }

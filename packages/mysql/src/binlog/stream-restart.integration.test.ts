@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { currentPosition, openBinlogStream, openConnection, type RowsEvent } from "../index.ts";
 import { adminLogin, families, world } from "../testing/servers.ts";
 
-test.each(families)("%s: a source that shuts down in good order interrupts the stream and does not end it", async (_family, start) => {
+test.each(families)("%s: a source that shuts down cleanly interrupts the stream and does not end it", async (_family, start) => {
   await using server = await start({ gtid: true });
   await server.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY)");
   await using connection = await openConnection(world, adminLogin(server), { mode: "text" });

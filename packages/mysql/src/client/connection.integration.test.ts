@@ -17,7 +17,7 @@ describe.each(families)("connections to %s", (family, start) => {
     await server?.[Symbol.asyncDispose]();
   });
 
-  test("tell what they are connected to, with the session as asked for", async () => {
+  test("report their server, and have the requested session settings", async () => {
     await using connection = await openConnection(
       world,
       { ...endpoint, session: { sql_mode: "ANSI_QUOTES,NO_BACKSLASH_ESCAPES", auto_increment_increment: "7" } },
@@ -199,7 +199,7 @@ describe.each(families)("connections to %s", (family, start) => {
   });
 });
 
-// MySQL makes certificates of its own; MariaDB of this age does not.
+// MySQL makes certificates of its own; this MariaDB version does not.
 test("TLS checks who signed the server's certificate and for whom", async () => {
   await using server = await startMysql(world, { settings: { "max-allowed-packet": "256M" } });
   const endpoint = adminLogin(server);

@@ -16,7 +16,7 @@ describe.each(families)("replicas of %s", (_family, start) => {
     await server?.[Symbol.asyncDispose]();
   });
 
-  test("are listed with their ids, also those without a UUID; who may not see them gets null", async () => {
+  test("are listed with their ids, also those without a UUID; an account that may not see them gets null", async () => {
     expect(await listReplicas(connection)).toEqual([]);
     const position = { ...(await currentPosition(connection)), gtidSet: null };
     const stream = openBinlogStream(world, adminLogin(server), { serverId: 4711, start: position });

@@ -51,7 +51,7 @@ test.each([
   await expect(connection.query("y")).rejects.toMatchObject({ code: "PROTOCOL" });
 });
 
-test("what comes unasked is why the server hangs up", async () => {
+test("an unsolicited packet explains why the server disconnects", async () => {
   const { stream, connection } = connectionTo(ok);
   await connection.execute("x");
   stream.push(packet(0, 0xff, 0xbf, 15, ...Buffer.from("#HY000inactivity")));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { frameExecute, type RowSpan } from "./prepared-rows.ts";
 
-/** Rows as the text protocol sends them, in one buffer, after a byte that is of no row. */
+/** Rows as the text protocol sends them, in one buffer, after a byte that belongs to no row. */
 function span(rows: readonly (readonly (string | null)[])[]): RowSpan {
   const parts: Buffer[] = [Buffer.from("!")];
   const starts: number[] = [];
@@ -76,7 +76,7 @@ test("more than fits one packet continues in the next", () => {
   ]);
 });
 
-test("a row that has not as many values is no parameters", () => {
+test("a row with the wrong number of values is rejected", () => {
   expect(() => frameExecute(1, 3, [span([["a", "b"]])], false, reserve)).toThrow(/a row of 4 bytes does not have 3 values/);
   expect(() => frameExecute(1, 1, [span([["a", "b"]])], false, reserve)).toThrow(/a row of 4 bytes does not have 1 values/);
 });

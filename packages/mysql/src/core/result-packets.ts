@@ -27,7 +27,7 @@ export interface ResultColumn {
   readonly type: number;
   /** Collation id; 63 is binary. */
   readonly charset: number;
-  /** Bytes, at most. */
+  /** The maximum length in bytes. */
   readonly length: number;
   readonly flags: number;
   readonly decimals: number;

@@ -17,7 +17,7 @@
 export type Value = null | number | bigint | string;
 
 /**
- * Bytes carried in a JavaScript string, one character (0 … 255) a byte. V8 keeps such strings as bytes, concatenates them
+ * Bytes carried in a JavaScript string, one character (0 … 255) per byte. V8 keeps such strings as bytes, concatenates them
  * without a copy, and `Buffer.from(text, "latin1")` gives the bytes back: building SQL from them keeps every charset exact.
  */
 export type ByteString = string;

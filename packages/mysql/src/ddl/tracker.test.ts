@@ -142,7 +142,7 @@ describe("what does not fit is refused and changes nothing", () => {
     expect(JSON.stringify(tracker.snapshot())).toBe(before);
   });
 
-  test("dropping what is not there is no error, as in DM", () => {
+  test("dropping something that does not exist is not an error, as in DM", () => {
     const tracker = tracked(
       "create table a (id int); drop table if exists b; drop table c; drop database x; create database s; alter table a drop column nope, drop key nope2",
     );
@@ -173,7 +173,7 @@ test("partitions are followed in the text of the clause", () => {
   expect(tracker.table("s", "a")?.partitioning).toBe("hash (id) PARTITIONS 8");
 });
 
-test("parseCreateTable refuses what is no table", () => {
+test("parseCreateTable refuses anything but a table", () => {
   for (const text of ["CREATE VIEW v AS SELECT 1", "DROP TABLE t", "CREATE TABLE t AS SELECT 1", ""]) {
     expect(() => parseCreateTable(text, { flavor: "mysql", schema: "s" })).toThrow(/code=36067/);
   }
@@ -227,7 +227,7 @@ test("events of a column change need the table as it was", () => {
 });
 
 describe("hostile text", () => {
-  test("deep brackets cost no stack and no square of time", () => {
+  test("deep brackets take neither stack space nor quadratic time", () => {
     const deep = 200_000;
     const sql = `create table t (a int, check (${"(".repeat(deep)}1${")".repeat(deep)}))`;
     const statement = parseStatement(sql, { flavor: "mysql" });

@@ -16,7 +16,7 @@ interface CopyFacts {
   readonly tables: readonly { readonly schema: string; readonly table: string; readonly definition: TableDefinition | null }[];
 }
 
-/** Each as a sentence; none: the account may copy. */
+/** One sentence per problem; empty if the account may copy. */
 export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascades, tables }: CopyFacts): string[] {
   const lacking: string[] = [];
   const unreadable = tables.filter(({ schema, table }) => !grants.has("SELECT", schema, table));

@@ -134,7 +134,7 @@ export function shardProblems(tables: readonly TableDefinition[], mode: "pessimi
 
 const typeText = (column: ColumnDefinition): string => {
   const { name, length, decimals, unsigned, members } = column.type;
-  // The display width of whole numbers is print, not type.
+  // An integer's display width affects only formatting, not its type.
   const size = name.endsWith("int") ? undefined : length;
   return [name, size, decimals, unsigned === true ? "unsigned" : "", members?.join(",")]
     .filter((part) => part !== undefined && part !== "")

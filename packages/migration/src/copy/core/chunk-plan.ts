@@ -48,7 +48,7 @@ function isOrdered({ type: { name } }: ColumnDefinition): boolean {
   return isDigits(name) || isAsciiText(name) || /^(?:var)?(?:char|binary)$/.test(name);
 }
 
-/** The primary key, else the first unique key without NULL; null when there is none: rows cannot be determined apart. */
+/** The primary key, else the first unique key without NULL; null when there is none: rows cannot be told apart. */
 export function chunkKey(table: TableDefinition): ChunkKey | null {
   const column = (name: string | null) => table.columns.find((one) => one.name.toLowerCase() === name?.toLowerCase());
   const isUsable = (index: IndexDefinition) =>
@@ -107,7 +107,7 @@ export function greatestQuery(table: ByteString, key: ChunkKey): ByteString {
   return `SELECT MAX(${nameOf(key.columns[0]?.name ?? "")}) FROM ${table}`;
 }
 
-/** More numbers than this for a row are too many to count rows by numbers. */
+/** If keys are sparser than this many values per row, chunks cannot be sized by key arithmetic. */
 const numbersPerRowMax = 1.25;
 
 /** The rows of a key of one integer lie so close together that the next chunk may be cut by counting instead of walking. */
@@ -132,7 +132,7 @@ export interface Stretch {
   readonly lower: Bound;
   readonly upper: Bound;
   readonly after: number;
-  /** Null: open. */
+  /** Null if unbounded. */
   readonly before: number | null;
 }
 

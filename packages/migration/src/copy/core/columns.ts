@@ -9,7 +9,7 @@
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
  *   bit, geometry    hexadecimal
- *   generated        left out, the target makes it; but for the time from which on a versioned row is as it is
+ *   generated        left out, the target makes it; except for the start time of a system-versioned row
  */
 import {
   type ByteString,
@@ -47,7 +47,7 @@ function isMade(column: ColumnDefinition, takesRowStart: boolean): boolean {
   return column.generated !== undefined || isRowEnd(column) || (isRowStart(column) && !takesRowStart);
 }
 
-/** The columns that rows are copied in. `target` null: as if it were equal. */
+/** The columns that rows are copied in. A null `target` is assumed to match the source. */
 export function copyColumns(
   source: TableDefinition,
   target: TableDefinition | null,

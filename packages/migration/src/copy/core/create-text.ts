@@ -27,7 +27,7 @@ export interface CreateText {
 /** Older servers omit a charset's default collation, and the Unicode defaults have since changed. */
 const saysLessThanItMeans = /\b(?:CHARSET=|CHARACTER SET )(?:utf8|ucs2|utf16|utf32)\w*(?! COLLATE)\b/;
 
-/** Null: the text means something else at another server of the family. */
+/** Null if the text means something else at another server of the family. */
 export function createText(text: string, definition: TableDefinition, options: CreateTextOptions): CreateText | null {
   if (saysLessThanItMeans.test(text)) return null;
   const lines = linesOf(withReferenceSystems(text, options.referenceSystems));
@@ -40,7 +40,7 @@ export function createText(text: string, definition: TableDefinition, options: C
     const at = kept.findIndex((item) => item.startsWith(head));
     const item = kept[at];
     if (item === undefined) continue;
-    // Without a word AUTO_INCREMENT makes it NOT NULL.
+    // AUTO_INCREMENT implicitly makes it NOT NULL.
     if (column.autoIncrement === true && !item.includes(" NOT NULL")) kept[at] = item.replace(" AUTO_INCREMENT", " AUTO_INCREMENT NULL");
     if (hasNoDefault(item, column)) withoutDefault.push(column.name);
   }

@@ -41,7 +41,7 @@ export function dumpFileName(file: DumpFile): string {
   }
 }
 
-/** Null for files that are none of a dump's (views, triggers, what others left). */
+/** Null for files that are not part of a dump (views, triggers, unrelated files). */
 export function parseDumpFileName(name: string): DumpFile | null {
   if (name === "metadata") return { kind: "metadata" };
   if (!name.endsWith(".sql")) return null;
@@ -56,7 +56,7 @@ export function parseDumpFileName(name: string): DumpFile | null {
 
 export interface DumpMetadata {
   readonly position: Position;
-  /** When the dump was of no single point: rows may be as new as this. */
+  /** Set if the dump is not a consistent snapshot: rows may be as new as this. */
   readonly after: Position | null;
 }
 
@@ -70,7 +70,7 @@ export function formatMetadata(started: string, finished: string, { position, af
   return `Started dump at: ${started}\n${statusBlock("SHOW MASTER STATUS:", position)}${second}\nFinished dump at: ${finished}\n`;
 }
 
-/** Null when no location is in it. Throws a RangeError when it is no metadata at all. */
+/** Null if it contains no location. Throws a RangeError if it is not a metadata file. */
 export function parseMetadata(text: string, flavor: "mysql" | "mariadb"): DumpMetadata | null {
   const blocks: Position[] = [];
   const titles: string[] = [];

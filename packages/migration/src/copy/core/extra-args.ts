@@ -3,7 +3,7 @@
 export type Consistency = "none" | "flush" | "lock" | "snapshot" | "auto";
 
 export interface DumperArguments {
-  /** Null: not asked for; tables are copied in chunks. */
+  /** Null if not requested, in which case tables are copied in chunks. */
   readonly consistency: Consistency | null;
   readonly where: string;
   readonly statementBytes: number | null;

@@ -14,7 +14,7 @@ export function lateIndexes(table: TableDefinition): readonly IndexDefinition[] 
   const isCounterKept = counter === undefined || table.indexes.some((index) => index.kind !== "index" && isFirstOf(index));
   const mayWait = (index: IndexDefinition) =>
     index.kind === "index" && (isCounterKept || !index.parts.some((part) => part.column?.toLowerCase() === counter));
-  // Servers keep the order in which they came, but for unique ones, which are first, and full text, which is last.
+  // Servers keep indexes in creation order, except that unique ones come first and full-text ones last.
   const isInOrder = (index: IndexDefinition) => mayWait(index) || (index.kind !== "index" && index.kind !== "spatial");
   return table.indexes.filter((index, at) => mayWait(index) && table.indexes.slice(at + 1).every(isInOrder));
 }

@@ -6,7 +6,7 @@ import { floatDigits, plainInteger, replacesNull, shortTimestampMax } from "../.
 
 export interface LostDigits {
   readonly column: string;
-  /** Is true for rows whose value would be another one in the target. */
+  /** True for rows whose value would change in the target. */
   readonly condition: ByteString;
 }
 

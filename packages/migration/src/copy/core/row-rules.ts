@@ -9,7 +9,7 @@ export function tableKind({ options, engine }: TableDefinition): TableKind {
   return /^mrg_/i.test(engine ?? "") ? "merge" : "table";
 }
 
-/** Sequences first, for defaults name them; MERGE tables when those are there that they show. */
+/** Sequences come first because defaults refer to them; MERGE tables follow their underlying tables. */
 export const orderOfKinds: Readonly<Record<TableKind, number>> = { sequence: 0, table: 1, merge: 2 };
 
 /** REPLACE does not work on sequences, nor where periods may not overlap, nor where a row brings its own time. */
@@ -25,7 +25,7 @@ export function ignoresSnapshots({ engine }: TableDefinition): boolean {
   return !/^(?:innodb|rocksdb|tokudb|ndb\w*)$/i.test(engine ?? "innodb");
 }
 
-/** A row that is met twice would be there twice, or be refused: all are read at one moment. */
+/** A row seen twice would be duplicated or rejected, so all rows are read from one snapshot. */
 export function needsOneMoment(table: TableDefinition, hasKey: boolean): boolean {
   return !hasKey || takesOnlyInserts(table);
 }

@@ -8,7 +8,7 @@ const table = (name: string, from: readonly string[] = [], more: Partial<TableFa
 };
 const names = (groups: readonly (readonly TableFacts[])[]) => groups.map((group) => group.map((one) => `${one.schema}.${one.table}`));
 
-test("tables that keys carry changes between are one group, over schemas and over tables that are not copied", () => {
+test("tables joined by cascading keys form one group, across schemas and through tables that are not copied", () => {
   const groups = snapshotGroups([
     table("a.free"),
     table("a.club"),

@@ -1,8 +1,8 @@
 /**
  * Which tables have to be copied as of one moment, and which of them share a snapshot.
  *
- * Where a foreign key carries a change further (CASCADE, SET NULL, SET DEFAULT), the log names the first table only: replication has
- * the target carry it again. That is right only while both tables are as the source's were, so tables that such keys join are read at
+ * Where a foreign key cascades a change (CASCADE, SET NULL, SET DEFAULT), the log names the first table only: replication has
+ * the target repeat the cascade. That is right only while both tables are as the source's were, so tables that such keys join are read at
  * one position, and replicated from there. A table without a key is a group of its own: a row met twice would stay twice.
  */
 
@@ -14,12 +14,12 @@ export interface TableName {
 export interface TableFacts extends TableName {
   /** Needs a snapshot, because replaying its rows would duplicate them. */
   readonly isAlone: boolean;
-  /** Tables whose changes a foreign key of this one may carry into it; itself as well. */
+  /** Tables whose changes can cascade into this one, possibly including itself. */
   readonly carriedFrom: readonly TableName[];
   readonly bytes: number;
 }
 
-// Servers may say a name in another case than it was made in. Tables that differ in nothing else are joined without need, no more.
+// Servers may report a name in a different case. At worst, tables that differ only in case are grouped needlessly.
 const keyOf = ({ schema, table }: TableName) => `${schema}\u0000${table}`.toLowerCase();
 
 /** Groups of tables, each to be read at one position. Tables that are in none may be read at any. */
@@ -54,7 +54,7 @@ export function snapshotGroups<T extends TableFacts>(tables: readonly T[]): T[][
 }
 
 /**
- * Groups that are read in one snapshot: each may cost the source a short lock, so small ones share it. Large ones do not, for a
+ * Groups that are read in one snapshot: each may cost the source a short lock, so small ones share it. Large ones do not, because a
  * snapshot holds back the source's clean-up as long as it is read, and all of it begins again when the worker is lost.
  */
 export function sharedSnapshots<T extends TableFacts>(groups: readonly (readonly T[])[], bytesMax: number): T[][] {

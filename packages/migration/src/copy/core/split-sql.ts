@@ -14,7 +14,7 @@ export class SqlSplitter {
     this.#statementBytesMax = options.statementBytesMax;
   }
 
-  /** Statements that end in these bytes, without their `;`, and the offset right behind each, counted from the first byte fed. */
+  /** Statements that end in these bytes, without their `;`, and the offset just after each, counted from the first byte fed. */
   feed(bytes: Uint8Array): { readonly statement: Buffer; readonly endOffset: number }[] {
     const found: { statement: Buffer; endOffset: number }[] = [];
     const all = this.#pending.length === 0 ? Buffer.from(bytes) : Buffer.concat([this.#pending, bytes]);
@@ -62,7 +62,7 @@ export class SqlSplitter {
 
 /**
  * An INSERT of a dump for another table: its head is replaced, and literals of further columns are put at the end of every row.
- * Null when the statement is no INSERT. `statement` is a ByteString.
+ * Null when the statement is not an INSERT. `statement` is a ByteString.
  */
 export function rewriteInsert(
   statement: string,

@@ -41,7 +41,7 @@ export type TableEvent =
   /** Its worker reads it in a single pass. */
   | { readonly kind: "readWhole" }
   | { readonly kind: "cut" }
-  /** The chunk is cut; `left` is what remains behind it. */
+  /** The chunk is cut; `left` is what remains after it. */
   | { readonly kind: "cutDone"; readonly left: readonly Stretch[] }
   | { readonly kind: "chunkDone" }
   /** The current attempt cannot continue. */
@@ -94,7 +94,7 @@ export function nextState(state: TableState, event: TableEvent): TableState {
   throw new Error(`a table that is ${state.kind} has no ${event.kind}`);
 }
 
-/** Nothing is left to cut and nothing is under way, or it cannot continue. */
+/** Nothing is left to cut and nothing is in progress, or it cannot continue. */
 function isCopied(state: TableState): boolean {
   return (state.kind === "broken" || (state.kind === "chunks" && state.left.length === 0)) && state.running === 0;
 }
@@ -111,10 +111,10 @@ export type NextWork<T> =
   | { readonly kind: "done" };
 
 /**
- * What a worker does next: rows of the table with the fewest chunks under way, so that writes spread over tables; when none are
+ * What a worker does next: rows of the table with the fewest chunks in progress, so that writes spread over tables; when none are
  * left, or for a builder, the end of a table whose rows are all there.
  *
- * @param turnOf the lower the sooner; null: its rows cannot be read now
+ * @param turnOf the lower the sooner; null if its rows cannot be read now
  */
 export function nextWork<T extends { readonly state: TableState }>(
   tables: readonly T[],

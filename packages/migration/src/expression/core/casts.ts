@@ -4,7 +4,7 @@ import { compareScalars, fullDatetime, type Scalar, Text, toNumber, toText } fro
 
 export const fromBoolean = (value: boolean | null): Scalar => (value === null ? null : value ? 1n : 0n);
 
-/** `0x41`, `b'1'`: bytes among text; a number would be as right, but these are written for bytes. */
+/** `0x41`, `b'1'`: treated as byte strings. They could also be numbers, but are normally written for bytes. */
 export function bitsLiteral(text: string): Scalar {
   const hex = /^0x([0-9a-f]*)$/i.exec(text)?.[1];
   if (hex !== undefined) return new Text(Buffer.from(hex.length % 2 === 1 ? `0${hex}` : hex, "hex").toString("latin1"), "binary");

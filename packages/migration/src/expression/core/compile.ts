@@ -32,7 +32,7 @@ interface Node {
   readonly run: Expression;
   /** Set for a column that only IS NULL takes. */
   readonly opaque?: string;
-  /** TRUE or FALSE, as it is written: beside JSON it is more than a 1 or a 0. */
+  /** A literal TRUE or FALSE, which differs from 1 or 0 when compared with JSON. */
   readonly isBoolean?: boolean;
   /** Known before any row. */
   readonly constant?: boolean;

@@ -19,7 +19,7 @@ function timePart(index: number): SqlFunction {
   });
 }
 
-/** Something that follows from the number of the day. */
+/** A function of the day number. */
 function ofDay(read: (days: number) => Scalar): SqlFunction {
   return strict(1, 1, (value) => {
     const moment = momentOf(toText(value));
@@ -37,7 +37,7 @@ const dayOfYear = (days: number) => days - daysOf(yearOf(days), 1, 1) + 1;
 const dayNames = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const monthNames = "January February March April May June July August September October November December".split(" ");
 
-/** The marks of DATE_FORMAT that need no week of the year. */
+/** The DATE_FORMAT specifiers that do not need the week of the year. */
 function dateFormat(value: Plain, format: Plain): Scalar {
   const full = fullDatetime(toText(value));
   const moment = momentOf(toText(value));

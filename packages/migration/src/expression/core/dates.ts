@@ -18,7 +18,7 @@ export const clockFunctions: Readonly<Record<string, { readonly isUtc: boolean; 
   UTC_TIME: { isUtc: true, kind: "time" },
 };
 
-/** `digits`: of the fraction of a second. */
+/** `digits` is the precision of the fractional seconds. */
 export function clockValue(name: string, nowMs: number, digits: number, localTime: (utc: string) => string): Text {
   const { isUtc, kind } = clockFunctions[name] as (typeof clockFunctions)[string];
   const utc = new Date(nowMs).toISOString().replace("T", " ").replace("Z", "");

@@ -223,7 +223,7 @@ describe("expressions", () => {
     expect(() => evaluate(text)).toThrow(part);
   });
 
-  test("a pattern that doubles back takes no longer than pattern times text", () => {
+  test("a pattern that backtracks takes no longer than pattern times text", () => {
     const long = compileExpression(`'${"a".repeat(5_000)}' LIKE '${"%a".repeat(40)}b'`, table, localTimeOf(""));
     expect(toText(long(row) as bigint)).toBe("0");
   });
@@ -271,7 +271,7 @@ describe("row filters", () => {
     expect(filter?.keepRow("update", [6], [6])).toBe(true);
   });
 
-  test("an update is left out when both sides are true; a side that is not written is", () => {
+  test("an update is skipped when both sides are true; an omitted side counts as true", () => {
     const both = filterOf({ updateOldValueExpr: "a = 1", updateNewValueExpr: "a = 2" });
     expect(both?.keepRow("update", [1], [2])).toBe(false);
     expect(both?.keepRow("update", [1], [3])).toBe(true);

@@ -73,7 +73,7 @@ function jsonUnquote(value: Plain): Text {
   return new Text(leaf?.kind === "string" ? leaf.text : toText(value), "utf8mb4_bin");
 }
 
-/** The part of a text before the nth mark, or after the nth from the end. */
+/** The part of a text before the nth delimiter, or after the nth from the end. */
 function substringIndex(value: Plain, mark: Plain, count: Plain): Scalar {
   const [text, by, times] = [toText(value), toText(mark), whole(count)];
   if (by === "" || times === 0) return derived(value, "");
@@ -81,7 +81,7 @@ function substringIndex(value: Plain, mark: Plain, count: Plain): Scalar {
   return derived(value, (times > 0 ? parts.slice(0, times) : parts.slice(times)).join(by));
 }
 
-/** To a length in characters; what is longer is cut. */
+/** Pads or truncates to a length in characters. */
 function padded(isLeft: boolean): (value: Plain, length: Plain, by: Plain) => Scalar {
   return (value, length, by) => {
     const [all, fill, wanted] = [characters(value), characters(by), whole(length)];

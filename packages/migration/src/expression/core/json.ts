@@ -10,7 +10,7 @@ class JsonNumber {
   }
 }
 
-/** Undefined when the text is no JSON. */
+/** Undefined when the text is not JSON. */
 function parse(text: string): Json | undefined {
   try {
     return JSON.parse(text, (_key: string, value: unknown, context?: { readonly source?: string }) =>
@@ -87,7 +87,7 @@ export type JsonLeaf =
   | { readonly kind: "boolean"; readonly value: boolean }
   | { readonly kind: "other" };
 
-/** The single value that a JSON text is. */
+/** The scalar value of a JSON text. */
 export function jsonLeaf(text: string): JsonLeaf {
   const value = parse(text);
   if (value instanceof JsonNumber) return { kind: "number", text: value.source };

@@ -135,7 +135,7 @@ function besideJson(value: Exclude<Scalar, null>, other: Exclude<Scalar, null>):
   return leaf.kind === "string" ? new Text(leaf.text, value.collation) : null;
 }
 
-/** Beside TRUE and FALSE a JSON boolean is one of them. */
+/** Compared with TRUE or FALSE, a JSON boolean acts as a SQL boolean. */
 export function jsonBoolean(value: Scalar): Scalar {
   if (!isJson(value)) return value;
   const leaf = jsonLeaf(value.text);
@@ -152,7 +152,7 @@ export function toNumber(value: Exclude<Scalar, null>): number {
   return Number(/^\s*[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?/i.exec(value.text)?.[0] ?? 0);
 }
 
-/** Null when only a DOUBLE can say it. */
+/** Null when only a DOUBLE can represent it. */
 export function toExact(value: Exclude<Scalar, null>): Decimal | null {
   if (typeof value === "bigint") return new Decimal(value, 0);
   if (value instanceof Decimal) return value;
@@ -252,7 +252,7 @@ function compareTimes(a: Text, b: Text): number {
   return a.text < b.text ? -1 : a.text > b.text ? 1 : 0;
 }
 
-/** `2024-1-2` → `2024-01-02 00:00:00.000000`; also `20240102`, `20240102030405`. Null when it is no date. */
+/** `2024-1-2` → `2024-01-02 00:00:00.000000`; also `20240102`, `20240102030405`. Null when it is not a date. */
 export function fullDatetime(text: string): string | null {
   const match =
     /^\s*(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})(?:[ T]+(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.(\d{0,6})\d*)?)?)?\s*$/.exec(text) ??

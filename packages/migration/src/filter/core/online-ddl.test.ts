@@ -13,7 +13,7 @@ test("classifies real, shadow and trash tables by name", () => {
 });
 
 describe("a run of a tool", () => {
-  test("is seen by gh-ost's signature, and by pt's trigger on the real table; a name alone is none", () => {
+  test("is seen by gh-ost's signature, and by pt's trigger on the real table; a name alone is not enough", () => {
     const online = new OnlineDdl(tables, []);
     expect(online.isToolTable("s", "_t_new")).toBe(false);
     expect(online.begin("s", "items")).toBeNull();

@@ -8,7 +8,7 @@
  *   RENAME shadow → real          → the saved statements, on the real table; then forgotten
  *   RENAME real → shadow          → 36044;  shadow → another shadow → 36045
  *
- * A name alone makes no such table: users have tables named _items_new, too. gh-ost signs its statements; pt-online-schema-change
+ * A name alone proves nothing: users have tables named _items_new, too. gh-ost signs its statements; pt-online-schema-change
  * shows itself by its triggers, when the shadow is there already. Until then what is done to the shadow is kept as a guess, while
  * the table is followed like any other.
  */
@@ -60,7 +60,7 @@ export interface OnlineDdlRecord {
   readonly ghostTable: string;
   /** Statements on the real table, in order. */
   readonly ddls: readonly string[];
-  /** Only the name speaks for a tool so far. */
+  /** So far, only the name suggests a tool. */
   readonly isGuess?: true;
 }
 
@@ -161,12 +161,12 @@ export class OnlineDdl {
     );
   }
 
-  /** They have come true: a tool works on this table. */
+  /** Confirms the guesses: a tool is working on this table. */
   confirm(schema: string, realTable: string): readonly OnlineDdlRecord[] {
     return this.guesses(schema, realTable).map(({ ghostSchema, ghostTable, ddls }) => this.#keep({ ghostSchema, ghostTable, ddls }));
   }
 
-  /** The table goes, or gets another name: null when nothing was kept for it. */
+  /** The table is dropped or renamed. Null if nothing was saved for it. */
   drop(schema: string, table: string): OnlineDdlRecord | null {
     const record = this.#records.get(keyOf(schema, table));
     if (record !== undefined) this.forget(record);

@@ -308,7 +308,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
   return work.decision();
 }
 
-/** Throws when the source cannot move there; the worker that has it now, or null. */
+/** Returns the source's current worker, or null. Throws if the source cannot move there. */
 export function checkTransfer(state: SchedulerState, source: string, worker: string): string | null {
   if (!state.sources.has(source)) throw dmErrors.sourceMissing([source]);
   if (!state.workers.has(worker)) throw dmErrors.workerMissing([worker]);
@@ -465,7 +465,7 @@ class Work {
   }
 }
 
-/** A transaction writes a key once: the last word counts, in the place of the first. */
+/** A transaction may write a key only once: the last write wins, at the position of the first. */
 function lastPerKey(operations: readonly Operation[]): readonly Operation[] {
   const byKey = new Map<string, Operation>();
   for (const operation of operations) byKey.set(keyOf(operation), operation);

@@ -159,7 +159,7 @@ export function copiesIn({ rows }: RemovalList): number {
 /** Finds the row of a list that a row of the target's answer is a copy of. */
 export class RowFinder {
   readonly #images: readonly ColumnImage[];
-  /** Null: several rows of the list look the same in the target. */
+  /** Null if several rows of the list look the same in the target. */
   readonly #rows = new Map<string, CountedRow | null>();
 
   constructor({ plan, rows }: RemovalList) {

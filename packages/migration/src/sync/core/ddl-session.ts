@@ -41,7 +41,7 @@ const portableModes: ReadonlySet<string> = new Set([
   "STRICT_TRANS_TABLES",
 ]);
 
-/** Bits that MySQL 8 has no more, though a log may have them. */
+/** Bits that MySQL 8 has dropped, but that a binlog may still contain. */
 const goneFromMysql =
   /^(?:POSTGRESQL|ORACLE|MSSQL|DB2|MAXDB|NO_KEY_OPTIONS|NO_TABLE_OPTIONS|NO_FIELD_OPTIONS|MYSQL323|MYSQL40|NO_AUTO_CREATE_USER|IGNORE_BAD_TABLE_OPTIONS)$/;
 
@@ -94,7 +94,7 @@ export function writtenSession(event: QueryEvent, options: SessionOptions): stri
   }
   // Last: from here on the server reads what it gets in this charset.
   const client = clientCollation === null ? null : charsetOfCollation(clientCollation);
-  if (isAsLogged && client !== null) assignments.push(`character_set_client = ${client === "utf8mb3" ? "utf8" : client}`); // the name that all know
+  if (isAsLogged && client !== null) assignments.push(`character_set_client = ${client === "utf8mb3" ? "utf8" : client}`); // the name that every version knows
   return assignments;
 }
 
@@ -113,7 +113,7 @@ function timeOf(event: QueryEvent, timezone: string): string[] {
   ];
 }
 
-/** How rows are numbered, and where tables are kept that do not say it. */
+/** Auto-increment settings, and the engine for tables that name none. */
 function whatIsUnsaid({ autoIncrement, insertId }: QueryEvent, defaults: SessionDefaults): string[] {
   const { increment, offset } = autoIncrement ?? { increment: 1, offset: 1 };
   return [

@@ -22,7 +22,7 @@ export type DdlWay =
   | { readonly kind: "asWritten" }
   /** Parsed and printed again, one change at a time. */
   | { readonly kind: "rebuilt"; readonly why: string }
-  /** They leave what is migrated: in the target they go, as after DROP TABLE. */
+  /** They are renamed out of the task, so the target drops them. */
   | { readonly kind: "leave"; readonly names: readonly PlaceName[] }
   /** Rows would enter or leave the task without appearing in the binlog. */
   | { readonly kind: "refuse"; readonly why: string };

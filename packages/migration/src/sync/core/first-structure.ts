@@ -1,6 +1,6 @@
 /**
- * The structure that rows of a table had which nothing was kept of, when they were logged. The source's present one is right unless
- * it was changed after them; the target's has had exactly the statements up to here, if it was made by them.
+ * Infers the definition that an untracked table had when its rows were logged. The source's current one is right unless it was altered
+ * since. The target's reflects exactly the statements so far, provided they created it.
  */
 import {
   type ColumnDefinition,
@@ -22,13 +22,13 @@ export interface StructureCandidates {
   readonly target: TableDefinition | null;
 }
 
-/** Null: none fits, or it cannot be determined which of two that do. */
+/** Null if neither fits, or if both do and the choice is ambiguous. */
 export function firstStructure({ map, loggedSeconds, present, target }: StructureCandidates): TableDefinition | null {
   const fitting = target !== null && fitsLog(map, target) ? target : null;
   if (present === null) return fitting === null ? null : withSourceCharsets(fitting, null);
   const isChanged = present.sinceSeconds > loggedSeconds;
   const there = fitting === null ? null : withSourceCharsets(fitting, present.definition, isChanged);
-  // With another number of columns the decoder refuses it in better words.
+  // If the column count differs, the decoder gives a better error.
   if (hiddenColumnCount(map, present.definition) === null) return there ?? present.definition;
   if (!fitsLog(map, present.definition)) return there;
   const isOf = present.sinceSeconds < loggedSeconds;
@@ -121,7 +121,7 @@ function hasNames({ columns }: TableMap): boolean {
   return columns.every(({ name }) => name !== null);
 }
 
-/** Values go to the same places by either. */
+/** Whether both definitions map values to the same columns. */
 function isAlike(a: TableDefinition, b: TableDefinition): boolean {
   return a.columns.every((column, at) => {
     const other = b.columns[at];

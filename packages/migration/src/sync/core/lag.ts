@@ -1,6 +1,6 @@
 /**
- * How far the target is behind the source, in milliseconds of the source's clock. It is 0 only when the source itself has said,
- * not long ago, that there is nothing that was not applied.
+ * How far the target is behind the source, in milliseconds of the source's clock. It is 0 only if the source has recently confirmed that
+ * everything is applied.
  */
 export class LagMeter {
   #pendingSinceMs: number | null = null;

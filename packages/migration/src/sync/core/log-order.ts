@@ -59,7 +59,7 @@ export class LogOrder {
     return left.flavor === "mysql" ? left.sources.every((source) => countOf(left, source) <= committingMax) : left.isEmpty;
   }
 
-  /** All that is complete at `other` is so at `position`. */
+  /** Whether every transaction that is complete at `other` is also complete at `position`. */
   reaches(position: Position, other: Position): boolean {
     return this.by === "file" ? comparePositions(position, other) >= 0 : contains(position, other);
   }
@@ -76,7 +76,7 @@ export class LogOrder {
     return { ...end, gtidSet: gtidSetAhead(end.gtidSet, gtid, 0n) };
   }
 
-  /** Until where transactions may be that somebody saw in the source when its log ended at `position`. */
+  /** An upper bound on the transactions that were visible in the source when its binlog ended at `position`. */
   seenUntil(position: Position): Position {
     return this.by === "file" || position.gtidSet === null ? position : { ...position, gtidSet: withCommitting(position.gtidSet) };
   }

@@ -46,7 +46,7 @@ describe("statements", () => {
     expect(changes.changeCount).toBe(7);
   });
 
-  test("a row that came and went leaves its number when it is the highest", () => {
+  test("a short-lived row advances the counter if its id is the highest", () => {
     const counting = plan("CREATE TABLE c (id INT NOT NULL AUTO_INCREMENT, v INT, PRIMARY KEY (id))");
     const statements = (put: number) => {
       const changes = new NetChanges();
@@ -85,7 +85,7 @@ describe("statements", () => {
     ]);
   });
 
-  test("safe mode: nothing is replaced where the target's key takes rows for the same that differ in the source", () => {
+  test("safe mode: nothing is replaced where the target's key treats distinct source rows as duplicates", () => {
     const own = "CREATE TABLE c (k VARCHAR(9) COLLATE utf8mb4_bin NOT NULL, v INT, PRIMARY KEY (k)) DEFAULT CHARSET=utf8mb4";
     const stricter = plan(own, own.replace("utf8mb4_bin", "utf8mb4_general_ci"));
     const changes = new NetChanges();

@@ -5,16 +5,16 @@
  *   net:     a: was not, is   b: was, is (other values)   c: was, is not   c': was not, is
  *
  * A row that is identified by the target's key has one entry, whatever happened to it in between. Applying an entry needs no
- * order among entries, but for one thing: a unique value must be given up before another row takes it. So a batch is applied
+ * order among entries, with one exception: a unique value must be given up before another row takes it. So a batch is applied
  * as "remove, then put" (`planBatch`), and the order of a key's changes is kept by there being only one (SPEC.md S1, S2).
  */
 import type { Row } from "@skein/mysql";
 import type { TablePlan } from "./table-plan.ts";
 
 export interface Entry {
-  /** Before the batch; null: the row was not there. */
+  /** Before the batch; null if the row was not there. */
   readonly before: { readonly row: Row; readonly plan: TablePlan } | null;
-  /** After the batch; null: the row is not there. */
+  /** After the batch; null if the row is not there. */
   after: { readonly row: Row; readonly plan: TablePlan } | null;
   /** An image of the row, for its key. */
   readonly image: Row;

@@ -15,7 +15,7 @@ const kindNumbers: Readonly<Record<OperatorKind, number>> = { skip: 1, replace: 
 
 export class Operators {
   readonly #byPlace = new Map<string, Operator[]>();
-  /** Where the statement begins that stopped the unit; null when the last stop had another reason. */
+  /** The start of the statement that stopped the unit; null if it last stopped for another reason. */
   errorPosition: Position | null = null;
   isDdlError = false;
 

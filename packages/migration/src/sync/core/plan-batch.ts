@@ -17,7 +17,7 @@ import { keyOf } from "./table-key.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 export interface BatchLimits extends StatementLimits {
-  /** Lanes, at most. */
+  /** The maximum number of lanes. */
   readonly lanesMax: number;
   /** Fewer rows than this are not worth another lane. */
   readonly laneRowsMin: number;
@@ -172,8 +172,8 @@ function sourceTables({ items, serial, counted }: LaneWork): SourceTable[] {
 }
 
 /**
- * The highest number that a row got from its table's counter and took with it, when it is above all that are put. The source gives
- * none of them again; so must the target, should it take the source's place.
+ * The highest auto-increment id of a deleted row, if it exceeds those of all inserted rows. The source never reuses it, and neither may the
+ * target if it takes over.
  */
 class PassingNumber {
   #highest: { readonly entry: PassingRow; readonly number: number | bigint } | null = null;

@@ -37,7 +37,7 @@ export interface PlanColumn {
     readonly charset: string;
     readonly targetCharset: string;
     readonly collation: string;
-    /** CHAR keeps none at the end of a text, and the source's type does. */
+    /** The target's CHAR drops trailing spaces, which the source's type keeps. */
     readonly dropsBlanks: boolean;
   } | null;
   /** Used to match rows byte for byte in a list; null if only the server can compare the values. */
@@ -175,7 +175,7 @@ function addressText(bytes: ByteString): ByteString {
   return `CONVERT(INET6_NTOA(_binary${quoteByteString(bytes)}) USING ascii)`;
 }
 
-/** ASCII reads the same in what a table's texts are usually in. */
+/** ASCII is the same in all common table charsets. */
 function refuseUnknown({ name }: ColumnDefinition, value: Value): void {
   if (nonAscii.test(String(value))) throw dmErrors.charsetUnknown([name]);
 }
@@ -263,7 +263,7 @@ function imageOf(
   }
 }
 
-/** MariaDB keeps the text as it came; MySQL prints its own of a document, so the value goes through its hands as well. */
+/** MariaDB stores the text verbatim. MySQL normalises documents, so the value must pass through its parser too. */
 function jsonImage(family: TypeFamily, { type }: ColumnDefinition, sqlName: ByteString): PlanColumn["image"] {
   const readAs = (sql: ByteString) => ({ sql, select: sql, selected: String, isLong: true });
   if (family === "text") {

@@ -1,7 +1,7 @@
 /**
  * What positions decide: whether safe mode is on, and how far batches may go before the checkpoint must be written again.
  *
- *   checkpoint ──────── applied ── batch under way ── horizon
+ *   checkpoint ──────── applied ── batch in flight ── horizon
  *       ▲ durable, and nothing after the horizon was ever applied: a restart is in safe mode from the checkpoint to the horizon
  */
 import type { Position } from "@skein/mysql";

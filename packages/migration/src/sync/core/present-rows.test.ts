@@ -4,7 +4,7 @@ import { presentChanges } from "./present-rows.ts";
 const now = "2038-01-19 03:14:07.999999";
 const then = "2026-12-19 18:24:56.150079";
 
-test("of a system-versioned table the rows of now count, and a row whose time ends is a deletion", () => {
+test("only the current rows of a system-versioned table count, and ending a row's period deletes it", () => {
   expect(
     presentChanges(
       {

@@ -1,5 +1,5 @@
 /**
- * System-versioned tables log their history, too. What counts for the target are the rows of now:
+ * System-versioned tables log their history, too. Only the current rows matter to the target:
  *
  *   UPDATE   the row with its new values, then an insert of the old ones as history     → the update alone
  *   DELETE   an update that ends the row's time                                         → a delete

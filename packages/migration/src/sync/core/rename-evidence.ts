@@ -31,10 +31,10 @@ export type Present = ReadonlyMap<string, number | null>;
 /** The times of files come from a clock that may be some milliseconds behind the server's. */
 const clockSeconds = 1;
 
-/** Those of a statement that left real tables alone: what has had its name since before the statement was not renamed by it. */
+/** The renames that did not affect real tables: a table that has had its name since before the statement was not renamed by it. */
 export function temporaryByAge(renames: readonly Rename[], present: Present, statementSeconds: number): ReadonlySet<Rename> {
   const temporary = new Set<Rename>();
-  const names = new Set<string>(); // that temporary tables got on the way
+  const names = new Set<string>(); // intermediate names of temporary tables
   for (const rename of renames) {
     const seconds = present.get(keyOfPlace(rename.from)) ?? null;
     const isOlder = seconds !== null && seconds < statementSeconds - clockSeconds;

@@ -80,7 +80,7 @@ export class LargeValues {
     return [...this.#before, statement, ...forget];
   }
 
-  /** Null: the value is not large. */
+  /** Null if the value is not large. */
   stored(column: PlanColumn, value: Value): ByteString | null {
     if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
     const variable = this.#set(value);

@@ -30,7 +30,7 @@ function removal(plan: TablePlan, row: Row, large: LargeValues | null): ByteStri
 class SerialWriter {
   readonly #limits: StatementLimits;
   readonly #statements: ByteString[] = [];
-  /** Foreign keys are checked only where the source's engine may have carried a change further. */
+  /** Foreign keys are checked only where the source's engine may have cascaded a change. */
   #isChecked = false;
   #plan: TablePlan | null = null;
   #verb = "";

@@ -33,6 +33,6 @@ test.each([
   "2026-02-30 00:00:00",
   "2026-02-30 00:00:00Z",
   "2026-11-21 12:00:00'; DROP TABLE t",
-])("%j is no start time", (text) => {
+])("%j is not a valid start time", (text) => {
   expect(parseStartTime(text)).toBeNull();
 });

@@ -12,13 +12,13 @@ const form = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(?:(Z)|([+-]\d\d):?(\d\d))?$
 export const startTimeForms =
   "cannot parse start-time: expected a format like '2006-01-02 15:04:05' or '2006-01-02T15:04:05', with an optional zone 'Z' or '+08:00'";
 
-/** `YYYY-MM-DD hh:mm:ss` or with `T`, then nothing, `Z`, `±hh:mm` or `±hhmm`. Null: another form, or no time of the calendar. */
+/** `YYYY-MM-DD hh:mm:ss` or with `T`, then nothing, `Z`, `±hh:mm` or `±hhmm`. Null for any other form, or an invalid date. */
 export function parseStartTime(text: string): StartTime | null {
   const match = form.exec(text);
   if (match === null) return null;
   const [, date = "", time = "", z, hours, minutes] = match;
   const asUtc = Date.parse(`${date}T${time}Z`);
-  // The calendar of the language takes 24:00:00 and the 31st of February.
+  // JavaScript's date parser accepts 24:00:00 and 31 February.
   if (Number.isNaN(asUtc) || new Date(asUtc).toISOString().slice(0, 19) !== `${date}T${time}`) return null;
   const local = `${date} ${time}`;
   if (z !== undefined) return { local, utcSeconds: asUtc / 1000 };

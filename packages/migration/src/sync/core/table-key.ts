@@ -1,4 +1,4 @@
-/** Names a table in maps: no name has a zero in it. */
+/** A table's map key. Names cannot contain a zero byte. */
 export function keyOf(schema: string, table: string): string {
   return `${schema}\u0000${table}`;
 }

@@ -1,7 +1,7 @@
 /**
  * How far single tables are ahead of the checkpoint.
  *
- * Changes of a table whose rows no key finds are right only when they are applied once. Where the checkpoint cannot move with
+ * Changes of a table without a key are right only when they are applied once. Where the checkpoint cannot move with
  * them, because their transaction is larger than a batch, their place is written in the same target transaction, into the
  * table's own row of the checkpoint; a restart leaves out what is at or before it (SPEC.md S15).
  *

@@ -22,10 +22,10 @@ import type { ForeignKeyRole } from "./foreign-key-roles.ts";
 import { type PlanColumn, planColumn, withExactJson, withShortTimestamps } from "./plan-column.ts";
 
 export interface UniqueKey {
-  /** Null: computed by the target from what is not known here, so any change of the row may change it. */
+  /** Null if computed by the target from what is not known here, so any change of the row may change it. */
   readonly columns: readonly number[] | null;
   /**
-   * A text that is equal whenever the target would take two rows' keys for equal (it may be equal more often); `null`: a NULL in
+   * A text that is equal whenever the target would treat two rows' keys as equal (it may be equal more often); `null`: a NULL in
    * it, so it conflicts with nothing; `undefined`: the collation's rules are not known here, so it may equal any other.
    */
   readonly fold: (row: Row) => string | null | undefined;
@@ -42,7 +42,7 @@ export interface TablePlan {
   readonly columns: readonly PlanColumn[];
   /** `(a,b,c)`, quoted. */
   readonly columnList: ByteString;
-  /** Numbers into `columns` of the key that finds a row; null: the table has none, and all columns are compared. */
+  /** Numbers into `columns` of the key that finds a row; null if the table has none, and all columns are compared. */
   readonly key: readonly number[] | null;
   /** A row's identity: equal for two images of a row only when they are the same row. Null for tables whose changes keep their order. */
   readonly identity: ((row: Row) => string | number) | null;
@@ -52,8 +52,8 @@ export interface TablePlan {
    */
   readonly cascades: boolean;
   /**
-   * Whole rows are all that tells them apart, and their order means nothing: so many of each are removed and put. False where the
-   * target's rows hold more than the source's, or where only the server can compare a column.
+   * Rows are identified only by all their values and their order is irrelevant, so copies are counted. False if the target's rows have
+   * extra columns, or if only the server can compare a column.
    */
   readonly countsRows: boolean;
   /** The target may find rows by their values without scanning the table. */
@@ -62,7 +62,7 @@ export interface TablePlan {
   readonly scansInOrder: boolean;
   /** A text that is equal for rows with the same values only. */
   readonly image: (row: Row) => string;
-  /** Number of the source's column that the target counts on from (AUTO_INCREMENT); -1 when there is none. */
+  /** The index of the source column that is AUTO_INCREMENT in the target; -1 if there is none. */
   readonly counterIndex: number;
   readonly isTransactional: boolean;
   /** Changes to the target table can be rolled back to a savepoint. */
@@ -249,7 +249,7 @@ function imageOf(indexes: readonly number[]): (row: Row) => string {
     let text = "";
     for (const index of indexes) {
       const value = row[index] ?? null;
-      // A NULL is no text, and -0 no 0.
+      // NULL must differ from every string, and -0 from 0.
       const part = value === null ? "" : Object.is(value, -0) ? "-0" : String(value);
       text += value === null ? "n" : `${part.length}:${part}`;
     }

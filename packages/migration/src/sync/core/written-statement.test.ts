@@ -45,7 +45,7 @@ describe("the text for the target", () => {
     expect(written("alter table c add foreign key (p) references par (id)").schema).toBe("store");
   });
 
-  test("an administrator's limits of time stay at the source, other settings go along", () => {
+  test("time limits are dropped, and other settings are passed on", () => {
     expect(written("set statement lock_wait_timeout=5 for alter table t add a int").text).toBe("alter table t add a int");
     expect(written("set statement max_statement_time=5, sort_buffer_size=99 for alter table old add a int").text).toBe(
       "SET STATEMENT sort_buffer_size=99 FOR alter table `store`.`new` add a int",

@@ -27,7 +27,7 @@ export interface NameRoutes {
 
 const concernedRoles: ReadonlySet<string> = new Set(["subject", "newName", "exchanged"]);
 
-/** The tables and sequences whose structure may be another one afterwards; none for statements about schemas. */
+/** The tables and sequences whose structure may change; none for statements about schemas. */
 export function concernedNames(outline: StatementOutline, defaultSchema: string): readonly PlaceName[] {
   const names = new Map<string, PlaceName>();
   for (const each of outline.names) {
@@ -67,7 +67,7 @@ export function writtenStatement(
     const isSame = isAsStored(name) && to.name === name.name && to.schema === (name.schema ?? own);
     return isSame ? null : quoteTable(to.schema, to.name);
   };
-  // One that the target lacks must not keep the others there: MySQL drops all or none.
+  // A table that the target lacks must not prevent dropping the others: MySQL drops all or none.
   const isDrop = outline.what.startsWith("drop ") && outline.what !== "drop index" && !outline.ifExists;
   let text = renameInText(sql, outline.names, (name) => {
     if (!isDrop || name !== outline.names[0]) return rename(name);

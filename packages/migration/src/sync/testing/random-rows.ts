@@ -13,7 +13,7 @@ interface Column {
 interface Table {
   readonly name: string;
   readonly columns: readonly Column[];
-  /** Those that rows are looked for by. */
+  /** The columns used to look up rows. */
   readonly keys: readonly Column[];
 }
 

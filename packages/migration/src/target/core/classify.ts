@@ -1,9 +1,6 @@
 /** Classifies the target's errors for writers, by number and never by text. */
 
-/**
- * retry: the server rolled back or never began, doing it again is right. lost: the connection is gone. fatal: doing it again
- * gives the same.
- */
+/** retry: the server rolled back or never started, so repeating is safe. lost: the connection is gone. fatal: a retry would fail too. */
 export type TargetErrorKind = "retry" | "lost" | "fatal";
 
 const retryable: ReadonlySet<number> = new Set([
@@ -39,7 +36,7 @@ const retryable: ReadonlySet<number> = new Set([
   9013,
 ]);
 
-/** The server says goodbye with a word: the connection is of no more use. */
+/** Errors that the server sends just before the connection becomes unusable. */
 const goodbyes: ReadonlySet<number> = new Set([
   1053, // shutdown in progress
   1077,

@@ -29,7 +29,7 @@ export const metaTableSuffixes = [
 export function bytesOf(text: string): string {
   return /^[\0-\x7f]*$/.test(text) ? text : Buffer.from(text, "utf8").toString("latin1");
 }
-/** The text behind UTF-8 bytes that came from a connection in "bytes" mode. */
+/** Decodes UTF-8 bytes from a connection in "bytes" mode. */
 export function textOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("utf8");
 }

@@ -20,7 +20,7 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
     const [type, typeThere] = [own.get(from.column.toLowerCase())?.type, there.get(to.column.toLowerCase())?.type];
     return type === undefined || typeThere === undefined || keepsDifferences(type, typeThere, dialect);
   };
-  /** Numbers that the target gives its rows on its own are never the same. */
+  /** Ids that the target generates itself never collide. */
   const isOwnNumber = ({ column }: Part) =>
     column !== null && !own.has(column.toLowerCase()) && there.get(column.toLowerCase())?.autoIncrement === true;
   const keys = source.indexes.filter(isUnique);

@@ -1,9 +1,7 @@
 /**
- * Under which rules of the target a table's rows are written.
- *
- * What the source holds may break its own rules: it was stored without strict mode, or before a check was added. Where the
- * target's columns take the same values, nothing can be changed on the way, so the target must not be strict either. Where one is
- * narrower, a value that does not fit must stop the task and not be cut.
+ * Chooses how strictly the target checks a table's rows. The source's data may break its own rules: it was stored without strict mode, or
+ * before a check was added. Where the target's columns take the same values, nothing can be changed on the way, so the target must not be
+ * strict either. Where one is narrower, a value that does not fit must stop the task and not be cut.
  */
 import { type ColumnDefinition, type ColumnType, type TableDefinition, type TypeName, typeFacts, type Value } from "@skein/mysql";
 
@@ -100,7 +98,7 @@ function bytesMax({ name, length }: ColumnType): number {
 
 /**
  * Whether the target's column would drop a part of a number or of a time: servers do that without an error under strict rules, too.
- * Null: it never does.
+ * Null if it never does.
  */
 export function changesValue({ type: own }: ColumnDefinition, { type: there }: ColumnDefinition): ((value: Value) => boolean) | null {
   const family = typeFacts[there.name].family;

@@ -16,7 +16,7 @@ export interface StreamIdFacts {
   readonly configured: number;
   /** Those of the source's other tasks. */
   readonly others: ReadonlySet<number>;
-  /** Those of the source itself and of everybody who replicates from it, but for streams such as ours. */
+  /** The ids of the source and all its replicas, except for streams like ours. */
   readonly strangers: ReadonlySet<number>;
   /** Those of streams such as ours that the source lists: this task's last one, or another cluster's. */
   readonly listed: ReadonlySet<number>;

@@ -46,7 +46,7 @@ describe("offsets", () => {
     expect((stream.decode(event(eventType.xid, xid, offset + 1000)) as BinlogEvent).end.offset).toBe(offset + 1000);
   });
 
-  test("what the server makes up does not move them; a rotation does", () => {
+  test("artificial events do not advance them, but a rotation does", () => {
     const stream = decoder(500);
     const rotation = (offset: bigint, file: string) => {
       const body = Buffer.alloc(8 + file.length);
@@ -105,7 +105,7 @@ describe("statements that were logged as text are seen and explained", () => {
   });
 });
 
-describe("what cannot be", () => {
+describe("invalid input", () => {
   test.each([
     ["a size that is not the event's", Buffer.concat([event(eventType.xid, xid, 31), Buffer.from([0])]), /declares 27 bytes but has 28/],
     ["less than a header", Buffer.alloc(7), /event of 7 bytes/],

@@ -142,7 +142,7 @@ export class BinlogDecoder {
     return this.#hasChecksums;
   }
 
-  /** Resumes from another offset of the same file; the transaction that was under way is forgotten. */
+  /** Resumes from another offset of the same file; the transaction that was in progress is forgotten. */
   seek(offset: number): void {
     this.#offset = offset;
     this.#pendingGtid = null;

@@ -61,7 +61,7 @@ export interface QueryEvent extends EventFacts {
   /** `SET foreign_key_checks` … of the session: OPTION bits; null when the log does not say. */
   readonly foreignKeyChecks: boolean | null;
   readonly uniqueChecks: boolean | null;
-  /** MariaDB alone. */
+  /** MariaDB only. */
   readonly checkConstraintChecks: boolean | null;
   /** `auto_increment_increment` and `auto_increment_offset`, where they are not 1. */
   readonly autoIncrement: { readonly increment: number; readonly offset: number } | null;
@@ -157,7 +157,7 @@ export interface IncidentEvent extends EventFacts {
 export interface StatementContextEvent extends EventFacts {
   readonly kind: "statementContext";
   readonly what: "intvar" | "rand" | "userVariable" | "loadData";
-  /** For people. */
+  /** For display. */
   readonly detail: string;
 }
 

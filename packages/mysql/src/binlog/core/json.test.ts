@@ -4,7 +4,7 @@ import { applyJsonDifference, type JsonNode, jsonText, parseJsonPath, printJson 
 const leaf = (text: string): JsonNode => ({ kind: "leaf", text });
 
 test("a document that points into itself ends soon", () => {
-  // Two entries a level, all pointing at the same next level: 2^n nodes from n × 11 bytes.
+  // Two entries per level, all pointing at the same next level: 2^n nodes from n × 11 bytes.
   const levels = 60;
   const bytes = Buffer.alloc(1 + levels * 10 + 10);
   bytes[0] = 2;

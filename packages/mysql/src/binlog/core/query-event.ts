@@ -183,7 +183,7 @@ function parseStatus(reader: ByteReader, writer: QueryWriter | undefined): Statu
         break;
       }
       case 131: {
-        // MariaDB's character_set_collations: the charset's own default collation, and the one in its place
+        // MariaDB's character_set_collations: the charset's own default collation, and its override
         const pairs: { charset: string; collation: number }[] = [];
         for (let left = reader.u8(); left > 0; left--) {
           const charset = charsetOfCollation(reader.u16());

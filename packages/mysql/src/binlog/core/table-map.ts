@@ -101,7 +101,7 @@ const textTypes: ReadonlySet<number> = new Set([
   columnType.varcharCompressed,
 ]);
 
-/** Columns of one table, at most: the servers' own limit is 4096. */
+/** The maximum number of columns in a table. The servers' own limit is 4096. */
 const columnsMax = 4096;
 const membersMax = 65_535;
 

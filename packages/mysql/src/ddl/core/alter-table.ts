@@ -231,7 +231,7 @@ function withDefault(column: ColumnDefinition, sql: string | undefined, flavor: 
   const { defaultSql: _, ...rest } = column;
   // MariaDB: a column that takes NULL always has a default.
   if (sql === undefined && flavor === "mariadb" && column.nullable) return { ...rest, defaultSql: "NULL" };
-  // MySQL: a literal in brackets is no expression here, as it is in CREATE TABLE.
+  // MySQL: a parenthesised literal is not an expression here, although it is in CREATE TABLE.
   const literal = /^\(\s*([-+]?[0-9.]+|'(?:[^'\\]|''|\\.)*')\s*\)$/s.exec(sql ?? "");
   if (literal !== null && flavor === "mysql") return { ...rest, defaultSql: canonicalDefault(literal[1] as string, column.type, flavor) };
   return sql === undefined ? rest : { ...rest, defaultSql: canonicalDefault(sql, column.type, flavor) };

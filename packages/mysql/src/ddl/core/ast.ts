@@ -45,7 +45,7 @@ export interface ReferencesSpec {
 export interface ColumnSpec {
   readonly name: string;
   readonly type: TypeSpec;
-  /** Absent: not said. */
+  /** Absent if unspecified. */
   readonly nullable?: boolean;
   readonly defaultSql?: string;
   readonly onUpdateSql?: string;

@@ -62,7 +62,7 @@ export function charsetBytesMax(charset: string): number {
   return charsets[canonicalCharset(charset)]?.[0] ?? 4;
 }
 
-/** `overrides`: what the server says in other ways (`character_set_collations`, `default_collation_for_utf8mb4`). */
+/** `overrides` holds the server's own defaults (`character_set_collations`, `default_collation_for_utf8mb4`). */
 export function defaultCollation(charset: string, flavor: ServerFlavor, overrides: Readonly<Record<string, string>> = {}): string {
   const name = canonicalCharset(charset);
   const override = overrides[name];
@@ -88,7 +88,7 @@ export type DdlDialect = "mysql" | "mariadb" | "tidb";
 
 export interface Mapped {
   readonly name: string;
-  /** Says what differs, when something does. */
+  /** Describes the difference, if there is one. */
   readonly note?: string;
 }
 

@@ -132,7 +132,7 @@ function plainNumber(number: number): string {
   return Number(exponent) > 15 ? text : `${sign}0.${"0".repeat(Number(exponent) - 1)}${first}${rest}`;
 }
 
-/** Rounded half away from zero to so many digits behind the point. */
+/** Rounded half away from zero to this many decimal places. */
 function decimalText(text: string, decimals: number): string | undefined {
   const found = /^(-?)([0-9]*)\.?([0-9]*)(?:e([-+]?[0-9]+))?$/i.exec(text);
   if (found === null || !/\d/.test(text)) return undefined;

@@ -43,12 +43,12 @@ export interface Token {
   readonly keyword: string;
   readonly start: number;
   readonly end: number;
-  /** Whether white space or a comment stands before it: `count (` is not `count(`. */
+  /** Whether white space or a comment precedes it: `count (` is not `count(`. */
   readonly spaced: boolean;
 }
 
 export interface Lexer {
-  /** At the end of the text: kind `end`, again and again. */
+  /** Keeps returning `end` once the text is exhausted. */
   next(): Token;
 }
 
@@ -140,7 +140,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     let close = -1;
     let open = text.indexOf("/*", offset);
     while (depth > 0) {
-      // Each is looked for again only behind what was found: the text is gone over once.
+      // Each search resumes after its last match, so the text is scanned only once.
       if (close < offset) close = text.indexOf("*/", offset);
       if (open !== -1 && open < offset) open = text.indexOf("/*", offset);
       if (close === -1) throw parseError(text, from, "this comment has no end");
@@ -155,7 +155,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     at = offset;
   }
 
-  /** Moves over white space and comments; tells whether there were any. */
+  /** Skips whitespace and comments, and returns whether there were any. */
   function skipSpace(): boolean {
     const from = at;
     for (;;) {
@@ -186,7 +186,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     at = end === -1 ? length : end + 1;
   }
 
-  /** `at` stands on the opening quote. */
+  /** `at` is the offset of the opening quote. */
   function quoted(quote: number, escapes: boolean, what: string): string {
     const from = at;
     let result = "";
@@ -260,7 +260,7 @@ export function createLexer(text: string, options: SqlDialectOptions): Lexer {
     if (code(offset) === 43 || code(offset) === 45) offset += 1;
     if (!isDigitCode(code(offset))) return false;
     while (isDigitCode(code(offset))) offset += 1;
-    // `1e5x` is a name, unless a sign stands in it.
+    // `1e5x` is a name, unless it contains a sign.
     if (isNameCode(code(offset))) return false;
     at = offset;
     return true;

@@ -6,7 +6,7 @@ import type { TokenCursor } from "./token-cursor.ts";
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** `cursor` stands behind the table's name (and MariaDB's WAIT n / NOWAIT). */
+/** `cursor` is just past the table's name (and MariaDB's WAIT n / NOWAIT). */
 export function parseAlterTable(cursor: TokenCursor, head: Omit<AlterTable, "changes">): AlterTable {
   const alter: Mutable<AlterTable> = { ...head, changes: [] };
   const changes: AlterChange[] = [];

@@ -144,7 +144,7 @@ function member(cursor: TokenCursor): string {
   return cursor.string("a member");
 }
 
-/** `0x6162` as characters, one a byte. */
+/** `0x6162` as characters, one per byte. */
 function hexCharacters(text: string): string {
   return (text.slice(2).match(/../g) ?? []).map((pair) => String.fromCharCode(Number.parseInt(pair, 16))).join("");
 }

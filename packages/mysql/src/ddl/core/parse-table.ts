@@ -276,7 +276,7 @@ function atSelect(cursor: TokenCursor): boolean {
   return cursor.at("(");
 }
 
-/** From the table's name on; `cursor` stands behind IF NOT EXISTS. */
+/** From the table's name on; `cursor` is just past IF NOT EXISTS. */
 export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: { orReplace?: true; ifNotExists?: true }): CreateTable {
   const columns: ColumnSpec[] = [];
   const indexes: IndexSpec[] = [];
@@ -302,7 +302,7 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
   while (!cursor.atEnd()) {
     if (cursor.eat(",")) continue;
     if (cursor.eat("WITH", "SYSTEM", "VERSIONING")) create.systemVersioning = true;
-    // MySQL's binlog has it behind the structure of CREATE TABLE … AS SELECT; rows follow as row events.
+    // MySQL's binlog has it after the definition of CREATE TABLE … AS SELECT; rows follow as row events.
     else if (cursor.eat("START", "TRANSACTION")) cursor.skipped("CREATE TABLE with START TRANSACTION");
     else if (cursor.eat("PARTITION", "BY")) create.partitioning = cursor.textUntil("AS", "SELECT", "IGNORE", "REPLACE", "WITH");
     else {

@@ -131,7 +131,7 @@ const otherStatements: Record<string, Group | Record<string, Group>> = {
   REVOKE: "user",
 };
 
-/** Objects of CREATE, ALTER and DROP that are no tables; words before them (DEFINER, OR REPLACE …) are skipped. */
+/** Objects of CREATE, ALTER and DROP that are not tables; words before them (DEFINER, OR REPLACE …) are skipped. */
 const otherObjects: Record<string, Group> = {
   VIEW: "view",
   TRIGGER: "trigger",

@@ -53,7 +53,7 @@ export interface TrackerSnapshot {
 export interface SchemaTracker {
   /**
    * Follows one statement. Statements of kind `other` change nothing. Throws 44006 when the statement does not fit what is
-   * tracked (then nothing changed). As in DM it is no error that a schema exists, or that a schema, table, column or key that
+   * tracked (then nothing changed). As in DM it is not an error that a schema exists, or that a schema, table, column or key that
    * is to be dropped does not.
    */
   apply(statement: DdlStatement, session?: SessionFacts): readonly TrackedChange[];

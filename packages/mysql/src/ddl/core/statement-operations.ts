@@ -142,7 +142,7 @@ export function statementSchema(statement: DdlStatement): string | undefined {
 }
 
 /**
- * One change and one table a statement, in an order with the same end result. Changes that only make sense together (columns
+ * One change and one table per statement, in an order with the same end result. Changes that only make sense together (columns
  * that swap names, a new AUTO_INCREMENT column and its key, a primary key that is replaced) stay in one ALTER TABLE.
  * CREATE OR REPLACE becomes DROP … IF EXISTS and CREATE, which every target knows.
  */
@@ -259,8 +259,7 @@ function namesColumns(change: AlterChange): boolean {
 
 /**
  * Names of the event filter that a statement answers to, the general one first: `["alter table", "drop column"]`. With the
- * table as it was before, changes of types, defaults and order are told apart too. Empty for statements of kind `other`, but
- * views.
+ * table as it was before, changes of types, defaults and order are told apart too. Empty for statements of kind `other`, except for views.
  */
 export function ddlEventTypes(statement: DdlStatement, before?: TableDefinition): readonly string[] {
   switch (statement.kind) {

@@ -155,7 +155,7 @@ export interface BuiltColumn {
   readonly checks: readonly CheckSpec[];
 }
 
-/** `firstTimestamp`: no TIMESTAMP column stands before it in the table (for servers without explicit defaults). */
+/** `firstTimestamp`: no TIMESTAMP column precedes it in the table (for servers without explicit defaults). */
 export function buildColumn(
   spec: ColumnSpec,
   table: { charset: string; collation: string },
@@ -288,7 +288,7 @@ export function setOptions(draft: Draft, options: readonly TableOption[]): void 
 
 /** `lastNumber` is the highest number in generated names so far. A new table counts from 1, regardless of explicit names. */
 export function addChecks(draft: Draft, specs: readonly CheckSpec[], context: BuildContext, lastNumber: number): void {
-  if (context.flavor === "mysql" && context.version < mysqlConstraintsSince) return; // read, and forgotten
+  if (context.flavor === "mysql" && context.version < mysqlConstraintsSince) return; // parsed and ignored
   let number = lastNumber;
   for (const spec of specs) {
     let { name } = spec;

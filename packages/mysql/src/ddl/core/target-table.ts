@@ -131,7 +131,7 @@ function asWritten(sql: string): string {
   return found[1] ? `CURRENT_TIMESTAMP(${found[1]})` : "CURRENT_TIMESTAMP";
 }
 
-/** Display widths mean nothing to MySQL and TiDB, but for ZEROFILL and as the sign of a boolean. */
+/** Display widths mean nothing to MySQL and TiDB, except with ZEROFILL and to mark a boolean. */
 function withoutDisplayWidth(column: ColumnSpec): ColumnSpec {
   const { length, ...type } = column.type;
   const isInteger = /int$|^year$/.test(type.name);

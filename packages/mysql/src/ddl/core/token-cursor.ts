@@ -106,7 +106,7 @@ export class TokenCursor {
     return result;
   }
 
-  /** Strings that stand side by side are one. */
+  /** Adjacent strings are concatenated. */
   string(what: string): string {
     const token = this.peek();
     if (token.kind !== "string") this.fail(`expected ${what}, in quotes`);

@@ -17,7 +17,7 @@ const tokensMax = 4_000_000;
 /** Every versioned comment for MySQL 8.0 is run. */
 export const serverDialect = (sqlMode: string): SqlDialectOptions => ({ flavor: "mysql", version: 80_099, sqlMode });
 
-/** The rules that refer to each other. They are reached through the cursor, so that their files need no import circle. */
+/** The rules that refer to each other. They are reached through the cursor, so that their files need no import cycle. */
 export interface Grammar {
   expression(cursor: SqlCursor): Expression;
   /** An expression without comparisons and logic. */
