@@ -1,9 +1,9 @@
 /**
- * A binlog file into decoded rows, beside MariaDB's own reader printing the same file.
+ * Decodes a binlog file into rows, compared with MariaDB's own reader printing the same file.
  *
- * Both are processes of their own that read the file from the page cache, start included. Ours checks every checksum and makes
- * every value of every row; the peer checks none by default, and prints the rows as text to /dev/null. `node bench/binlog.ts FILE`
- * decodes a file and prints how many rows it has.
+ * Both are processes of their own that read the file from the page cache, start included. Ours checks every checksum and decodes every
+ * value of every row; the peer checks none by default, and prints the rows as text to /dev/null. `node bench/binlog.ts FILE` decodes a file
+ * and prints how many rows it has.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -125,7 +125,7 @@ async function timed(
   return { rows: rows / seconds, file: sizeBytes / 1e6 / seconds };
 }
 
-/** Every value of every row is made; updates count once. */
+/** Every value of every row is decoded; updates count once. */
 async function decode(path: string): Promise<number> {
   const decoders = new Map<TableMap, RowDecoder>();
   let changes = 0;

@@ -1,5 +1,5 @@
 /**
- * A full copy from MariaDB to MariaDB: four tables as sysbench makes them and a wide one, beside mydumper with myloader and the
+ * A full copy from MariaDB to MariaDB: four tables as sysbench makes them and a wide one, compared with mydumper with myloader and the
  * mysqldump pipe. All get the same servers, four threads, and statements of the same order of size; every contender is a process
  * of its own, its start included. Both servers sync their log at every commit.
  *

@@ -1,5 +1,5 @@
 /**
- * One statement that changes 65,536 rows of a table without a key, beside the same statement on a table with a primary key. A run
+ * One statement that changes 65,536 rows of a table without a key, compared with the same statement on a table with a primary key. A run
  * lasts from the start of replication until the statement is applied, and ends with a comparison of both tables.
  */
 import { join } from "node:path";

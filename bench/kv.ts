@@ -1,6 +1,6 @@
 /**
- * The region store beside etcd: durable replicated puts and linearizable gets of 256 bytes, three replicas each, all processes on
- * this machine, both asked by their own unmodified Go client from one program (`bench/peers/kvload`). Both sync their logs before
+ * The region store compared with etcd: durable replicated puts and linearizable gets of 256 bytes, three replicas each, all processes on
+ * this machine, each driven by their own unmodified Go client from one program (`bench/peers/kvload`). Both sync their logs before
  * they acknowledge.
  *
  * `etcd` is started without a snapshot in the way (`--snapshot-count`), with its defaults otherwise; the region store with one

@@ -1,10 +1,10 @@
 /**
- * Steady lag at 60 % of what the source can write, beside MariaDB's own replica with four optimistic parallel threads.
+ * Steady lag at 60 % of what the source can write, compared with MariaDB's own replica with four optimistic parallel threads.
  *
- * Every 50 ms a row with the server's time in microseconds is committed on the source; the target is asked all the time for rows
- * that are new, and for its time. Both servers share the machine's clock: the difference is the lag of that row, commit on the
- * source included, with an error of the time between two questions (about 2 ms). The largest rate is measured without anyone
- * following. Both targets: every commit synced, sync_binlog=0, own binlog on.
+ * Every 50 ms a row with the server's time in microseconds is committed on the source; the target is polled continuously for new rows, and
+ * for its time. Both servers share the machine's clock: the difference is the lag of that row, commit on the source included, with an error
+ * of the time between two polls (about 2 ms). The largest rate is measured without anyone following. Both targets: every commit synced,
+ * sync_binlog=0, own binlog on.
  */
 import { join } from "node:path";
 import type { BenchContext, Benchmark } from "@skein/cli";

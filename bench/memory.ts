@@ -1,6 +1,6 @@
 /**
  * Memory of the worker: its resident size, as the kernel counts it for a real dm-worker process, while it copies a table of 5 GB
- * and while it applies one transaction of 2 GB. Both must stay flat: the last third of the time is held beside the first.
+ * and while it applies one transaction of 2 GB. Both must stay flat: the last third of the time is compared with the first.
  */
 import type { BenchCase, BenchContext, Benchmark, PreparedBenchmark } from "@skein/cli";
 import { type DatabaseServer, memoryOf, startMariadb } from "@skein/servers";

@@ -1,9 +1,9 @@
 /**
- * Regions that send heartbeats to a placement driver in a process of its own: 10 stores with a stream each, 3 replicas, keys of 56
- * bytes. The first round makes the regions known; later ones change the leader of 6 %, the epoch of 4 %, the size of 15 % and the flow
- * of 35 %. They are encoded before the clock starts: stores do that on machines of their own, here it would take half of what there is.
- * Then what the process holds, and how long it takes until it answers again after it was killed. The limits come from what the
- * original gave on a machine of this kind, with client and server on the same two cores.
+ * Regions that send heartbeats to a placement driver in a process of its own: 10 stores with a stream each, 3 replicas, keys of 56 bytes.
+ * The first round makes the regions known; later ones change the leader of 6 %, the epoch of 4 %, the size of 15 % and the flow of 35 %.
+ * They are encoded before the clock starts: stores do that on machines of their own, here it would take half of what there is. Then what
+ * the process holds, and how long it takes until it answers again after it was killed. The limits come from what upstream PD achieved on a
+ * machine of this kind, with client and server on the same two cores.
  */
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
 import { createPdClient } from "@skein/placement/client";

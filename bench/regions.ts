@@ -1,11 +1,11 @@
 /**
- * What many idle regions cost, and how long a store is away that was killed: three tikv-servers of one pd-server, all with their
+ * What many idle regions cost, and how long a killed store takes to return: three tikv-servers of one pd-server, all with their
  * defaults unless a case says otherwise.
  *
  * - **idle regions**: the key space is split over the public interface; once nothing changes any more, CPU of all four processes over
  *   30 s and the resident memory of the stores, as the kernel counts them. Then one store is killed and started, with its regions asleep.
  * - **restart of a store**: logs that are kept (`raft-log-gc-threshold`) hold all that was put. One store is killed, another one stops,
- *   and the first is started: a put to the region needs two of three, so that it succeeds is its doing.
+ *   and the first is started: a put to the region needs two of three, so it succeeds only once that store is back.
  */
 import { join } from "node:path";
 import type { World } from "@skein/base";

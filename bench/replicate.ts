@@ -1,5 +1,5 @@
 /**
- * Catching up with a backlog, beside MariaDB's own replica with four optimistic parallel threads.
+ * Catching up with a backlog, compared with MariaDB's own replica with four optimistic parallel threads.
  *
  * A source holds three sysbench schemas and three backlogs in its binlog: mixed writes, inserts, updates. Each run starts from
  * a fresh copy of the target as it was before the backlogs, and lasts from the start of replication until the end of the backlog

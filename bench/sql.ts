@@ -1,6 +1,6 @@
 /**
- * One tidb-server on three stores, beside MariaDB with two semi-synchronous replicas. CPU time is per transaction or row and includes the
- * work that replicas do afterwards; on a busy machine it says more than the rate.
+ * One tidb-server on three stores, compared with MariaDB with two semi-synchronous replicas. CPU time is per transaction or row and
+ * includes the work that replicas do afterwards; on a busy machine it says more than the rate.
  */
 import { join } from "node:path";
 import type { BenchCase, BenchContext, Benchmark, Contender } from "@skein/cli";

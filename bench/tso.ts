@@ -3,13 +3,13 @@
  * its callers want at the same moment with one request; each caller asks for its next timestamp when it has one:
  *
  *   1000 callers   of one client: few requests with many timestamps each
- *   100 streams    on 10 connections, each with a request for 10 timestamps under way: what the driver and gRPC can do
+ *   100 streams    on 10 connections, each with a request for 10 timestamps in flight: what the driver and gRPC can do
  *   100 clients    with a connection and 10 callers each: the same with all that a client does, and 100 sockets
  *   one caller     a request for each timestamp, one after the other
  *
  * The limits are what PD achieved on a machine of this kind, with clients and server on the same two cores. Other work kept
  * those cores awake (a load of 5 to 17), so one caller is measured with cores that are kept awake as well. On a machine on which
- * nothing else runs it depends on how fast a core wakes up: that case stands beside a bare exchange of ten bytes over TCP.
+ * nothing else runs it depends on how fast a core wakes up: that case is compared with a bare exchange of ten bytes over TCP.
  */
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
 import { createPdClient, type PdClient } from "@skein/placement/client";

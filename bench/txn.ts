@@ -1,8 +1,8 @@
 /**
- * Transactions over our own client on three stores: of one key, of ten over several regions, optimistic and pessimistic, and of
- * 10 000 keys. For one key beside etcd's own transaction, a put on the condition that nobody has put since (compare and put), over
- * its own Go client: both are one durable, replicated decision about a conflict. Ours asks for two timestamps besides, as
- * it would for any number of keys.
+ * Transactions over our own client on three stores: of one key, of ten over several regions, optimistic and pessimistic, and of 10 000
+ * keys. The single-key case is compared with etcd's own transaction, a put on the condition that nobody has put since (compare and put),
+ * over its own Go client: both are one durable, replicated decision about a conflict. Ours asks for two timestamps besides, as it would for
+ * any number of keys.
  *
  * Values have 256 bytes. Each client writes keys of its own. The processor time is that of the three stores, of the client and
  * of the placement driver, in all and by transaction: on a busy machine it says more than the rate does.
@@ -101,7 +101,7 @@ export const benchmark: Benchmark = {
   },
 };
 
-/** Regions of the same size, and time for their leaders to part. */
+/** Regions of the same size, and time for their leaders to spread out. */
 async function spread({ world, signal }: BenchContext, cluster: RegionCluster): Promise<void> {
   await using client = createKvClient(world, { endpoints: cluster.pdEndpoints });
   await client.split(Array.from({ length: regions - 1 }, (_, at) => txnKey(Math.floor(((at + 1) * keys) / regions))));

@@ -1,8 +1,7 @@
 /**
- * Cores that do not sleep. A virtual core that has nothing to do gives itself back to its host, and to be woken costs it more than a
- * message costs: what two processes say to each other in turn is then the machine's figure, not theirs. A process of low priority on
- * each core keeps them awake, and takes a hundredth of them from whatever else wants to run. (With the scheduler's idle priority the
- * core would still count as one to wake.)
+ * Keeps the cores awake. An idle virtual core yields to its host, and waking it costs more than a message does, so a round trip would
+ * measure the machine instead of the processes. A low-priority process on each core prevents that, and takes a hundredth of the CPU from
+ * other work. (At the scheduler's idle priority, the core would still need waking.)
  */
 import { availableParallelism } from "node:os";
 import type { World } from "@skein/base";

@@ -1,4 +1,4 @@
-/** The least that a question and its answer cost on this machine: ten bytes to another process over TCP, and ten bytes back. */
+/** The minimum cost of a round trip on this machine: ten bytes to another process over TCP, and ten bytes back. */
 import { connect } from "node:net";
 import type { BenchContext } from "@skein/cli";
 

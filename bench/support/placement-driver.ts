@@ -9,7 +9,7 @@ export interface PlacementDriver extends AsyncDisposable {
   /** The value of a metric, by its exact name and labels; 0 if it is missing. */
   metric(line: string): Promise<number>;
   get(path: string): Promise<string>;
-  /** Ends the process without a word and starts it on the same data; milliseconds until it answers for the cluster. */
+  /** Kills the process and restarts it on the same data. Returns the milliseconds until it serves the cluster. */
   restart(): Promise<number>;
 }
 

@@ -30,7 +30,7 @@ export async function startRegionStore(
 
 export interface BesideEtcd extends AsyncDisposable {
   readonly cluster: RegionCluster;
-  /** None when it, or the program that asks it, cannot be had here. */
+  /** Empty if etcd or its load generator is unavailable. */
   readonly etcd: readonly EtcdServer[];
   /** Why the load generator or etcd is unavailable. */
   readonly missing: { readonly load: string | null; readonly etcd: string | null };

@@ -2,7 +2,7 @@
  * A transaction workload for Skein's client. It runs in its own process so that client and store CPU time can be measured
  * separately. Prints its results as one line of JSON.
  *
- * Each of the clients under way writes keys of its own, so that no transaction waits for another or repeats: what is measured is
+ * Each concurrent client writes keys of its own, so that no transaction waits for another or repeats: what is measured is
  * the path, not the luck of conflicts.
  */
 import { fileURLToPath } from "node:url";

@@ -1,6 +1,6 @@
 /**
- * What the linter says of `slice`: `bytes-slices.test.ts` fails when one of these exceptions is not needed, which is when the
- * rule no longer bites, and when there is a complaint besides them.
+ * A fixture for the lint rule on `slice`. `bytes-slices.test.ts` fails if one of these suppressions is unused, which means that the rule no
+ * longer fires, or if anything else is reported.
  */
 import { copyBytes } from "@skein/base";
 

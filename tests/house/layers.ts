@@ -1,4 +1,4 @@
-/** Who may import whom. The table is the rule; `layers.test.ts` holds it, and TypeScript's project references say the same. */
+/** Who may import whom. The table is the rule; `layers.test.ts` enforces it, and TypeScript's project references say the same. */
 
 export interface Layer {
   /** What its code may import. */

@@ -100,7 +100,7 @@ async function expectEqual(schema: string, rows: number): Promise<void> {
 const text = (from: number, to: number) => `SELECT seq, CONCAT(REPEAT(SHA2(seq, 512), 8), seq) FROM seq_${from}_to_${to}`;
 
 test.runIf(whyNot === null)(
-  `the disk is full in the middle of a copy: named, and gone on with from the last chunk${whyNot === null ? "" : ` (not here: ${whyNot})`}`,
+  `the disk is full in the middle of a copy: it is reported, and the copy resumes from the last chunk${whyNot === null ? "" : ` (not here: ${whyNot})`}`,
   async () => {
     await source.sql("CREATE DATABASE full_copy; CREATE TABLE full_copy.t (id INT PRIMARY KEY, v TEXT, KEY (v(20)))");
     await source.sql(`INSERT INTO t ${text(1, 60_000)}`, { database: "full_copy" });
@@ -121,7 +121,7 @@ test.runIf(whyNot === null)(
 );
 
 test.runIf(whyNot === null)(
-  `the disk is full while changes are followed: named, and every change comes when there is room${whyNot === null ? "" : ` (not here: ${whyNot})`}`,
+  `the disk is full while changes are replicated: it is reported, and every change arrives when there is room${whyNot === null ? "" : ` (not here: ${whyNot})`}`,
   async () => {
     await using writer = await openSql(source);
     await writer.query("CREATE DATABASE full_sync");

@@ -192,7 +192,7 @@ describe("files designed to exhaust memory", () => {
 
 describe("peers that speak the wrong protocol", () => {
   const residentBytes = async ({ child }: Process) => (await memoryOf(world, child.pid ?? 0)).nowMib * 1024 * 1024;
-  /** Who neither reads nor throws us out: the ports' own limit is a minute. */
+  /** For a server that neither reads nor disconnects; the ports' own limit is a minute. */
   const say = (process: Process, parts: readonly (string | Uint8Array)[]) => sayRaw(world, process.address, parts, 3_000);
   const odd: Readonly<Record<string, readonly (string | Uint8Array)[]>> = {
     "random bytes": [world.random.bytes(64 * 1024)],

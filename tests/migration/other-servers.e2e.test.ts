@@ -1,5 +1,5 @@
 /**
- * Releases beside those that the other tests run against: MariaDB 11 and MySQL 8, as source and as target, between themselves and
+ * Releases other than those that the other tests run against: MariaDB 11 and MySQL 8, as source and as target, between themselves and
  * with the usual ones. `SKEIN_MARIADB=mariadb-11 SKEIN_MYSQL=mysql-8 vitest run …` runs any other test against them.
  */
 

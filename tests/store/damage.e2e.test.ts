@@ -1,5 +1,5 @@
 /**
- * Disks that change what they keep, and folders that are mixed up, under real stores: damage is found by checksums, at the start and
+ * Real stores with corrupted disks and swapped folders: damage is found by checksums, at the start and
  * while the store runs, nothing of it is ever served, and the replicas that it may have touched are made again from their peers.
  */
 import { readdir, readFile, rename, stat, writeFile } from "node:fs/promises";
@@ -23,7 +23,7 @@ beforeAll(async () => {
   opened = await openCluster(world, "damage", {
     topology: planTopology({ pds: 1, stores: 3, labels: [] }),
     network: "loopback",
-    // damage is looked for each second while they run, and what it takes is given up when they start
+    // running stores check for damage every second, and discard damaged replicas at startup
     storeConfig: '[storage]\nrepair-damaged-data = true\ncheck-data-interval = "1s"\n[raftstore]\nrepair-damaged-log = true\n',
     pdConfig: '[schedule]\npatrol-region-interval = "50ms"\n',
   });
@@ -35,7 +35,7 @@ beforeAll(async () => {
     for (let i = 0; i < 200; i++) transaction.put(Buffer.from(`txn/${i}`), value(i));
   });
   await client.split([key(1_000), key(2_000), Buffer.from("t")]);
-  await untilHealed(); // a store that has yet to get its replicas has tables of its own affairs only
+  await untilHealed(); // a store without replicas has only metadata in its tables
 }, 120_000);
 
 afterAll(async () => {

@@ -1,6 +1,6 @@
 /**
- * Three placement drivers, their etcds and stores, under input that wants to do harm: every port that any of these processes listens
- * at gets bytes that it does not speak, connections that stay, answers that nobody reads, and fields of later versions.
+ * Three placement drivers, their etcds and stores, under hostile input: every port that any of these processes listens on gets bytes that
+ * it does not speak, connections that stay, answers that nobody reads, and fields of later versions.
  */
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import type { Duplex } from "node:stream";
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const own = [...cluster.pds, ...cluster.stores].map(({ pid }) => pid);
   const etcds = (await Promise.all(cluster.pds.map(({ pid }) => descendants(pid, "etcd")))).flat();
   expect(etcds).toHaveLength(3);
-  // what was started as one process with a guard before it listens in a child of that
+  // a process started under a guard listens in a child of that guard
   const nodes = (await Promise.all(own.map((pid) => descendants(pid, "node")))).flat();
   pids = [...new Set([...own, ...nodes, ...etcds])];
   ports = new Map(await Promise.all(pids.map(async (pid) => [pid, await listeningPorts(world, pid)] as const)));
@@ -80,7 +80,7 @@ test("garbage on every port, alongside open connections", async () => {
   for (const stream of held) stream.destroy();
 }, 120_000);
 
-// ── who does not read ─────────────────────────────────────────────────────────────────────────────────────────────────
+// ── peers that do not read ────────────────────────────────────────────────────────────────────────────────────────────
 
 /** A peer that asks and lets nothing through: the window of its streams is closed. */
 function unreading(address: string): ClientHttp2Session {

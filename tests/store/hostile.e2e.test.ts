@@ -1,8 +1,7 @@
 /**
- * Input that wants to do harm, through real processes: what each port of a placement driver and of its stores answers to peers that do
- * not speak what it speaks, that lie about lengths, that never end, and that ask for what cannot be.
- *
- * After each family: the same processes live, they are small, and one who means well is served.
+ * Hostile input against real processes: every port of a placement driver and its stores gets peers that speak the wrong protocol, lie about
+ * lengths, never finish, or make impossible requests. After each group, the same processes must be alive, use little memory and serve a
+ * normal client.
  */
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
@@ -64,7 +63,7 @@ beforeAll(async () => {
   pids = processes().map(({ pid }) => pid);
 }, 120_000);
 
-/** Orders that came by HTTP may have moved it: to scatter regions is nothing that is refused. */
+/** HTTP requests may have moved it, since scattering regions is allowed. */
 async function meetLeader(): Promise<void> {
   while (((await cluster.ask("/pd/api/v1/operators")) as readonly unknown[]).length > 0) await world.clock.sleep(20);
   const { stores } = await toPd.request(pdpb.pd.methods.GetAllStores, { header: { cluster_id: clusterId } });
@@ -290,7 +289,7 @@ function nested(depth: number): Buffer {
   return Buffer.concat(parts.reverse());
 }
 
-/** The words of a refusal: of a status, or of an answer's header; null for one that was done. */
+/** The error text from the status or the response header; null on success. */
 async function refusalOf<Q, A extends { readonly header: pdpb.ResponseHeader | null }>(
   method: UnaryMethod<Q, A>,
   request: Input<Q>,
@@ -573,7 +572,7 @@ describe("a store's services", () => {
       peer: { id: leader?.id ?? 0, store_id: leader?.storeId ?? 0 },
     };
   };
-  /** All that an answer says went wrong; "" when it was done. */
+  /** All the errors in a response; "" on success. */
   const wordsOf = async (method: unknown, request: object): Promise<string> => {
     try {
       const answer = await toStore.request(method as UnaryMethod<object, Record<string, unknown>>, request, { deadlineMs: 8_000 });
@@ -832,7 +831,7 @@ describe("the metadata that a placement driver serves as etcd does", () => {
     const minus = Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01]);
     await withSession(pd.address, async (session) => {
       const at = (path: string, message: Uint8Array) => call(session, `/etcdserverpb.${path}`, frame(message));
-      expect(await at("KV/Put", put(20 * mib))).not.toMatch(/^(late|)$/); // placement drivers of the field take more
+      expect(await at("KV/Put", put(20 * mib))).not.toMatch(/^(late|)$/); // upstream placement drivers accept more
       const operation = field(0x12, field(0x12, put(10)));
       expect(await at("KV/Txn", Buffer.concat(Array.from({ length: 20_000 }, () => operation)))).not.toMatch(/^(0|late|)$/);
       for (const message of [

@@ -1,4 +1,4 @@
-/** A region that is read hard is found by the command that an operator has for it: real processes, from the reads to pd-ctl's answer. */
+/** With real processes, pd-ctl reports a heavily read region as hot. */
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
 import { planTopology } from "@skein/cli";

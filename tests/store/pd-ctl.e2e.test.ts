@@ -107,7 +107,7 @@ test("pd-ctl manages operators, schedulers and hot regions through a follower", 
         ),
     );
   await untilWell();
-  // Nothing moves but what is typed here. Splits are refused while scheduling is halted, so it is not.
+  // Only the commands here move anything. Scheduling is not halted, because that would refuse splits.
   await done("scheduler pause all 1000");
   for (const checker of ["rule", "merge"]) await done(`checker pause ${checker} 1000`);
   await untilWell(); // what was begun before the pause
@@ -154,7 +154,7 @@ test("pd-ctl manages operators, schedulers and hot regions through a follower", 
   expect(new Uint8Array((await raw.get(key("c1"))) ?? [])).toEqual(new Uint8Array(1000));
   expect(await ctl("operator history")).toContain(`admin-merge-region {merge: region ${right.id} to ${left.id}}`);
 
-  // Written hard, it is hot; granted, it goes to the stores that are named, and its lead to the first of them.
+  // Heavy writes make it hot. The grant moves it to the named stores, and its leader to the first of them.
   const over = new AbortController();
   const writing = (async () => {
     while (!over.signal.aborted) {

@@ -49,7 +49,7 @@ class Series {
       await this.#write(this.written);
       this.written++;
       this.longestMs = Math.max(this.longestMs, world.clock.monotonicMs() - beganMs);
-      await world.clock.sleep(5); // not to take all of a small machine
+      await world.clock.sleep(5); // avoids saturating a small machine
     }
   }
 

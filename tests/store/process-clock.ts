@@ -85,7 +85,7 @@ async function untilOutside(world: World, pid: number, at: number, size: number)
       await world.clock.sleep(patience.pauseMs);
       process.kill(pid, "SIGSTOP");
     }
-    await world.clock.sleep(patience.pauseMs); // the kernel tells nobody
+    await world.clock.sleep(patience.pauseMs); // there is no event to wait for
   }
   throw new Error(`process ${pid} does not stop outside of its clock`);
 }

@@ -1,6 +1,6 @@
 /**
- * Work on raw keys whose every call is sent once and recorded. The clients of the field repeat a put whose answer was lost, and
- * a put that takes effect twice is linearizable for no store; here a lost answer is an outcome that is not known.
+ * Work on raw keys whose every call is sent once and recorded. Standard clients repeat a put whose answer was lost, and
+ * a put that takes effect twice is not linearizable on any store; here a lost answer is an outcome that is not known.
  */
 import type { Random, World } from "@skein/base";
 import { createPdClient, type PdClient } from "@skein/placement/client";
@@ -112,7 +112,7 @@ class SingleShot implements Disposable {
       const { regionError, output } = await this.#send(client, route, Buffer.from(key), input);
       if (regionError === null) return output === null ? { kind: "unknown" } : { kind: "done", output };
       this.#learn(key, route, regionError);
-      // a store says "stale" also of what it proposed and lost sight of
+      // a store also reports "stale" for a proposal whose outcome it does not know
       return regionError.stale_command !== null && input.kind !== "get" ? { kind: "unknown" } : { kind: "refused" };
     } catch (error) {
       if (!isRpcError(error)) throw error;

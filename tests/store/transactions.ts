@@ -13,7 +13,7 @@ export interface TransactionHistory {
   readonly skews: string[];
   /** Transfers that were acknowledged, by journal key. */
   readonly transfers: Set<string>;
-  /** Refusals by code, to see that the work was work. */
+  /** Refusals by code, to confirm that the workload did real work. */
   readonly refused: Map<string, number>;
 }
 

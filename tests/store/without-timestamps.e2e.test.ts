@@ -90,7 +90,7 @@ test("timestamps resume within seconds and keep increasing", { timeout: 60_000 +
     const taking = (async () => {
       while (!stop.signal.aborted) {
         gaps.got(await client.tso());
-        await world.clock.sleep(10); // not to take all of a small machine
+        await world.clock.sleep(10); // avoids saturating a small machine
       }
     })();
     const found = new Map<string, number[]>();

@@ -138,7 +138,7 @@ export class MigrationCluster implements AsyncDisposable {
         const status = await this.dmctl("query-status", "--more").catch(() => undefined);
         throw new Error(`${what}: not within ${timeoutMs} ms; last: ${String(last)}\n${status?.stdout ?? ""}\n${await this.logs()}`);
       }
-      await this.world.clock.sleep(150); // dmctl is the interface under test, and it can only be asked
+      await this.world.clock.sleep(150); // dmctl is the interface under test, and it can only be polled
     }
   }
 

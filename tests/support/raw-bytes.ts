@@ -5,7 +5,7 @@ import type { World } from "@skein/base";
 /** The HTTP/2 connection preface. */
 export const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/** Being thrown out is what such tests expect, and no error. */
+/** These tests expect to be disconnected, so that is not an error. */
 export async function connectRaw(world: World, address: string): Promise<Duplex> {
   const at = address.lastIndexOf(":");
   const stream = await world.network.connect({ host: address.slice(0, at), port: Number(address.slice(at + 1)), timeoutMs: 5_000 });
@@ -14,7 +14,7 @@ export async function connectRaw(world: World, address: string): Promise<Duplex>
   return stream;
 }
 
-/** Sends what the other side reads; who neither reads nor throws us out is left after `waitMs`. */
+/** Sends as much as the other side reads. Gives up after `waitMs` if it neither reads nor disconnects. */
 export async function sayRaw(world: World, address: string, parts: readonly (string | Uint8Array)[], waitMs: number): Promise<void> {
   const stream = await connectRaw(world, address);
   const gone = closed(stream);

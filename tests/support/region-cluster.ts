@@ -1,4 +1,4 @@
-/** A region store of real processes with a client, in a folder that goes with it. */
+/** A region store of real processes with a client, in a folder that is removed with it. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ export interface OpenCluster extends AsyncDisposable {
   readonly client: KvClient;
 }
 
-/** Ready for reads and writes. `name` is in the folder's. */
+/** Ready for reads and writes. `name` becomes part of the folder's name. */
 export async function openCluster(world: World, name: string, options: RegionClusterOptions): Promise<OpenCluster> {
   await using stack = new AsyncDisposableStack();
   const folder = await mkdtemp(join(tmpdir(), `skein-${name}-`));

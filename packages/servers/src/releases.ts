@@ -12,7 +12,7 @@ interface Release {
   readonly program: string;
   /** For messages. */
   readonly title: string;
-  /** Null: installed on the machine. */
+  /** Null if installed on the machine. */
   readonly tree: string | null;
 }
 

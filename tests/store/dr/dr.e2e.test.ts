@@ -92,7 +92,7 @@ async function openCentres(pds: number, method: "file" | "commands") {
   };
 }
 
-test("a running cluster reaches sync, writes on while the link is cut, and returns to sync", async () => {
+test("a running cluster reaches sync, keeps writing while the link is cut, and returns to sync", async () => {
   await using centres = await openCentres(3, "commands");
   const { cluster, link, chains, pdCtl, until, stateFile, writesContinue } = centres;
   expect(await cluster.ask("/pd/api/v1/replication_mode/status")).toMatchObject({
