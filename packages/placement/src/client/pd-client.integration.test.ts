@@ -162,7 +162,7 @@ describe("the leader", () => {
     const error: unknown = await client.tso().catch((reason: unknown) => reason);
     const tookMs = world.clock.monotonicMs() - startMs;
     if (!pdClientErrors.unavailable.is(error)) throw error;
-    const [, ms = "", asked] = /a timestamp within (\d+) ms; asked (.*)$/.exec(error.detail) ?? [];
+    const [, ms = "", asked] = /within (\d+) ms \(request: a timestamp\); tried (.*)$/.exec(error.detail) ?? [];
     expect(asked).toBe(pd.endpoints.join(", "));
     expect(Number(ms)).toBeLessThanOrEqual(Math.ceil(tookMs));
   });

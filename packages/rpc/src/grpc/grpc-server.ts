@@ -119,7 +119,9 @@ export function createGrpcServer(world: World, options: GrpcServerOptions): Grpc
         [constants.HTTP2_HEADER_STATUS]: 200,
         [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc+proto",
         "grpc-status": isFull ? 8 : 12,
-        "grpc-message": isFull ? `${underWay} calls are under way, no more are taken` : `The server does not implement the method ${path}`,
+        "grpc-message": isFull
+          ? `${underWay} calls are in progress, no more are taken`
+          : `The server does not implement the method ${path}`,
       },
       { endStream: true },
     );

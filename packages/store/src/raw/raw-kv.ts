@@ -352,7 +352,7 @@ export class RawKv {
   async #write(context: CommandContext, writes: readonly RegionWrite[], alone: boolean): Promise<{ readonly error?: string }> {
     if (writes.length === 0) return {};
     if (this.#writes >= this.#writesMax)
-      throw new RegionError({ kind: "serverIsBusy", reason: "too many raw writes are under way", backoffMs: 0 }, "busy");
+      throw new RegionError({ kind: "serverIsBusy", reason: "too many raw writes are in progress", backoffMs: 0 }, "busy");
     const names = writes.map((write) => write.family + keyText(write.kind === "deleteRange" ? write.start : write.key));
     // Always acquired in the same order, to avoid deadlock.
     const unique = names.length === 1 ? names : [...new Set(names)].sort();

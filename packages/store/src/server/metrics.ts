@@ -47,7 +47,7 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
     each.set({ type: "available" }, available);
     each.set({ type: "used" }, usedSize);
   });
-  gauge("tikv_raftstore_snapshot_traffic_total", "snapshots under way", ["type"], (each) => {
+  gauge("tikv_raftstore_snapshot_traffic_total", "snapshots in progress", ["type"], (each) => {
     const { sending, receiving, installing } = sources.snapshots();
     each.set({ type: "sending" }, sending);
     each.set({ type: "receiving" }, receiving);
@@ -63,7 +63,7 @@ export function createStoreMetrics(sources: MetricSources): StoreMetrics {
     each.set({ state: "awaken" }, sources.awakeCount());
     each.set({ state: "hibernated" }, sources.regionCount() - sources.awakeCount());
   });
-  gauge("tikv_scheduler_contex_total", "commands under way", [], (each) => each.set(sources.runningCommands()));
+  gauge("tikv_scheduler_contex_total", "commands in progress", [], (each) => each.set(sources.runningCommands()));
   gauge("tikv_lock_manager_waiter_count", "pessimistic locks that wait for others", [], (each) => each.set(sources.waitingLocks()));
   gauge("tikv_concurrency_manager_lock_count", "in-memory locks that block readers", [], (each) => each.set(sources.memoryLocks()));
   gauge("process_resident_memory_bytes", "memory of the process", [], (each) => each.set(sources.memory().rss));

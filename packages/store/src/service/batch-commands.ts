@@ -178,7 +178,7 @@ const noRoom = {
 const tooMany = {
   region_error: {
     message: "the server has no room for more requests",
-    server_is_busy: { reason: "requests under way", backoff_ms: 200 },
+    server_is_busy: { reason: "requests in progress", backoff_ms: 200 },
   },
 };
 
