@@ -28,7 +28,7 @@ beforeAll(async () => {
 test("runs the operator and the consoles", async () => {
   const names = (JSON.parse(await shell("tiup list --format json")) as { name: string }[]).map(({ name }) => name);
   expect(names.join(" ")).toBe(
-    "alertmanager blackbox_exporter cluster ctl dm dm-master dm-worker dmctl grafana node_exporter pd playground prometheus tikv tiup",
+    "alertmanager blackbox_exporter cluster ctl dm dm-master dm-worker dmctl grafana node_exporter pd playground prometheus tidb tikv tiup",
   );
   expect(await shell("tiup dm template")).toContain("master_servers:");
   expect(await shell("tiup cluster:v8.5.0 template")).toContain("tikv_servers:");
@@ -36,9 +36,7 @@ test("runs the operator and the consoles", async () => {
 });
 
 test("runs a playground with the packaged etcd", async () => {
-  const playground = world.processes.spawn(
-    ...onMachine("exec tiup playground v8.5.0 --mode tikv-slim --pd 3 --kv 1 -T one --network loopback >log 2>&1"),
-  );
+  const playground = world.processes.spawn(...onMachine("exec tiup playground v8.5.0 --pd 3 --kv 1 -T one --network loopback >log 2>&1"));
   onTestFinished(async () => {
     playground.kill("SIGTERM");
     await playground.exited;
@@ -47,7 +45,7 @@ test("runs a playground with the packaged etcd", async () => {
   await expect.poll(() => shell("cat log"), { timeout: 180_000, interval: 500 }).toMatch(ready);
   const address = ready.exec(await shell("cat log"))?.[1];
   expect(await shell(`tiup ctl:v8.5.0 pd -u http://${address} member`)).toContain('"pd-3"');
-  expect(await shell("tiup playground display -T one")).toContain("store-1");
+  expect(await shell("tiup playground display -T one")).toMatch(/sql-1 \S+ \(running\).*store-1/s);
   expect(await shell("tiup status")).toMatch(/one +playground +\d+ +RUNNING/);
   playground.kill("SIGTERM");
   expect(await playground.exited).toMatchObject({ code: 0 });

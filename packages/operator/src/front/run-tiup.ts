@@ -46,7 +46,7 @@ const about = `Installs and runs Skein's components.
 
   tiup dm <command>                   Deploy and operate migration clusters
   tiup cluster <command>              Deploy and operate region stores
-  tiup playground                     Start a region store on this machine
+  tiup playground                     Start a cluster on this machine
   tiup <component>[:version] [args]   Run a component from the mirror, such as dmctl`;
 
 const rootCommand = (args: readonly string[]) =>

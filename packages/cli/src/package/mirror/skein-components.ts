@@ -58,5 +58,5 @@ export const operatorComponents: readonly Component[] = [
   component("tiup", "tiup", "tiup", "Installs and runs components"),
   component("dm", "tiup-dm", "tiup dm", "Deploys and operates migration clusters"),
   component("cluster", "tiup-cluster", "tiup cluster", "Deploys and operates region stores"),
-  component("playground", "tiup-playground", "tiup playground", "Starts a region store on this machine"),
+  component("playground", "tiup-playground", "tiup playground", "Starts a cluster on this machine"),
 ];

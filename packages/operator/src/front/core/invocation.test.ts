@@ -21,6 +21,9 @@ test("translates the playground's flags", () => {
   expect(translate("v8.5.0 --mode tikv-slim --kv=2 --db 0 --without-monitor -T t --pd 3")).toBe(
     "playground --stores 2 --sql 0 --pd 3 --name t --data f",
   );
+  expect(translate("v8.5.0")).toBe("playground --sql 1 --name t --data f");
+  expect(translate("--mode=tikv-slim")).toBe("playground --name t --data f");
+  expect(() => translate("--mode other")).toThrow("--mode must be tidb or tikv-slim");
   expect(translate("display")).toBe("playground ctl status --name t");
   expect(() => translate("--tiflash 1")).toThrow("--tiflash must be 0");
 });
