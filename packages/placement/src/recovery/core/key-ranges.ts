@@ -63,9 +63,18 @@ export function tablesOf({ start, end }: KeyRange): TableSpan | null {
   return { first, last: next !== null && end.slice(20) === afterBareTableId ? next - 1 : next };
 }
 
+/** Small regions merge, so one range can hold every table although neither border names one. */
+export function holdsAllTables(range: KeyRange): boolean {
+  return range.end === "" && holdsSqlMeta(range);
+}
+
 /** A SQL layer's schema is under `m`, followed by nothing or by another encoded key. */
 const metaKey = /^6D(00000000000000F8$|[0-9A-F]{14}FF[0-9A-F]{2}F[7-F])/;
+/** The folders of tidb-server: `mcatalog`, `mddl/`, `m~` and `m\xff`. */
+const metaRecordKey = /^6D(636174616C6F67FF|64646C2F|7E|FF)/;
 
 export function holdsSqlMeta({ start, end }: KeyRange): boolean {
-  return metaKey.test(start) || (start < "6E" && tableOf(end) !== null);
+  const holdsWholePrefix = start <= "6D" && (end === "" || end >= "6E");
+  const hasMetaBorder = metaKey.test(start) || metaRecordKey.test(start) || metaRecordKey.test(end);
+  return holdsWholePrefix || hasMetaBorder || (start < "6E" && tableOf(end) !== null);
 }

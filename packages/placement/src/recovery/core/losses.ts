@@ -2,7 +2,7 @@
 
 import type { RegionId, RegionView, StoreId } from "../../core/model.ts";
 import type { Measurement } from "../../replication/core/measurement.ts";
-import { byStart, gapsOf, holdsSqlMeta, type KeyRange, overlapsAny, type TableSpan, tablesOf } from "./key-ranges.ts";
+import { byStart, gapsOf, holdsAllTables, holdsSqlMeta, type KeyRange, overlapsAny, type TableSpan, tablesOf } from "./key-ranges.ts";
 import { storeForGap } from "./planner.ts";
 import { ownPeer, type Survey, type SurvivingRegion } from "./survey.ts";
 
@@ -154,7 +154,7 @@ export function lossSummary(losses: readonly Loss[]): string[] {
   const lines = {
     "Affected table ids": idList(spans.flatMap(({ first }) => first ?? [])),
     "Affected meta regions": regionIds((loss) => holdsSqlMeta(rangeOf(loss))),
-    "Affected regions also span table ids": [...wider].join(", "),
+    "Affected regions also span table ids": losses.map(rangeOf).some(holdsAllTables) ? "all" : [...wider].join(", "),
   };
   const created = regionIds(({ outcome }) => outcome === "lost");
   return [
