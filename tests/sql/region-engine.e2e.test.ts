@@ -6,6 +6,7 @@ import { isLong } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Engine } from "../../packages/sql/src/engine/engine.ts";
 import { bytesOf, scanRangeOf } from "../../packages/sql/src/engine/regions/bytes.ts";
+import { holdMsMax } from "../../packages/sql/src/engine/regions/garbage-collector.ts";
 import { openRegionEngine, type RegionEngineOptions } from "../../packages/sql/src/engine/regions/region-engine.ts";
 import { describeEngineContract } from "../../packages/sql/src/engine/testing/engine-contract.ts";
 import { collect, plainInputs, rowOf, sampleTable } from "../../packages/sql/src/engine/testing/sample-table.ts";
@@ -119,6 +120,20 @@ test("a counter survives the loss of its copy in PD, or of its copy in the store
   expect(await engine.cluster.allocateIds("fragile", 10)).toBe(11n);
   await opened.client.destroyRange(scanRangeOf({ start: "m", end: "n" }));
   expect(await engine.cluster.allocateIds("fragile", 10)).toBe(21n);
+});
+
+test("an optimistic transaction cannot commit once garbage collection has stopped waiting for it", async () => {
+  let skippedMs = 0;
+  const clock = { ...world.clock, monotonicMs: () => world.clock.monotonicMs() + skippedMs };
+  await using engine = await openRegionEngine({ ...world, clock }, { endpoints: opened.cluster.pdEndpoints });
+  const table = await sampleTable(engine, 1);
+  const forgotten = engine.storage.begin({ isOptimistic: true });
+  await forgotten.takeSnapshot();
+  forgotten.delete(table.key(0));
+  skippedMs = holdMsMax + 1;
+  await expect(forgotten.commit()).rejects.toMatchObject({ errno: 9006 });
+  await using other = await openEngine();
+  expect(await pairsIn(other, table.records)).toHaveLength(1);
 });
 
 test("garbage collection waits for an open transaction, and then removes a dropped table", async () => {
