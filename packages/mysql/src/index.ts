@@ -154,6 +154,7 @@ export { MysqlGtidSet, parseMysqlGtidSet } from "./gtid/mysql-gtid-set.ts";
 export type * as Ast from "./query/core/ast.ts";
 export { SqlParseError } from "./query/core/errors.ts";
 export { parseSql, parseSqlExpression, parseSqlQuery } from "./query/core/parse-sql.ts";
+export { qualifyTables } from "./query/core/qualify-tables.ts";
 export { reservedWords } from "./query/core/reserved-words.ts";
 export { type StatementShape, statementShape } from "./query/core/statement-shape.ts";
 export { subexpressions } from "./query/core/subexpressions.ts";

@@ -7,6 +7,7 @@ import {
   type ColumnType,
   type ForeignKeyDefinition,
   type IndexDefinition,
+  qualifyTables,
   quoteIdentifier,
   quoteTable,
   quoteText,
@@ -40,8 +41,11 @@ export function createDatabaseSql({ name, charset, collation }: Database, ifNotE
 
 export function createViewSql(view: View, currentDatabase: string | null): string {
   const name = sameName(view.database, currentDatabase ?? "") ? quoteIdentifier(view.name) : quoteTable(view.database, view.name);
+  const { defaultDatabase = view.database } = view;
+  // Bare names let a dump be loaded into a database of another name.
+  const query = sameName(defaultDatabase, currentDatabase ?? "") ? view.querySql : qualifyTables(view.querySql, defaultDatabase);
   const definer = `DEFINER=${quoteIdentifier(view.definer.user)}@${quoteIdentifier(view.definer.host)}`;
-  return `CREATE ALGORITHM=UNDEFINED ${definer} SQL SECURITY ${view.security.toUpperCase()} VIEW ${name} ${nameList(view.columnNames)} AS ${view.querySql}`;
+  return `CREATE ALGORITHM=UNDEFINED ${definer} SQL SECURITY ${view.security.toUpperCase()} VIEW ${name} ${nameList(view.columnNames)} AS ${query}`;
 }
 
 export function createTableSql(table: TableDefinition, nextAutoIncrement = 1n): string {

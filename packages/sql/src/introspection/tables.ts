@@ -22,7 +22,9 @@ export interface TableItem {
 }
 
 export function visibleDatabases({ schema, access }: PlanningContext): Database[] {
-  const all = [informationSchema, ...schema.databases().filter(({ name }) => access.canSee(name))];
+  // If `mysql` is listed, mariadb-dump --all-databases fails unless it finds the log tables there.
+  const isListed = (name: string) => access.canSee(name) && (name !== "mysql" || schema.tables(name).length > 0);
+  const all = [informationSchema, ...schema.databases().filter(({ name }) => isListed(name))];
   return all.sort((left, right) => (left.name < right.name ? -1 : 1));
 }
 

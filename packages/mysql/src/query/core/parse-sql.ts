@@ -59,7 +59,7 @@ export function parseSqlQuery(sql: string): Query {
   return parseFragment(sql, (cursor) => cursor.subquery());
 }
 
-function parseFragment<T extends object>(sql: string, rule: (cursor: SqlCursor) => T): T {
+export function parseFragment<T extends object>(sql: string, rule: (cursor: SqlCursor) => T): T {
   return parseWhole(openCursor(utf8ByteString(sql), "", new Set(), []), (cursor) => {
     const tree = rule(cursor);
     return cursor.at(";") ? cursor.fail("unexpected semicolon") : tree;

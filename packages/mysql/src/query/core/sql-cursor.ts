@@ -36,6 +36,8 @@ export class SqlCursor extends TokenCursor {
   chainedCount = 0;
   /** The variables of `SELECT … INTO`, which may stand in the middle of the query. */
   into: readonly string[] | undefined;
+  /** If set, receives the position of each table name that has no database. */
+  unqualifiedStarts: Map<TableName, number> | undefined;
   #tokenCount = 0;
   #nesting = 0;
   #recorded: Token[] | undefined;
@@ -165,8 +167,13 @@ export class SqlCursor extends TokenCursor {
   }
 
   table(): TableName {
+    const { start } = this.peek();
     const first = this.identifier("a table name");
-    if (!this.at(".") || !this.atName(1)) return { name: first };
+    if (!this.at(".") || !this.atName(1)) {
+      const table = { name: first };
+      this.unqualifiedStarts?.set(table, start);
+      return table;
+    }
     this.take();
     return { schema: first, name: this.anyName("a table name") };
   }

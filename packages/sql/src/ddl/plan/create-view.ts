@@ -1,4 +1,5 @@
-import { type Ast, parseSqlQuery, quoteIdentifier } from "@skein/mysql";
+import { type Ast, parseSqlQuery, qualifyTables, quoteIdentifier } from "@skein/mysql";
+import { sameName } from "../../catalog/table.ts";
 import type { PlanningContext } from "../../context/context.ts";
 import { contextErrors } from "../../context/errors.ts";
 import { prepareQuery } from "../../plan/prepare-query.ts";
@@ -23,8 +24,11 @@ export function planCreateView(statement: Ast.CreateView, draft: Draft): JobPlan
   for (const columnName of columnNames) checkName(columnName, ddlErrors.badColumnName);
   checkDistinct(columnNames, ddlErrors.duplicateColumn);
   const { security } = statement;
-  const querySql = selectsStar(statement.query) ? withFixedColumns(statement.querySql, planning) : statement.querySql;
   const defaultDatabase = context.database ?? undefined;
+  // Whoever reads the definition takes a bare name for a table of the view's own database.
+  const isElsewhere = defaultDatabase !== undefined && !sameName(defaultDatabase, database);
+  const written = isElsewhere ? qualifyTables(statement.querySql, defaultDatabase) : statement.querySql;
+  const querySql = selectsStar(statement.query) ? withFixedColumns(written, planning) : written;
   draft.put({
     kind: "view",
     id: draft.newId,
