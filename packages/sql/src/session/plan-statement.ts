@@ -99,8 +99,9 @@ function runnableQuery(prepared: PreparedQuery): Runnable {
 }
 
 /** A write is explained by the part that finds its rows. */
-function runnableExplain({ statement, analyze }: Ast.Explain, planning: PlanningContext): Runnable {
+function runnableExplain({ statement, analyze }: Ast.Explain, context: PlanningContext): Runnable {
   if (analyze && statement.kind !== "query") throw notSupported("EXPLAIN ANALYZE of a write");
+  const planning = requiringShowView(context);
   const { plan, isLocking } =
     statement.kind === "query" ? prepareQuery(statement, planning) : { ...prepareWrite(statement, planning), isLocking: true };
   return {
@@ -111,4 +112,19 @@ function runnableExplain({ statement, analyze }: Ast.Explain, planning: Planning
         ? textResult(["EXPLAIN"], [["Insert the listed rows"]])
         : explain(plan, { analyze }, context.evaluation.parameters, context),
   };
+}
+
+/** A plan reveals the definitions of its views. */
+function requiringShowView(planning: PlanningContext): PlanningContext {
+  const { schema, access } = planning;
+  const table = (database: string, name: string) => {
+    const found = schema.table(database, name);
+    if (found?.kind === "view") {
+      // The error for a view that the user cannot see must not differ from that for a missing one.
+      access.require("SELECT", database, name);
+      access.require("SHOW VIEW", database, name);
+    }
+    return found;
+  };
+  return { ...planning, schema: { ...schema, table } };
 }
