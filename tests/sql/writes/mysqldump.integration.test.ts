@@ -11,15 +11,16 @@ test("mysqldump carries a database to tidb-server and back", () =>
     await runTool("mariadb", to, [`--execute=source ${file}`]);
   }));
 
-test("a dump of all databases restores a view over another database's table", async () => {
+test("a dump of all databases restores a generated column, and a view over another database's table", async () => {
   const world = nodeWorld();
   await using cleanup = new AsyncDisposableStack();
   const folder = cleanup.adopt(await makePrivateFolder(world, "dump"), (path) => world.disk.remove(path, { recursive: true }));
   const file = join(folder, "all.sql");
   const start = async () => ({ host: "127.0.0.1", port: await cleanup.use(await openDatabase()).listen(), user: "root", password: "" });
   const [from, to] = [await start(), await start()];
-  await sql(from, "USE test; CREATE TABLE sale SELECT 7 AS n; CREATE DATABASE reports; CREATE VIEW reports.sales AS SELECT * FROM sale");
+  await sql(from, "USE test; CREATE TABLE sale (n INT, twice INT AS (n * 2)); INSERT INTO sale (n) VALUES (7)");
+  await sql(from, "USE test; CREATE DATABASE reports; CREATE VIEW reports.sales AS SELECT * FROM sale");
   await runTool("mariadb-dump", from, ["--single-transaction", `--result-file=${file}`, "--all-databases"]);
   await runTool("mariadb", to, [`--execute=source ${file}`]);
-  expect(await sql(to, "SELECT * FROM reports.sales")).toEqual([{ n: "7" }]);
+  expect(await sql(to, "SELECT * FROM reports.sales")).toEqual([{ n: "7", twice: "14" }]);
 });

@@ -39,6 +39,11 @@ export const writeErrors = {
     "HY000",
     (table: string) => `The primary key of '${table}' cannot be changed while the table is updated under two names`,
   ),
+  generatedValueIgnored: defineSqlError(
+    1906,
+    "HY000",
+    (column: string, table: string) => `The value specified for generated column '${column}' in table '${table}' has been ignored`,
+  ),
   cascadeTooDeep: defineSqlError(3008, "HY000", (max: number) => `Foreign key cascade delete/update exceeds max depth of ${max}`),
   generatedValue: defineSqlError(
     3105,

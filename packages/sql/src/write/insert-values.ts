@@ -22,6 +22,8 @@ export function bindRows(rows: readonly (readonly Ast.Expression[])[], columns: 
     return targets.map(({ column, assignerFor }, at) => {
       const value = row[at] as Ast.Expression;
       if (isDefault(value)) return undefined;
+      // mariadb-dump writes the values of generated columns, and loads them outside strict mode.
+      if (column.generated !== undefined && !planning.settings.isStrict) return undefined;
       refuseGenerated(column, table);
       if (value.kind !== "literal") return columnValue(binder.bind(value, earlierColumns(row, at, columns, binder)), column);
       const { type, value: literal } = bindLiteral(value, planning.settings);

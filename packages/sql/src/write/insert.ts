@@ -11,7 +11,7 @@ import { writeErrors } from "./errors.ts";
 import { rowConverter } from "./insert-rows.ts";
 import { bindRows, fillRow } from "./insert-values.ts";
 import { Inserter, type OnConflict } from "./inserter.ts";
-import { columnOf, refuseGenerated, refuseRepeats, unknownColumn, visibleColumns, writableTable } from "./resolve-names.ts";
+import { columnOf, isDefault, refuseGenerated, refuseRepeats, unknownColumn, visibleColumns, writableTable } from "./resolve-names.ts";
 import { rulesOf } from "./table-rules.ts";
 import { bindUpsert, foreignReferences, type SourceColumn } from "./upsert.ts";
 import { startRun, ValueBinder } from "./value-binder.ts";
@@ -67,10 +67,14 @@ function summary({ counts }: Inserter, { ignore, context: { client } }: WriteRun
 
 function valuesSource(written: readonly (readonly Ast.Expression[])[], columns: readonly Column[], binder: ValueBinder): RowSource {
   const rows = bindRows(written, columns, binder);
+  const ignored = columns.filter(
+    ({ generated }, at) => generated !== undefined && written.some((row) => !isDefault(row[at] as Ast.Expression)),
+  );
   return {
     plan: undefined,
     passedAlong: [],
     feed(inserter, run) {
+      for (const { name } of ignored) run.evaluation.warn(writeErrors.generatedValueIgnored(name, binder.table.name));
       for (const cells of rows) inserter.add((draft) => fillRow(draft, cells, columns, run));
       return inserter.flush();
     },
