@@ -1,6 +1,6 @@
 import { nodeWorld, seededRandom } from "@skein/base";
-import { collations } from "@skein/expression";
-import { startMysql } from "@skein/servers";
+import { type Collation, collations } from "@skein/expression";
+import { startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assignmentStatements, assignmentTable } from "./assignments.ts";
 import { edgeCases, knownDifferences } from "./edge-cases.ts";
@@ -50,17 +50,35 @@ test.each(["DEFAULT", "''"])("columns store or refuse values as MySQL does, with
   expect(differences).toEqual([]);
 });
 
-test("every collation sorts and groups random text as MySQL does", async () => {
+const isMariadbs = ({ name }: Collation) => name.includes("uca1400");
+
+test("MySQL's collations sort and group random text as they do there", async () => {
+  expect(
+    await differentOrders(
+      pair,
+      collations.filter((each) => !isMariadbs(each)),
+    ),
+  ).toEqual([]);
+});
+
+test("MariaDB's collations do too, except for the sequences that it weighs as one letter", async () => {
+  await using mariadb = await startMariadb(nodeWorld(), { release: "mariadb-11" });
+  await using servers = await openServerPair(mariadb);
+  expect(await differentOrders(servers, collations.filter(isMariadbs), /l·|и\u0306|[เ-ไ]/giu)).toEqual([]);
+});
+
+async function differentOrders(servers: ServerPair, compared: readonly Collation[], leftOut?: RegExp): Promise<string[]> {
   const random = seededRandom(1);
   const common = ["a", "A", "s", "l", " ", "\t", "ä", "Å", "ß", "€", "·", "и", "й", "\u0306", "เ", "ก", "한", "😀", "😁"];
   const character = () =>
     random.chance(0.7) ? random.pick(common) : String.fromCodePoint(random.below(random.pick([0x250, 0xd800, 0x110000])));
-  const word = () => Buffer.from(Array.from({ length: random.between(1, 3) }, character).join("")).toString("hex");
+  const text = () => Array.from({ length: random.between(1, 3) }, character).join("");
+  const word = () => Buffer.from(leftOut === undefined ? text() : text().replace(leftOut, "x")).toString("hex");
   const rows = Array.from({ length: 10_000 }, (_, id) => `(${id}, x'${word()}')`);
-  await pair.run(`CREATE TABLE words (id INT PRIMARY KEY, word VARCHAR(20)); INSERT INTO words VALUES ${rows.join()}`);
-  const statements = collations.flatMap(({ name, charset }) =>
+  await servers.run(`CREATE TABLE words (id INT PRIMARY KEY, word VARCHAR(20)); INSERT INTO words VALUES ${rows.join()}`);
+  const statements = compared.flatMap(({ name, charset }) =>
     // Ties that follow the id in both directions are really ties.
     ["ASC", "DESC"].map((direction) => `SELECT id FROM words ORDER BY CONVERT(word USING ${charset}) COLLATE \`${name}\`, id ${direction}`),
   );
-  expect((await pair.differences(statements)).map(({ sql }) => sql)).toEqual([]);
-});
+  return (await servers.differences(statements)).map(({ sql }) => sql);
+}

@@ -17,6 +17,7 @@ export interface Collation extends TextOrder {
 const general = paddedWeightOrder(codePointTable(measured.general));
 const unicode4 = paddedWeightOrder(codePointTable(measured.unicode4));
 const unicode5 = paddedWeightOrder(codePointTable(measured.unicode5));
+const unicode14 = paddedWeightOrder(codePointTable(measured.unicode14));
 const letters = codePointTable(measured.unicode9Letters);
 const accents = codePointTable(measured.unicode9Accents);
 
@@ -40,6 +41,7 @@ export const collations: readonly Collation[] = [
   ...ofCharset("utf8mb3", 3, [
     ["utf8mb3_general_ci", 33, general],
     ["utf8mb3_bin", 83, paddedByteOrder],
+    ["utf8mb3_uca1400_ai_ci", 2048, unicode14],
     ["utf8mb3_unicode_520_ci", 214, unicode5],
     ["utf8mb3_unicode_ci", 192, unicode4],
   ]),
@@ -50,6 +52,7 @@ export const collations: readonly Collation[] = [
     ["utf8mb4_0900_bin", 309, byteOrder],
     ["utf8mb4_bin", 46, paddedByteOrder],
     ["utf8mb4_general_ci", 45, general],
+    ["utf8mb4_uca1400_ai_ci", 2304, unicode14],
     ["utf8mb4_unicode_520_ci", 246, unicode5],
     ["utf8mb4_unicode_ci", 224, unicode4],
   ]),

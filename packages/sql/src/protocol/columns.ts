@@ -61,10 +61,14 @@ const fieldTypeByName = new Map<string, number>([
 
 export const fieldTypeOf = (type: SqlType): number => fieldTypeByName.get(type.name) ?? fieldType.blob;
 
+/** Higher numbers belong to MariaDB, and MySQL's drivers cannot tell their charset. */
+const knownCollationIdMax = 1023;
+
 /** The collation in which a column is sent. The charset `binary` asks for each column's own. */
 export function sentCollation(type: SqlType, resultsCharset: string): Collation {
   const own = collationNamed(isString(type) ? type.collation : "binary");
-  if (own.charset === "binary" || resultsCharset === "binary") return own;
+  if (own.charset === "binary") return own;
+  if (resultsCharset === "binary") return own.id > knownCollationIdMax ? sentCollation(type, own.charset) : own;
   return resultsCharset === "utf8mb4" ? collationNamed("utf8mb4_general_ci") : collationOfCharset(resultsCharset);
 }
 
