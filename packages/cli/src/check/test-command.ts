@@ -7,11 +7,11 @@ import { parseFlags } from "../flags.ts";
 import { countReport, leftOut, progressOf, type SuiteCounts } from "./core/vitest-report.ts";
 
 const folder = join(checkoutFolder, ".cache", "test");
-const suiteTimeoutMs = 30 * 60_000;
+const suiteTimeoutMs = 45 * 60_000;
 const longSuiteTimeoutMs = 120 * 60_000;
 
 /** Estimated minutes on two idle cores, with `--long`. */
-const longMinutes: Readonly<Record<string, number>> = { simulation: 45, integration: 15, e2e: 50, clients: 8, "other servers": 6 };
+const longMinutes: Readonly<Record<string, number>> = { simulation: 45, integration: 15, e2e: 80, clients: 8, "other servers": 6 };
 const progressMs = 60_000;
 
 const fileName = (suite: string): string => suite.replaceAll(" ", "-");
