@@ -20,7 +20,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
   kvclient: { imports: ["base", "rpc", "placement", "store"] },
   sql: { imports: ["base", "rpc", "mysql", "expression", "metastore", "placement", "store", "kvclient"] },
-  "shared-disk": { imports: ["base", "rpc", "sql"] },
+  "shared-disk": { imports: ["base", "rpc", "mysql", "expression", "sql"] },
   operator: { imports: ["base", "rpc"] },
   dashboard: { imports: ["base", "rpc"] },
   cli: {
@@ -48,6 +48,7 @@ export const entries: Readonly<Record<string, readonly string[]>> = {
   cli: ["testing"],
   mysql: ["testing"],
   placement: ["client", "testing", "wire"],
+  "shared-disk": ["testing"],
   sql: ["testing"],
   store: ["testing", "wire"],
 };
