@@ -1,0 +1,50 @@
+/** dmdcr.ini: which node this host is, and where the cluster's registry is. */
+import { text } from "../text.ts";
+import { type Ini, type IniEntry, type IniSection, nodeCountMax, portRange } from "./ini.ts";
+
+export interface DcrIni {
+  readonly file: string;
+  /** The DCR disk or, with mirrors, the folders that hold the DCRV disks. */
+  readonly dcrPaths: readonly string[];
+  readonly seqno: number;
+  /** dmasvrmal.ini */
+  readonly malPath: string | undefined;
+  readonly restart: Readonly<Record<"ASM" | "DB", Restart>>;
+  readonly autoOpenCheckSeconds: number | undefined;
+  readonly linkCheckIp: string | undefined;
+  readonly cssPort: number | undefined;
+  readonly asmPort: number | undefined;
+  readonly checkCssActive: boolean;
+  readonly crashCheckOptCount: number;
+  readonly entries: readonly IniEntry[];
+}
+
+export interface Restart {
+  /** 0 turns automatic restarts off. */
+  readonly intervalSeconds: number;
+  readonly command: string | undefined;
+}
+
+export function dcrIniOf({ file, top }: Ini): DcrIni {
+  return {
+    file,
+    dcrPaths: top.paths("DMDCR_PATH"),
+    seqno: top.integer("DMDCR_SEQNO", { min: 0, max: nodeCountMax - 1 }),
+    malPath: top.optional("DMDCR_MAL_PATH"),
+    restart: { ASM: restartOf(top, "ASM"), DB: restartOf(top, "DB") },
+    autoOpenCheckSeconds: top.optionalInteger("DMDCR_AUTO_OPEN_CHECK", { min: 30, max: 86400 }),
+    linkCheckIp: top.optional("DMDCR_LINK_CHECK_IP"),
+    cssPort: top.optionalInteger("DMDCR_CSS_PORT", portRange),
+    asmPort: top.optionalInteger("DMDCR_ASM_PORT", portRange),
+    checkCssActive: top.flag("DMDCR_CHECK_CSS_ACTIVE", false),
+    crashCheckOptCount: top.integer("DMDCR_CRASH_CHECK_OPT_COUNT", { min: 0, max: 30, default: 0 }),
+    entries: top.entries,
+  };
+}
+
+function restartOf(top: IniSection, type: "ASM" | "DB"): Restart {
+  const key = `DMDCR_${type}_STARTUP_CMD`;
+  const command = top.optional(key);
+  if ((command?.length ?? 0) > 256) throw top.problem(key, text("is longer than 256 characters", "超过 256 个字符"));
+  return { command, intervalSeconds: top.integer(`DMDCR_${type}_RESTART_INTERVAL`, { min: 0, max: 86400, default: 60 }) };
+}

@@ -1,0 +1,151 @@
+/** The grammar of all configuration files. Names ignore letter case; sections and keys may repeat, and their order counts. */
+import { type DscError, errors } from "../errors.ts";
+import { type Text, text } from "../text.ts";
+
+export interface Ini {
+  readonly file: string;
+  /** The keys before the first section. */
+  readonly top: IniSection;
+  readonly sections: readonly IniSection[];
+}
+
+export interface IniEntry {
+  /** In upper case. */
+  readonly key: string;
+  readonly value: string;
+  readonly line: number;
+}
+
+export interface IntegerRange {
+  readonly min: number;
+  readonly max: number;
+  /** Without one, the key is required. */
+  readonly default?: number;
+}
+
+export const portRange = { min: 1024, max: 65534 } as const;
+export const nodeCountMax = 8;
+
+export function parseIni(content: string, file: string): Ini {
+  const top = new IniSection(file, "", 1);
+  const sections: IniSection[] = [];
+  for (const [index, raw] of content.split(/\r\n?|\n/).entries()) {
+    const line = raw.replace(/^\s*\/\/.*|(^|\s)#.*/s, "").trim();
+    if (line === "") continue;
+    const place = `${file}:${index + 1}`;
+    if (line.includes("\ufffd"))
+      throw errors.badIni(
+        place,
+        text("not UTF-8; for GBK, set DM_INI_ENCODING=GBK", "不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK"),
+      );
+    const [, name] = /^\[([^\]]+)\](?:#.*)?$/.exec(line) ?? [];
+    const [, key, value = ""] = /^([^\s=[]+)\s*=\s*(.*)$/.exec(line) ?? [];
+    if (name !== undefined) sections.push(new IniSection(file, name.trim(), index + 1));
+    else if (key !== undefined) (sections.at(-1) ?? top).entries.push({ key: key.toUpperCase(), value, line: index + 1 });
+    else throw errors.badIni(place, text("expected KEY = VALUE or [SECTION]", "应为 KEY = VALUE 或 [SECTION]"));
+  }
+  return { file, top, sections };
+}
+
+export function sameName(a: string, b: string): boolean {
+  return a.toUpperCase() === b.toUpperCase();
+}
+
+/** Keys are asked for in upper case. Of a repeated key the last value counts, and an empty value counts as none. */
+export class IniSection {
+  readonly file: string;
+  /** As written. */
+  readonly name: string;
+  readonly line: number;
+  readonly entries: IniEntry[] = [];
+
+  constructor(file: string, name: string, line: number) {
+    this.file = file;
+    this.name = name;
+    this.line = line;
+  }
+
+  all(key: string): string[] {
+    return this.entries.filter((entry) => entry.key === key).map((entry) => entry.value);
+  }
+
+  optional(key: string): string | undefined {
+    return this.all(key).at(-1) || undefined;
+  }
+
+  required(key: string): string {
+    const value = this.optional(key);
+    if (value === undefined) throw this.problem(key, text("is missing", "未配置"));
+    return value;
+  }
+
+  integer(key: string, range: IntegerRange): number {
+    return this.optionalInteger(key, range) ?? range.default ?? this.#integerOf(key, this.required(key), range);
+  }
+
+  optionalInteger(key: string, range: IntegerRange): number | undefined {
+    const value = this.optional(key);
+    return value === undefined ? undefined : this.#integerOf(key, value, range);
+  }
+
+  /** `0` or `1` */
+  flag(key: string, byDefault: boolean): boolean {
+    return this.integer(key, { min: 0, max: 1, default: Number(byDefault) }) === 1;
+  }
+
+  /** `{0,1,2}` */
+  array(key: string, range: IntegerRange): number[] | undefined {
+    const value = this.optional(key);
+    if (value === undefined) return undefined;
+    const items = /^\{(.*)\}$/.exec(value)?.[1]?.trim();
+    if (items === undefined) throw this.problem(key, text("must look like {0,1,2}", "格式应为 {0,1,2}"));
+    return items === "" ? [] : items.split(",").map((item) => this.#integerOf(key, item.trim(), range));
+  }
+
+  /** The name of a group or an instance. */
+  identifier(key: string): string {
+    const value = this.required(key);
+    if (!isIdentifier(value)) throw this.problem(key, identifierRule);
+    return value;
+  }
+
+  /** A path on this host. */
+  path(key: string): string {
+    const value = this.required(key);
+    if (!value.startsWith("/")) throw this.problem(key, text("must be an absolute local path", "必须是本地绝对路径"));
+    return value;
+  }
+
+  /** Up to eight paths, separated by commas. */
+  paths(key: string): string[] {
+    const paths = this.required(key).split(/\s*,\s*/);
+    if (paths.length > 8 || !paths.every((path) => path.startsWith("/")))
+      throw this.problem(key, text("must list one to eight absolute paths", "必须是 1 到 8 个绝对路径"));
+    return paths;
+  }
+
+  /** An error that names the file, the line and the key; `what` continues the sentence. */
+  problem(key: string, what: Text): DscError {
+    const subject = this.name === "" ? key : `[${this.name}] ${key}`;
+    return errors.badIni(this.#placeOf(key), text(`${subject} ${what.en}`, `${subject} ${what.zh}`));
+  }
+
+  #placeOf(key: string): string {
+    return `${this.file}:${this.entries.findLast((entry) => entry.key === key)?.line ?? this.line}`;
+  }
+
+  #integerOf(key: string, value: string, { min, max }: IntegerRange): number {
+    const number = Number(/^(-?\d+)(?:#.*)?$/.exec(value)?.[1]);
+    if (!(number >= min && number <= max)) throw errors.badInteger(this.#placeOf(key), key, value, `${min}..${max}`);
+    return number;
+  }
+}
+
+export const identifierRule = text(
+  "must be up to 16 bytes of letters, digits, _, $ or -",
+  "只能包含字母、数字、_、$ 或 -，且不超过 16 字节",
+);
+
+export function isIdentifier(name: string): boolean {
+  return /^[\p{L}\d_$-]+$/u.test(name) && new TextEncoder().encode(name).length <= 16;
+}

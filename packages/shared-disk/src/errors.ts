@@ -1,0 +1,65 @@
+/** Errors carry DM's negative codes, which operators' scripts match on. Several messages may share a code. */
+import { causeText } from "@skein/base";
+import { type Text, text } from "./text.ts";
+
+/** An error as plain data, for messages between processes. */
+export interface Failure {
+  readonly code: number;
+  readonly text: Text;
+}
+
+export class DscError extends Error implements Failure {
+  override readonly name = "DscError";
+  readonly code: number;
+  readonly text: Text;
+
+  constructor(failure: Failure, cause?: unknown) {
+    super(`[${failure.code}]:${failure.text.en}`, cause === undefined ? undefined : { cause });
+    this.code = failure.code;
+    this.text = failure.text;
+  }
+}
+
+export interface DefinedDscError<Args extends readonly unknown[]> {
+  (...args: Args): DscError;
+  readonly code: number;
+  readonly describe: (...args: Args) => Text;
+  readonly is: (error: unknown) => error is DscError;
+}
+
+/** Declares one error of a folder's table: `throw errors.notFound(path)`. */
+export function defineError<Args extends readonly unknown[]>(code: number, describe: (...args: Args) => Text): DefinedDscError<Args> {
+  const is = (error: unknown): error is DscError => error instanceof DscError && error.code === code;
+  return Object.assign((...args: Args) => new DscError({ code, text: describe(...args) }), { code, describe, is });
+}
+
+/** Whatever was thrown, as a code and a message. An unexpected error has the code -1. */
+export function failureOf(error: unknown): Failure {
+  return error instanceof DscError ? { code: error.code, text: error.text } : { code: -1, text: text(causeText(error)) };
+}
+
+export const errors = {
+  badArgument: defineError(-101, (word: string) =>
+    text(`unknown or repeated argument ${word}; run the program with HELP`, `未知或重复的参数 ${word}，请使用 HELP 查看用法`),
+  ),
+  missingArgument: defineError(-101, (key: string) =>
+    text(`${key}= is required; run the program with HELP`, `缺少参数 ${key}=，请使用 HELP 查看用法`),
+  ),
+  badEnvironment: defineError(-101, (name: string, example: string) =>
+    text(`the environment variable ${name} is invalid; write it like ${example}`, `环境变量 ${name} 无效，示例: ${example}`),
+  ),
+  badIni: defineError(-104, (place: string, problem: Text) => text(`${place}: ${problem.en}`, `${place}: ${problem.zh}`)),
+  badInteger: defineError(-802, (place: string, key: string, value: string, range: string) =>
+    text(
+      `${place}: ${key} is "${value}"; use an integer in ${range}`,
+      `非法 INT 配置参数 ${place}: ${key} 为 "${value}"，取值范围 ${range}`,
+    ),
+  ),
+  syntax: defineError(-2007, (statement: string) =>
+    text(`syntax error in "${statement}"; type help for the commands`, `语法分析出错: "${statement}"，输入 help 查看命令`),
+  ),
+  notFound: defineError(-2405, (path: string) => text(`file or directory [${path}] does not exist`, `文件或目录[${path}]不存在`)),
+  cannotOpen: defineError(-4546, (path: string, reason: string) =>
+    text(`cannot open [${path}]: ${reason}`, `打开文件失败 [${path}]: ${reason}`),
+  ),
+};
