@@ -1,1 +1,3 @@
-export {};
+export { LocalCluster, type LocalClusterOptions, monitorLine, startLocalCluster } from "./local/local-cluster.ts";
+export type { LocalNode } from "./local/local-node.ts";
+export type { LocalProcess } from "./local/local-process.ts";

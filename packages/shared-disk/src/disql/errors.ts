@@ -1,0 +1,24 @@
+import { defineError } from "../errors.ts";
+import { text } from "../text.ts";
+
+export const disqlErrors = {
+  badLogin: defineError(-12050, () =>
+    text(
+      "write the login as USER/PASSWORD@host:port or USER/PASSWORD@service",
+      "登录串格式应为 USER/PASSWORD@host:port 或 USER/PASSWORD@服务名",
+    ),
+  ),
+  notConnected: defineError(-12051, () =>
+    text("not connected; use CONN USER/PASSWORD@host:port", "未连接，请使用 CONN USER/PASSWORD@host:port"),
+  ),
+  nestedTooDeep: defineError(-12052, (file: string) => text(`scripts are nested too deeply at ${file}`, `脚本嵌套过深: ${file}`)),
+  notUtf8: defineError(-12053, (file: string) =>
+    text(`${file} is not UTF-8; for GBK, set DM_INI_ENCODING=GBK`, `${file} 不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK`),
+  ),
+  unfinished: defineError(-12054, () => text("the last statement has no semicolon and was not run", "最后一条语句缺少分号，未执行")),
+  connectionLost: defineError(-70019, (reason: string) => text(`the connection was lost: ${reason}`, `网络通讯失败: ${reason}`)),
+  cannotConnect: defineError(-70028, (reasons: string) => text(`cannot connect: ${reasons}`, `创建SOCKET连接失败: ${reasons}`)),
+  switched: defineError(-70065, () =>
+    text("the connection was lost and has been switched; check whether the last transaction took effect", "连接异常,切换当前连接成功"),
+  ),
+};

@@ -1,0 +1,118 @@
+/** A session with one server of a service, which moves to another when that one is lost. */
+import type { World } from "@skein/base";
+import { type Connection, MysqlConnectionError, MysqlServerError, openConnection, quoteIdentifier } from "@skein/mysql";
+import { type Address, formatAddress } from "../config/address.ts";
+import { disqlErrors } from "./errors.ts";
+import type { Login } from "./login.ts";
+
+export interface ConnectedServer {
+  readonly connection: Connection;
+  readonly address: Address;
+  readonly mode: string;
+  readonly status: string;
+}
+
+export class ServiceSession {
+  readonly #world: World;
+  readonly #login: Login;
+  readonly #signal: AbortSignal;
+  /** The first choice first. */
+  readonly #addresses: readonly Address[];
+  #server: ConnectedServer | null = null;
+  #checkedAtMs = 0;
+  #database: string | null = null;
+  #autocommit = "1";
+  /** The session may hold variables or locks, so it does not move of its own accord. */
+  #isPinned = false;
+
+  constructor(world: World, login: Login, signal: AbortSignal) {
+    this.#world = world;
+    this.#login = login;
+    this.#signal = signal;
+    const { addresses, preferred } = login.service;
+    const first = preferred ?? world.random.u32() % addresses.length;
+    this.#addresses = [...addresses.slice(first), ...addresses.slice(0, first)];
+  }
+
+  async connect(): Promise<ConnectedServer> {
+    const { rounds, roundPauseMs } = this.#login.service;
+    const reasons = new Set<string>();
+    for (let round = 0; round < rounds; round++) {
+      if (round > 0) await this.#world.clock.sleep(roundPauseMs, this.#signal);
+      for (const address of this.#addresses) {
+        const outcome = await this.#moveTo(address);
+        if (typeof outcome !== "string") return outcome;
+        reasons.add(outcome);
+      }
+    }
+    throw disqlErrors.cannotConnect([...reasons].join("; "));
+  }
+
+  /** A statement whose connection is lost is never repeated: it may have taken effect. */
+  async run<T>(statement: string, send: (connection: Connection) => Promise<T>): Promise<T> {
+    await this.#returnIfDue();
+    if (this.#server === null) throw disqlErrors.notConnected();
+    const { connection } = this.#server;
+    try {
+      const result = await send(connection);
+      await this.#noteEffects(statement, connection);
+      return result;
+    } catch (error) {
+      if (!(error instanceof MysqlConnectionError)) throw error;
+      if (!this.#login.service.reconnects) throw disqlErrors.connectionLost(error.message);
+      await this.connect();
+      throw disqlErrors.switched();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#server?.connection.close();
+  }
+
+  async #noteEffects(statement: string, connection: Connection): Promise<void> {
+    this.#isPinned ||= /^(set|prepare|lock)\b|@|\bget_lock\b/i.test(statement);
+    if (!/^(use|set|drop)\b/i.test(statement)) return;
+    const { rows } = await connection.query("SELECT DATABASE(), @@autocommit", this.#signal);
+    this.#database = rows[0]?.[0] ?? null;
+    this.#autocommit = rows[0]?.[1] ?? "1";
+  }
+
+  async #returnIfDue(): Promise<void> {
+    const [first] = this.#addresses;
+    const { returnCheckMs } = this.#login.service;
+    if (returnCheckMs === null || first === undefined || this.#server?.address === first) return;
+    if (this.#isPinned || this.#server?.connection.isInTransaction) return;
+    if (this.#world.clock.monotonicMs() - this.#checkedAtMs >= returnCheckMs) await this.#moveTo(first);
+  }
+
+  /** Returns the reason if this server cannot be used. Throws if no other would accept the login either. */
+  async #moveTo(address: Address): Promise<ConnectedServer | string> {
+    const { user, password, service } = this.#login;
+    this.#checkedAtMs = this.#world.clock.monotonicMs();
+    try {
+      await using opening = new AsyncDisposableStack();
+      const options = { mode: "text", signal: this.#signal, session: { autocommit: this.#autocommit } } as const;
+      const connection = opening.use(await openConnection(this.#world, { ...address, user, password }, options));
+      const { rows } = await connection.query("SELECT MODE$, STATUS$, DSC_ROLE FROM V$INSTANCE", this.#signal);
+      const [mode = "", status = "", role] = rows.flat().map(String);
+      if (service.needsControlNode && role !== "Control Node") return `${formatAddress(address)}: ${role}`;
+      if (this.#addresses.length > 1 && status === "MOUNT") return `${formatAddress(address)}: ${status}`;
+      await this.#chooseDatabase(connection);
+      await this.close();
+      opening.move();
+      this.#isPinned = false;
+      this.#server = { connection, address, mode, status };
+      return this.#server;
+    } catch (error) {
+      if (error instanceof MysqlConnectionError) return error.message;
+      throw error;
+    }
+  }
+
+  /** As in DM, a user starts in the schema of the same name, if there is one. */
+  async #chooseDatabase(connection: Connection): Promise<void> {
+    await connection.execute(`USE ${quoteIdentifier(this.#database ?? this.#login.user)}`, this.#signal).catch((error: unknown) => {
+      if (!(error instanceof MysqlServerError)) throw error;
+    });
+  }
+}

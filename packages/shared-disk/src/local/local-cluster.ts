@@ -1,0 +1,173 @@
+/** A cluster of real processes on one machine: files are its disks, and loopback addresses its hosts. */
+import { join } from "node:path";
+import { assert, skeinFolder, type World } from "@skein/base";
+import { type GroupType, groupTypes, nodesMax } from "../dcr/core/cluster-config.ts";
+import { localErrors } from "./errors.ts";
+import * as files from "./example-files.ts";
+import { LocalNode } from "./local-node.ts";
+
+export interface LocalClusterOptions extends Partial<files.ExampleLayout> {
+  /** Must be empty. The caller removes it. */
+  readonly folder: string;
+  readonly signal?: AbortSignal;
+  readonly env?: Readonly<Record<string, string>>;
+  /** The real address of a node; a loopback address by default. */
+  readonly hostOf?: (seqno: number) => string;
+  /** A command that a node's programs are run through, such as `nsenter …`. */
+  readonly wrapperOf?: (seqno: number) => readonly string[];
+}
+
+const defaultLayout: files.ExampleLayout = { nodes: 2, isMirrored: false, diskCheckSeconds: 60, logSizeMb: 64, restartSeconds: 0 };
+const monitorIni = "/home/data/cssm/dmcssm.ini";
+export const monitorLine = `dmcssm INI_PATH=${monitorIni}`;
+
+/** Resolves when every node serves SQL. */
+export async function startLocalCluster(world: World, options: LocalClusterOptions): Promise<LocalCluster> {
+  await using starting = new AsyncDisposableStack();
+  const cluster = starting.use(new LocalCluster(world, options));
+  await cluster.formatDisks();
+  await cluster.startGroup("CSS");
+  await cluster.startGroup("ASM");
+  await cluster.createDatabase();
+  await cluster.startGroup("DB");
+  starting.move();
+  return cluster;
+}
+
+export class LocalCluster implements AsyncDisposable {
+  readonly layout: files.ExampleLayout;
+  readonly #world: World;
+  readonly #hosts: readonly LocalNode[];
+  /** The ending of the ASM tools' names. */
+  readonly #suffix: string;
+  #seqnos: readonly number[];
+
+  constructor(world: World, options: LocalClusterOptions) {
+    this.#world = world;
+    this.layout = { ...defaultLayout, ...options };
+    this.#suffix = this.layout.isMirrored ? "m" : "";
+    this.#seqnos = files.seqnosUpTo(this.layout.nodes);
+    this.#hosts = createHosts(world, options, this.layout);
+  }
+
+  /** The nodes that this object has configured. */
+  get nodes(): LocalNode[] {
+    return this.#seqnos.map((seqno) => this.node(seqno));
+  }
+
+  /** Any of the eight hosts, in the cluster or not. */
+  node(seqno: number): LocalNode {
+    const node = this.#hosts[seqno];
+    assert(node !== undefined, `a cluster has no node ${seqno}`);
+    return node;
+  }
+
+  async formatDisks(): Promise<void> {
+    const first = this.#first;
+    await this.#world.disk.makeFolder(first.realPath("/dev/raw"));
+    for (const [index, sizeMb] of files.diskSizesMb(this.layout).entries()) {
+      await using disk = await this.#world.disk.open(first.realPath(`/dev/raw/raw${index + 1}`), { create: true });
+      await disk.truncate(sizeMb * 1024 * 1024);
+    }
+    await this.#writeClusterFiles(this.#seqnos);
+    for (const node of this.nodes) await node.write(files.example.dcrIni, files.nodeDcrIni(this.layout, node.seqno));
+    await first.write("/home/data/asmcmd.txt", files.formatScript(this.layout));
+    await first.run(`dmasmcmd${this.#suffix} SCRIPT_FILE=/home/data/asmcmd.txt RET_FLAG=1`);
+  }
+
+  async startGroup(type: GroupType): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.start(type)));
+  }
+
+  async createDatabase(): Promise<void> {
+    const first = this.#first;
+    await first.run(`dmasmtool${this.#suffix} DCR_INI=${files.example.dcrIni}`, files.diskGroupScript(this.layout));
+    await first.write("/home/data/dminit.ini", files.initIni(this.layout));
+    await first.run("dminit control=/home/data/dminit.ini");
+    for (const node of this.nodes.slice(1)) await first.copyFolder(files.configFolder(node.seqno), node, files.configFolder(node.seqno));
+  }
+
+  /** Runs one dmcssm command and returns what was printed. */
+  monitor(command: string): Promise<string> {
+    return this.#first.run(monitorLine, `${command}\nexit\n`);
+  }
+
+  /** Does everything that precedes `extend node`. */
+  async prepareNode(): Promise<LocalNode> {
+    const first = this.#first;
+    const added = this.node(this.#hosts.findIndex(({ seqno }) => !this.#seqnos.includes(seqno)));
+    const seqnos = [...this.#seqnos, added.seqno].toSorted((a, b) => a - b);
+    const logs = files.logPaths(added.seqno).map((path) => `'${path}' size ${this.layout.logSizeMb}`);
+    await this.#execute(`alter database add node logfile ${logs.join(", ")}`);
+    const folder = files.configFolder(added.seqno);
+    await first.copyFolder(files.configFolder(first.seqno), added, folder);
+    await added.edit(`${folder}/dm.ini`, (ini) => ini.replace(/\b(dsc)\d/gi, (_, name: string) => `${name}${added.seqno}`));
+    await added.write(files.example.dcrIni, files.nodeDcrIni(this.layout, added.seqno));
+    await this.#writeClusterFiles(seqnos);
+    for (const seqno of seqnos) await this.node(seqno).write(`${files.configFolder(seqno)}/dmmal.ini`, files.malIni("DSC", seqnos));
+    const disks = `${this.layout.isMirrored ? "dcrvdisk" : "dcrdisk"} '${files.dcrDisks(this.layout).join("','")}'`;
+    await first.run(`dmasmcmd${this.#suffix} RET_FLAG=1`, `extend ${disks} from '/home/data/dmdcr_cfg.ini'\n`);
+    return added;
+  }
+
+  async addNode(): Promise<LocalNode> {
+    const added = await this.prepareNode();
+    await this.#command("extend node");
+    this.#seqnos = [...this.#seqnos, added.seqno].toSorted((a, b) => a - b);
+    for (const type of groupTypes) await added.start(type);
+    return added;
+  }
+
+  async removeNode(seqno: number): Promise<void> {
+    await this.#command(`shrink node ${seqno}`);
+    this.#seqnos = this.#seqnos.filter((each) => each !== seqno);
+    await this.#execute(`alter database drop node logfile ${seqno}`);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#hosts.map((host) => host[Symbol.asyncDispose]()));
+  }
+
+  get #first(): LocalNode {
+    return this.node(Math.min(...this.#seqnos));
+  }
+
+  async #command(command: string): Promise<void> {
+    const output = await this.monitor(command);
+    if (/[[:]-\d+/.test(output)) throw localErrors.programFailed(command, output);
+  }
+
+  async #execute(statement: string): Promise<void> {
+    await using connection = await this.#first.connect();
+    await connection.execute(statement);
+  }
+
+  async #writeClusterFiles(seqnos: readonly number[]): Promise<void> {
+    await this.#first.write("/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, seqnos));
+    for (const seqno of seqnos) {
+      await this.node(seqno).write("/home/data/dmasvrmal.ini", files.malIni("ASM", seqnos));
+      await this.node(seqno).write(monitorIni, files.monitorIni(seqnos));
+    }
+  }
+}
+
+function createHosts(world: World, options: LocalClusterOptions, { isMirrored }: files.ExampleLayout): LocalNode[] {
+  // A random subnet lets several clusters use the same ports.
+  const subnet = `127.${1 + (world.random.u32() % 254)}.${world.random.u32() % 256}`;
+  const { folder, hostOf = (seqno) => `${subnet}.${101 + seqno}`, signal = new AbortController().signal } = options;
+  const seqnos = files.seqnosUpTo(nodesMax);
+  const hosts = seqnos.flatMap((seqno) => [files.innerHost(seqno), files.outerHost(seqno)].map((host) => `${host}=${hostOf(seqno)}`));
+  return seqnos.map((seqno) => {
+    const env = {
+      LC_ALL: "C",
+      DM_HOME: "/home/data",
+      DM_SVC_PATH: "/home/data/dm_svc.conf",
+      DM_HOST_MAP: hosts.join(","),
+      DM_PATH_MAP: `/dev/raw=${join(folder, "disks")},/home/data=${join(folder, `node${seqno}`)},/opt/dmdbms=${skeinFolder()}`,
+      ...options.env,
+    };
+    // The kernel ends the programs if this process is killed.
+    const wrapper = [...(options.wrapperOf?.(seqno) ?? []), "setpriv", "--pdeathsig", "SIGKILL"];
+    return new LocalNode(world, { seqno, isMirrored, env, wrapper, signal });
+  });
+}
