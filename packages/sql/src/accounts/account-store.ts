@@ -16,6 +16,8 @@ export interface AccountOptions {
   readonly rootHost: "%" | "localhost";
   /** Lets root in from this machine with all privileges and no password, whatever is stored. */
   readonly isRescueMode: boolean;
+  /** What a new cluster has instead of root. */
+  readonly firstAccounts?: readonly Account[];
 }
 
 const rootAt = (host: string): Account => ({ ...newAccount({ user: "root", host }), grants: [{ privileges: globalPrivileges }] });
@@ -23,7 +25,8 @@ const rootAt = (host: string): Account => ({ ...newAccount({ user: "root", host 
 export async function openAccountStore(world: World, engine: Engine, options: AccountOptions): Promise<AccountStore> {
   await using opening = new AsyncDisposableStack();
   const records = opening.use(await openSharedRecords<Account>(world, engine, "accounts"));
-  await ensureRoot(world, engine, records, options.rootHost);
+  if (options.firstAccounts === undefined) await ensureRoot(world, engine, records, options.rootHost);
+  else await ensureAccounts(records, options.firstAccounts);
   opening.move();
 
   const overrides = options.isRescueMode ? [rootAt("127.0.0.1"), rootAt("localhost")] : [];
@@ -50,6 +53,13 @@ export async function openAccountStore(world: World, engine: Engine, options: Ac
       return access;
     },
   };
+}
+
+async function ensureAccounts(records: SharedRecords<Account>, first: readonly Account[]): Promise<void> {
+  if (records.current().size > 0) return;
+  await records.update((accounts) => {
+    if (accounts.size === 0) for (const account of first) accounts.set(accountKey(account), account);
+  });
 }
 
 /** Counters survive a loss of data, which must not open the database to everyone. */

@@ -74,6 +74,13 @@ export class Lease {
 
 export const readLeases = (reader: Reader): Promise<LeaseRecord[]> => readFolder(reader, leaseFolder);
 
+/** Deletes the leases of servers that provably cannot commit any more, so that no schema change waits for their expiry. */
+export function evictFenced(engine: Engine, isFenced: (lease: LeaseRecord) => boolean): Promise<void> {
+  return transact(engine.storage, async (transaction) => {
+    for (const { id } of (await readLeases(transaction.snapshot())).filter(isFenced)) transaction.delete(recordKey(leaseFolder, id));
+  });
+}
+
 /** Deletes the expired leases that are in the way, and returns all others. A deletion and a renewal conflict, so only one of them succeeds. */
 export async function evictExpired(engine: Engine, isInTheWay: (lease: LeaseRecord) => boolean): Promise<LeaseRecord[]> {
   const nowMs = await engine.cluster.now();

@@ -12,13 +12,20 @@ export interface Engine extends AsyncDisposable {
 
 /** An engine's own tables and statements. */
 export interface Extension {
-  /** Tables of information_schema, by upper-case name. Reading them takes the PROCESS privilege. */
-  readonly tables: ReadonlyMap<string, EngineRows>;
-  /** Asked about text that the parser refuses; null if the engine does not know it either. Running it takes the SUPER privilege. */
+  /** Tables of information_schema, by upper-case name. A name with `$`, such as V$INSTANCE, needs no qualifier. */
+  readonly tables: ReadonlyMap<string, EngineTable>;
+  /** Asked before the parser; null if the text is not one of the engine's statements. Running one takes the SUPER privilege. */
   statement(text: ByteString): EngineRows | null;
+  /** Throws if the database's state forbids a statement to read or write tables. */
+  admit?(access: "read" | "write"): void;
 }
 
 export interface EngineRows {
   readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
   rows(): Promise<Value[][]>;
+}
+
+export interface EngineTable extends EngineRows {
+  /** Can be read without the PROCESS privilege. */
+  readonly isPublic?: boolean;
 }

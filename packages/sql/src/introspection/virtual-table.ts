@@ -5,7 +5,7 @@ import { reservedWords } from "@skein/mysql";
 import { sameName, type Table } from "../catalog/table.ts";
 import type { SessionContext, VirtualTable } from "../context/context.ts";
 import type { Batches } from "../context/result.ts";
-import type { Engine, EngineRows } from "../engine/engine.ts";
+import type { Engine, EngineTable } from "../engine/engine.ts";
 import { absentTables } from "./absent-objects.ts";
 import { type ColumnItem, columnFields, columnItems } from "./columns.ts";
 import { applicabilityFields, charsetFields, charsets, collationFields, engineFields, engines } from "./features.ts";
@@ -48,11 +48,11 @@ export function listTables(database: string, context: SessionContext): Listed[] 
   return names.sort().map((name) => ({ kind: "system", database: informationSchema.name, name }));
 }
 
-function engineTable(table: EngineRows): VirtualTable {
+function engineTable(table: EngineTable): VirtualTable {
   return {
     columns: table.columns,
     async *rows({ access }) {
-      access.require("PROCESS");
+      if (!table.isPublic) access.require("PROCESS");
       yield await table.rows();
     },
   };

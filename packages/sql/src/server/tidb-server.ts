@@ -1,5 +1,5 @@
 /** Puts a SQL server together: the engine, what its sessions share, and its two ports. */
-import { join } from "node:path";
+
 import { causeText, type Logger, type RunningServer, type TlsFiles, type TlsUpgrade, type World } from "@skein/base";
 import { createServer } from "@skein/rpc";
 import type { Engine } from "../engine/engine.ts";
@@ -12,6 +12,7 @@ import { serverVersion } from "../session/variables/definitions.ts";
 import type { Config } from "./config.ts";
 import { sqlServerErrors } from "./errors.ts";
 import { currentMetrics, type ProcessFacts, statementDurations } from "./metrics.ts";
+import { makeSpillFolder } from "./spill-folder.ts";
 import { type StatusSource, statusRoutes } from "./status-routes.ts";
 
 export interface Environment extends ProcessFacts {
@@ -37,7 +38,7 @@ export async function startTidbServer(world: World, config: Config, environment:
   const { port: statusPort } = starting.use(
     await createServer(world, { host: config.statusHost, port: config.statusPort, http: statusRoutes(status), ...statusTls }),
   );
-  const spillFolder = await makeSpillFolder(world, environment.temporaryFolder, `${host}-${statusPort}`);
+  const spillFolder = await makeSpillFolder(world, environment.temporaryFolder, `tidb-server-${host}-${statusPort}`);
   starting.defer(() => world.disk.remove(spillFolder, { recursive: true }));
 
   const engine = starting.use(await waitForCluster(world, config, () => openEngine(world, config, clusterTls)));
@@ -85,22 +86,5 @@ async function waitForCluster<T>({ clock, log }: World, { endpoints }: Config, o
       log.warn("waiting for the cluster", { error: causeText(error) });
       await clock.sleep(clusterRetryMs);
     }
-  }
-}
-
-/** Only one server can have an address, so other folders with its prefix were left by a crash. */
-async function makeSpillFolder({ disk, random, log }: World, parent: string, address: string): Promise<string> {
-  const prefix = `tidb-server-${encodeURIComponent(address)}-`;
-  const folder = join(parent, prefix + Buffer.from(random.bytes(8)).toString("hex"));
-  try {
-    await disk.makeFolder(folder);
-    const leftovers = (await disk.list(parent)).filter((name) => name.startsWith(prefix)).map((name) => join(parent, name));
-    for (const path of leftovers.filter((each) => each !== folder))
-      await disk
-        .remove(path, { recursive: true })
-        .catch((error: unknown) => log.warn("cannot remove old temporary files", { path, error }));
-    return folder;
-  } catch (error) {
-    throw sqlServerErrors.badTemporaryFolder([parent], error);
   }
 }

@@ -118,6 +118,8 @@ async function administer(
   statement: Ast.Admin | Ast.MaintainTables,
   sink: RowSink,
 ): Promise<OkResult> {
+  const repairs = statement.kind === "admin" && (statement.action === "recoverIndex" || statement.action === "cleanupIndex");
+  state.service.engine.extension.admit?.(repairs ? "write" : "read");
   if (statement.kind !== "admin" || statement.action !== "showDdlJobs") await endTransaction(state, "commit");
   return sendResult(state, await runAdmin(statement, contextOf(state, request), state.service.ddl), sink);
 }

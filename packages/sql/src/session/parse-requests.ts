@@ -102,19 +102,15 @@ function* parseEach(state: SessionState, text: ByteString, allowsMany: boolean):
     database: state.database,
     text: parsed.text,
   });
-  try {
-    for (const parsed of parseScript(state, text)) {
-      if (!parsed.last && !allowsMany) throw sessionErrors.severalStatements();
-      if (parsed.parameterCount > 0) throw sessionErrors.unboundParameter();
-      yield requestOf(parsed);
-      if (parsed.last) return;
-    }
-    yield requestOf(nothing);
-  } catch (error) {
-    const engineStatement = error instanceof SqlParseError ? state.service.engine.extension.statement(text) : null;
-    if (engineStatement === null) throw error;
-    yield { ...requestOf(nothing), text, engineStatement };
+  const engineStatement = state.service.engine.extension.statement(text);
+  if (engineStatement !== null) return yield { ...requestOf(nothing), text, engineStatement };
+  for (const parsed of parseScript(state, text)) {
+    if (!parsed.last && !allowsMany) throw sessionErrors.severalStatements();
+    if (parsed.parameterCount > 0) throw sessionErrors.unboundParameter();
+    yield requestOf(parsed);
+    if (parsed.last) return;
   }
+  yield requestOf(nothing);
 }
 
 /** A statement such as SET NAMES changes how the rest of the text is read. */

@@ -22,6 +22,7 @@ export async function runInTransaction(state: SessionState, request: Request, si
   for (;;) {
     const context = contextOf(state, request);
     const plan = planOf(state, request, context);
+    if (plan.tables.length > 0) state.service.engine.extension.admit?.(plan.effect === "write" ? "write" : "read");
     const shared = plan.tables.length === 0 ? state.transaction : joinTransaction(state);
     const transaction = shared ?? new SessionTransaction(state.service, autocommitTraits(state, plan, retries));
     try {

@@ -37,6 +37,7 @@ export function requireWritable({ isReadOnly, position }: TransactionTraits): vo
 
 /** Precedes statements that change the schema or the accounts. */
 export async function commitBeforeChange(state: SessionState): Promise<void> {
+  state.service.engine.extension.admit?.("write");
   requireWritable(state.transaction?.traits ?? takeTraits(state));
   await endTransaction(state, "commit");
 }

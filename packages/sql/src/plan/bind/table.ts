@@ -43,7 +43,7 @@ export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { 
   };
   const common = schema === undefined ? environment.commonTables.get(name.toLowerCase()) : undefined;
   if (common !== undefined) return withoutKeys(common(environment));
-  const database = databaseOf(ast.table, planning);
+  const database = schema === undefined && isEngineView(name, environment) ? "information_schema" : databaseOf(ast.table, planning);
   const virtual = planning.virtualTable(database, name);
   const found = virtual === undefined ? planning.schema.table(database, name) : undefined;
   if (!(defersPrivileges && found?.kind === "table" && planning.access.canSee(database, name)))
@@ -55,6 +55,12 @@ export function bindNamedTable(ast: Ast.NamedTable, environment: Environment, { 
     planning.access.require("UPDATE", database, name);
   if (found.kind === "view") return withoutKeys(bindView(found, environment, ownLocking), database);
   return bindTable(found, alias, ast.indexHints, { ...environment, readsLatest: environment.readsLatest || ownLocking !== undefined });
+}
+
+/** A user's table of the same name comes first. */
+function isEngineView(name: string, { planning }: Environment): boolean {
+  if (!name.includes("$") || planning.virtualTable("information_schema", name) === undefined) return false;
+  return planning.database === null || planning.schema.table(planning.database, name) === undefined;
 }
 
 export function sourceOf({ node, fields }: Relation, alias: string, database?: string): Source {
