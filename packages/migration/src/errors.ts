@@ -2,10 +2,12 @@
  * Every coded error of migration. Scripts and alert rules depend on the codes, classes, scopes and levels, so a code is never
  * reused. `docs/errors.md` is generated from this table.
  */
+
 import { type CodedError, isCodedError } from "@skein/base";
 import { MysqlConnectionError } from "@skein/mysql";
 import { commonErrors } from "./errors/common.ts";
 import { configErrors } from "./errors/config.ts";
+import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
 import { schedulerErrors } from "./errors/scheduler.ts";
 import { unitErrors } from "./errors/unit.ts";
@@ -15,6 +17,7 @@ export const dmErrors = {
   ...commonErrors,
   ...configErrors,
   ...unitErrors,
+  ...liveErrors,
   ...masterErrors,
   ...workerErrors,
   ...schedulerErrors,

@@ -9,6 +9,8 @@ export type UnitKind = "Check" | "Dump" | "Load" | "Sync" | "Relay";
 export interface Unit extends AsyncDisposable {
   /** A copy that reads and writes in one pipeline shows `Dump` while it plans and `Load` while it moves rows. */
   readonly kind: UnitKind;
+  /** The epoch of its fence in the target; 0 before the take-over. */
+  readonly epoch?: number;
   /**
    * Works until done (resolves), until asked to stop (resolves after `stop`), or until it fails (rejects with a CodedError).
    * Aborting `signal` is the ungraceful way: running transactions are rolled back, nothing more is written.
@@ -19,6 +21,9 @@ export interface Unit extends AsyncDisposable {
   /** Never throws and never waits: facts that the unit already has. */
   status(): UnitStatus;
 }
+
+/** Resolves when a throttled unit may continue. */
+export type Pace = (signal: AbortSignal) => Promise<void>;
 
 /** 64-bit counters are bigint or number here; the wire layer prints them as the protocol says. */
 export type UnitStatus =
@@ -91,6 +96,10 @@ export interface SyncStatus extends ProgressStatus {
   readonly secondsBehindMaster: number;
   /** Source commit time of the newest event not yet applied, against the source's clock; 0 only when nothing is left to apply. */
   readonly lagMs: number;
+  /** Binlog that is still to be applied; measured only while replication is behind. */
+  readonly backlogBytes?: number;
+  /** Set until the tables that an update added have caught up; lists them while they are copied. */
+  readonly addedTables?: readonly TableProgress[];
   readonly blockingDdls: readonly string[];
   readonly unresolvedGroups: readonly UnresolvedGroup[];
   readonly blockDdlOwner: string;

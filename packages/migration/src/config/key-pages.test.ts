@@ -4,6 +4,7 @@ import { type Block, isIdle, type Keys } from "./keys.ts";
 import { allowListKeys, databaseKeys, expressionKeys, filterKeys, routeKeys, securityKeys } from "./rule-keys.ts";
 import { sourceKeys } from "./source-keys.ts";
 import { instanceKeys, metaKeys, taskKeys } from "./task-keys.ts";
+import { throttleKeys } from "./throttle-keys.ts";
 import { checkerKeys, dumperKeys, loaderKeys, syncerKeys, validatorKeys } from "./unit-keys.ts";
 
 const page = new URL("../../../../docs/migration/keys.md", import.meta.url);
@@ -51,6 +52,7 @@ test("docs/migration/keys.md matches the tables of keys (UPDATE=1 writes it)", (
     ...section("`loaders.<name>`", loaderKeys),
     ...section("`syncers.<name>`", syncerKeys),
     ...section("`validators.<name>`", validatorKeys),
+    ...section("`throttle`", throttleKeys),
     ...section("`target-database`, and `from` of a source", databaseKeys),
     ...section("`security` of either", securityKeys),
     ...section("source.yaml", sourceKeys),

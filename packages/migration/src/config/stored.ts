@@ -2,10 +2,11 @@
  * Subtasks and sources as the metastore keeps them: TOML, with the keys that upstream tools read there.
  * What belongs to a source is stored with the source only; a subtask takes it from there each time it is read.
  */
-import { ConfigError, checkShape, readToml as readTomlText, type Static, stringifyToml, type TSchema } from "@skein/base";
+
+import { ConfigError, checkShape, readToml as readTomlText, type Static, stringifyToml, type TSchema, Type } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { endpointFromShape, endpointToShape } from "./endpoint.ts";
-import { block, idle, lenient, listOf, optional, part, text } from "./keys.ts";
+import { block, idle, lenient, listOf, maybe, optional, part, text } from "./keys.ts";
 import { allowListKeys, databaseKeys, expressionKeys, filterKeys, routeKeys } from "./rule-keys.ts";
 import { dbConfigOf, type SourceConfig } from "./source-config.ts";
 import { sourceKeys } from "./source-keys.ts";
@@ -13,6 +14,7 @@ import { sourceOfShape, sourceToShape } from "./source-yaml.ts";
 import { emptyTableFilter, type SubtaskConfig } from "./subtask-config.ts";
 import { commonKeys, experimentalKeys, metaKeys, modeKey } from "./task-keys.ts";
 import { withSource } from "./task-yaml.ts";
+import { throttleKey } from "./throttle-keys.ts";
 import { dumperKeys, loaderKeys, syncerKeys, validatorKeys } from "./unit-keys.ts";
 import { dumperOf, dumperToShape, loaderOf, loaderToShape, syncerOf, syncerToShape, validatorOf, validatorToShape } from "./units.ts";
 
@@ -22,6 +24,8 @@ const subtaskKeys = block({
   mode: { ...modeKey, name: "mode" },
   sourceId: text("source-id", "", "the source"),
   ...commonKeys,
+  throttle: throttleKey,
+  until: maybe("until", Type.String(), "where replication ends"),
   routes: listOf("route-rules", routeKeys, "the instance's routes"),
   filters: listOf("filter-rules", filterKeys, "its filters, without those of the source"),
   expressionFilters: listOf("expression-filter", block({ name: text("name", "", ""), ...expressionKeys.keys }), "its row filters"),
@@ -65,7 +69,7 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
   const filters = own.filters.filter((rule) => !ofSource.has(JSON.stringify(rule)));
   return toToml({
     "is-sharding": subtask.shardMode !== "",
-    ...subtaskKeys.write({ ...subtask, ...own, filters }),
+    ...subtaskKeys.write({ ...subtask, ...own, filters, throttle: subtask.throttle ?? null, until: subtask.until }),
     ...dumperToShape(subtask.dumper),
     ...loaderToShape(subtask.loader),
     ...syncerToShape(subtask.syncer),

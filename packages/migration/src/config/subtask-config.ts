@@ -132,6 +132,14 @@ export interface CheckerConfig {
   readonly backoffFactor: number;
 }
 
+/** 0 and "" switch a check off. */
+export interface ThrottleConfig {
+  readonly sourceThreadsRunningMax: number;
+  readonly targetThreadsRunningMax: number;
+  readonly sourceQuery: string;
+  readonly targetQuery: string;
+}
+
 export interface SubtaskConfig {
   readonly name: string;
   readonly mode: TaskMode;
@@ -170,6 +178,9 @@ export interface SubtaskConfig {
   readonly loader: LoaderConfig;
   readonly syncer: SyncerConfig;
   readonly validator: ValidatorConfig;
+  readonly throttle?: ThrottleConfig | null;
+  /** Where replication ends, as given to `--until`. */
+  readonly until?: string | undefined;
 
   /** The task's own part of the settings that its source extends; omitted if the source added nothing. */
   readonly own?: Pick<SubtaskConfig, "caseSensitive" | "filters">;

@@ -1,4 +1,5 @@
 /** The keys of task.yaml, in the order of a printed file. */
+
 import { Type } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { checkingItems } from "./checking-items.ts";
@@ -21,6 +22,7 @@ import {
   withoutDefault,
 } from "./keys.ts";
 import { allowListKeys, databaseKeys, expressionKeys, filterKeys, routeKeys } from "./rule-keys.ts";
+import { throttleKey } from "./throttle-keys.ts";
 import { dumperKeys, loaderKeys, syncerKeys, validatorKeys } from "./unit-keys.ts";
 
 const api = (path: string, isAlwaysShown = false): { readonly api: ApiKey } => ({ api: { path, isAlwaysShown } });
@@ -130,6 +132,7 @@ export const taskKeys = block({
   loaders: byName("loaders", loaderKeys, "how their rows are written"),
   syncers: byName("syncers", syncerKeys, "how changes are replicated"),
   validators: byName("validators", validatorKeys, "how rows are compared"),
+  throttle: throttleKey,
   cleanDumpFile: commonKeys.cleanDumpFile,
   ansiQuotes: idle("ansi-quotes", false),
   removeMeta: flag("remove-meta", false, "old form of `start-task --remove-meta`"),

@@ -24,6 +24,7 @@ export function taskParts(shape: TaskShape, readFile?: FileReader): TaskPart[] {
     ignoreCheckingItems: task.ignoreCheckingItems,
     metaSchema: task.metaSchema,
     timezone: task.timezone,
+    throttle: task.throttle,
     caseSensitive: task.caseSensitive,
     onlineDdl: task.onlineDdl || task.onlineDdlScheme !== "",
     shadowTableRules: task.shadowTableRules.length > 0 ? task.shadowTableRules : defaultShadowRules,

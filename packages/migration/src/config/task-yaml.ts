@@ -143,6 +143,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
   return taskKeys.write({
     ...first,
     isSharding: undefined,
+    throttle: first.throttle ?? null,
     target: endpointToShape(first.to, options),
     instances,
     onlineDdlScheme: "",

@@ -4,7 +4,7 @@ import { config, encrypt, getConfigCommand } from "./commands/config-commands.ts
 import { listMember, offlineMember, operateLeader } from "./commands/member-commands.ts";
 import { shardDdlLock, showDdlLocks, unlockDdlLock } from "./commands/shard-commands.ts";
 import { operateRelay, operateRelayStage, operateSource, purgeRelay, transferSource } from "./commands/source-commands.ts";
-import { checkTask, operateTask, queryStatus, startTask } from "./commands/task-commands.ts";
+import { checkTask, operateTask, queryStatus, startTask, updateTask } from "./commands/task-commands.ts";
 import { validation } from "./commands/validation-commands.ts";
 
 /** All of dmctl. `help` is handled by the runner. */
@@ -54,6 +54,7 @@ export const rootCommand: Command = {
     startTask,
     transferSource,
     unlockDdlLock,
+    updateTask,
     validation,
   ],
 };

@@ -1,4 +1,5 @@
 /** The short status of all tasks, and the status in words. Pure. */
+import { formatSize } from "@skein/base";
 import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
 export interface StatusSummary {
@@ -71,6 +72,7 @@ export function whyText(status: QueryStatusListMessage): string {
 function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
+  lines.push(...tableLines(subtask));
   const errors = subtask.result?.errors ?? [];
   for (const error of errors) {
     const cause = error.RawCause === "" ? "" : `: ${error.RawCause}`;
@@ -87,6 +89,18 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   return lines;
 }
 
+const tablesShownMax = 3;
+
+/** The unfinished tables with the most rows left, which decide when the copy ends. */
+function tableLines({ detail }: SubTaskStatusMessage): string[] {
+  return (detail?.tables ?? [])
+    .filter(({ state }) => state !== "finished")
+    .map((table) => ({ ...table, left: Number(table.totalRows) - Number(table.finishedRows) }))
+    .sort((a, b) => b.left - a.left)
+    .slice(0, tablesShownMax)
+    .map(({ source, state, finishedRows, totalRows }) => `    table ${source}: ${state}, ${finishedRows} of about ${totalRows} rows`);
+}
+
 function progressText(subtask: SubTaskStatusMessage): string {
   const { detail } = subtask;
   const parts: string[] = [];
@@ -96,8 +110,9 @@ function progressText(subtask: SubTaskStatusMessage): string {
     if (subtask.unit === "Sync") parts.push(`lag ${String(detail.lagMs)} ms`);
     if (detail.rowsPerSecond > 0) parts.push(`${Math.round(detail.rowsPerSecond)} rows/s`);
     if (detail.bytesPerSecond > 0) parts.push(`${(detail.bytesPerSecond / 1e6).toFixed(1)} MB/s`);
-    if (Number(detail.etaSeconds) >= 0 && subtask.stage === "Running" && subtask.unit !== "Sync")
-      parts.push(`${String(detail.etaSeconds)} s left`);
+    if (Number(detail.backlogBytes) > 0) parts.push(`${formatSize(Number(detail.backlogBytes))} of binlog to go`);
+    const seconds = Number(detail.etaSeconds);
+    if (subtask.stage === "Running" && seconds !== 0) parts.push(seconds < 0 ? "end time unknown" : `${seconds} s left`);
   }
   return parts.length === 0 ? "" : ` (${parts.join(", ")})`;
 }

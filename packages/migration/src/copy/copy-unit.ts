@@ -15,12 +15,11 @@ import { formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { createRouter } from "../filter/core/router.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
-import type { Blocker, LoadStatus, TableProgress, Unit, UnitStatus } from "../unit.ts";
+import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { createCopyStore, createCopyTables } from "./copy-store.ts";
@@ -38,6 +37,9 @@ import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 export interface CopyUnitOptions {
   /** Name of the worker: shown in the fence. */
   readonly worker: string;
+  /** Replaces the task's tables and routes. */
+  readonly selection?: TableSelection;
+  readonly pace?: Pace | undefined;
   /** Size of a chunk, and therefore of a target transaction. */
   readonly chunkBytes?: number;
   /** Size of a statement sent to the target. A single large row may exceed it. */
@@ -115,7 +117,9 @@ class CopyUnit implements Unit {
     const totalRows = this.#tables.reduce((sum, table) => sum + totalOf(table, "rows"), 0);
     const totalBytes = this.#tables.reduce((sum, table) => sum + totalOf(table, "bytes"), 0);
     const rates = this.#meter.rates(this.#world.clock.monotonicMs(), rows, bytes);
-    const eta = this.#hasStarted ? etaSeconds(totalRows - rows, rates.rowsPerSecond) : null;
+    // Past the server's estimate, and while indexes are built, nothing says how much work is left.
+    const isMeasurable = totalRows > rows || this.#tables.every(({ state }) => state.kind === "finished");
+    const eta = this.#hasStarted && isMeasurable ? etaSeconds(totalRows - rows, rates.rowsPerSecond) : null;
     const progress = { ...rates, etaSeconds: eta, blocker: this.#blocker(rates.rowsPerSecond) };
     if (!this.#hasStarted) {
       return {
@@ -173,6 +177,8 @@ class CopyUnit implements Unit {
     const threads = asked.threads ?? config.dumper.threads;
     const target = await this.#openTarget(threads, signal);
     await target.takeOver(signal);
+    // Before any snapshot is opened, since that burdens the source even while it is not read.
+    await this.#options.pace?.(signal);
     await target.ensure(createCopyTables(config), signal);
     await using control = new SourceLink(this.#world, config.from, signal);
     const writer = this.#options.writer ?? "auto";
@@ -190,7 +196,7 @@ class CopyUnit implements Unit {
       flavor,
       referenced: new Set(),
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
-      router: createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId }),
+      router: (this.#options.selection ?? selectionOf(config)).router,
       tables: this.#tables,
       where: bytesOf(asked.where || config.dumper.where),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
@@ -272,7 +278,7 @@ class CopyUnit implements Unit {
       this.#begin = low;
       await saveWhole(run, low, low);
     } else this.#begin = begin.low;
-    const filter = createTableFilter(this.#config.blockAllowList, { caseSensitive: this.#config.caseSensitive });
+    const { filter } = this.#options.selection ?? selectionOf(this.#config);
     const listed = await sourceWork(() => listTables(connection, signal), signal);
     const isAsked = (schema: string, table: string) => {
       if (asked.tables.length > 0) return asked.tables.includes(`${schema}.${table}`);
@@ -330,7 +336,9 @@ class CopyUnit implements Unit {
    */
   async #work(run: CopyRun, takes: "rows first" | "indexes", signal: AbortSignal): Promise<void> {
     await using link = new SourceLink(this.#world, this.#config.from, signal);
-    while (!this.#stopping) {
+    for (;;) {
+      await this.#options.pace?.(signal);
+      if (this.#stopping) return;
       const next = nextWork(this.#tables, takes, turns(this.#tables));
       if (next.kind === "done" && !this.#isOpening) return;
       if (next.kind === "wait" || next.kind === "done") {

@@ -7,7 +7,7 @@ import { dmErrors } from "../errors.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
-import type { Unit, UnitStatus } from "../unit.ts";
+import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
 import { withReferenceSystems } from "./core/create-text.ts";
 import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
@@ -30,14 +30,15 @@ import { sourceWork } from "./source-link.ts";
 const fileHead = "/*!40101 SET NAMES binary*/;\n";
 const defaultStatementBytes = 1_000_000;
 
-export function createDumpUnit(world: World, config: SubtaskConfig): Unit {
-  return new DumpUnit(world, config);
+export function createDumpUnit(world: World, config: SubtaskConfig, pace?: Pace): Unit {
+  return new DumpUnit(world, config, pace);
 }
 
 class DumpUnit implements Unit {
   readonly kind = "Dump";
   readonly #world: World;
   readonly #config: SubtaskConfig;
+  readonly #pace: Pace | undefined;
   readonly #meter = new RateMeter();
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
@@ -46,7 +47,8 @@ class DumpUnit implements Unit {
   #rows = 0;
   #bytes = 0;
 
-  constructor(world: World, config: SubtaskConfig) {
+  constructor(world: World, config: SubtaskConfig, pace?: Pace) {
+    this.#pace = pace;
     this.#world = world;
     this.#config = config;
   }
@@ -77,7 +79,8 @@ class DumpUnit implements Unit {
       kind: "Dump",
       dump: {
         ...rates,
-        etaSeconds: etaSeconds(total - this.#rows, rates.rowsPerSecond),
+        etaSeconds:
+          total <= this.#rows && this.#completed < this.#tables.length ? null : etaSeconds(total - this.#rows, rates.rowsPerSecond),
         blocker: null,
         totalTables: this.#tables.length,
         completedTables: this.#completed,
@@ -136,6 +139,7 @@ class DumpUnit implements Unit {
     for (const connection of snapshot.connections) {
       group.spawn(async (inner) => {
         for (let table = waiting.shift(); table !== undefined; table = waiting.shift()) {
+          await this.#pace?.(inner);
           await this.#dumpTable(connection, folder, table, asked, inner);
           this.#completed++;
         }

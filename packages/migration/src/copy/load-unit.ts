@@ -14,7 +14,7 @@ import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
-import type { Unit, UnitStatus } from "../unit.ts";
+import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { createCopyStore, createCopyTables } from "./copy-store.ts";
 import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump-files.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
@@ -51,8 +51,8 @@ interface LoadedTable {
   readonly nextNumber: bigint;
 }
 
-export function createLoadUnit(world: World, config: SubtaskConfig, options: { readonly worker: string }): Unit {
-  return new LoadUnit(world, config, options);
+export function createLoadUnit(world: World, config: SubtaskConfig, options: { readonly worker: string }, pace?: Pace): Unit {
+  return new LoadUnit(world, config, options, pace);
 }
 
 class LoadUnit implements Unit {
@@ -60,6 +60,7 @@ class LoadUnit implements Unit {
   readonly #world: World;
   readonly #config: SubtaskConfig;
   readonly #worker: string;
+  readonly #pace: Pace | undefined;
   readonly #meter = new RateMeter();
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
@@ -69,7 +70,8 @@ class LoadUnit implements Unit {
   #position: Position | null = null;
   #rows = 0;
 
-  constructor(world: World, config: SubtaskConfig, { worker }: { readonly worker: string }) {
+  constructor(world: World, config: SubtaskConfig, { worker }: { readonly worker: string }, pace?: Pace) {
+    this.#pace = pace;
     this.#world = world;
     this.#config = config;
     this.#worker = worker;
@@ -319,6 +321,7 @@ class LoadUnit implements Unit {
           if (isHarmless(text)) continue;
           throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
         }
+        await this.#pace?.(signal);
         statements.push(sql);
         size += sql.length;
         if (size >= transactionBytes) await commit(begin + endOffset);

@@ -104,7 +104,7 @@ export class Progress {
     return {
       rowsPerSecond,
       bytesPerSecond,
-      etaSeconds: etaSeconds(applied, master, bytesPerSecond),
+      etaSeconds: null, // live/supervisor.ts measures the backlog
       blocker: this.#currentBlocker(),
       totalEvents: this.events,
       totalTps: Math.round(this.transactions / seconds),
@@ -164,9 +164,4 @@ export class Progress {
     }
     return null;
   }
-}
-
-function etaSeconds(applied: Position | null, master: Position | null, bytesPerSecond: number): number | null {
-  if (applied === null || master === null || applied.file !== master.file || bytesPerSecond === 0) return null;
-  return Math.max(0, Math.ceil((master.offset - applied.offset) / bytesPerSecond));
 }

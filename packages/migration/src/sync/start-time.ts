@@ -69,11 +69,13 @@ function headOf(file: string): Position {
   return { file, offset: 4, gtidSet: null };
 }
 
-async function secondsOf(startTime: string, connection: Connection, signal: AbortSignal): Promise<number> {
+export async function secondsOf(startTime: string, connection: Connection, signal: AbortSignal): Promise<number> {
   const parsed = parseStartTime(startTime);
   if (parsed === null) throw dmErrors.startTimeTooLate([startTime]);
   if (parsed.utcSeconds !== null) return parsed.utcSeconds;
-  const [row] = await connection.queryObjects(`SELECT UNIX_TIMESTAMP(${textLiteral(parsed.local)}) AS wanted`, signal);
+  // The session's time zone need not be the server's.
+  const local = `CONVERT_TZ(${textLiteral(parsed.local)}, @@global.time_zone, @@session.time_zone)`;
+  const [row] = await connection.queryObjects(`SELECT UNIX_TIMESTAMP(${local}) AS wanted`, signal);
   const seconds = Number(row?.["wanted"] ?? 0);
   // Servers answer 0 or NULL for what their timestamps cannot hold.
   return seconds === 0 && parsed.local >= "1971" ? Number.POSITIVE_INFINITY : seconds;

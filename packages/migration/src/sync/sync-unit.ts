@@ -27,8 +27,7 @@ import { endpointOf } from "../endpoint.ts";
 import { createExpressionFilter } from "../expression/core/expression-filter.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
-import { createRouter } from "../filter/core/router.ts";
-import { createTableFilter } from "../filter/core/table-filter.ts";
+import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
@@ -51,10 +50,18 @@ import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 
+type Stream = AsyncIterable<readonly BinlogEvent[]>;
+
+/** May hold the stream back, or end it between two transactions. */
+export type StreamGate = (stream: Stream, start: Position, signal: AbortSignal) => Stream;
+
 export interface SyncUnitOptions {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+  /** Replaces the task's tables and routes. */
+  readonly selection?: TableSelection;
+  readonly gate?: StreamGate;
   readonly worker: string;
   readonly signal: AbortSignal;
   /** Watermarks of the preceding full copy; null in incremental mode. */
@@ -64,6 +71,9 @@ export interface SyncUnitOptions {
 }
 
 export interface SyncUnit extends Unit {
+  /** Both are null until replication has started. */
+  readonly applied: Position | null;
+  readonly flushed: Position | null;
   /** Runs `binlog skip | replace | inject | revert | list` and returns the text to display. Works after the unit has stopped. */
   handleError(command: OperatorCommand): Promise<string>;
   /** Runs `binlog-schema` and returns the text to display. Works after the unit has stopped. */
@@ -126,6 +136,14 @@ class Syncer implements SyncUnit {
     return this.#epoch;
   }
 
+  get applied(): Position | null {
+    return this.#applier?.applied ?? null;
+  }
+
+  get flushed(): Position | null {
+    return this.#applier?.flushed ?? null;
+  }
+
   async run(outer: AbortSignal): Promise<void> {
     const done = Promise.withResolvers<void>();
     this.#ended = done.promise;
@@ -174,11 +192,11 @@ class Syncer implements SyncUnit {
     const { world, config, worker } = this.#options;
     const signal = AbortSignal.timeout(30_000);
     await using target = await openTarget(world, this.#targetConfig(1), { role: "binlog-schema", worker, signal });
-    return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#router() }, command, signal);
+    return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#selection().router }, command, signal);
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { world, worker, start: startOptions, copy } = this.#options;
+    const { world, worker, start: startOptions, copy, gate = (stream) => stream } = this.#options;
     const config = this.#config;
     const { syncer, caseSensitive } = config;
     const log = this.#log;
@@ -212,8 +230,7 @@ class Syncer implements SyncUnit {
       safeUntil,
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
-    const router = this.#router();
-    const filter = createTableFilter(config.blockAllowList, { caseSensitive });
+    const { filter, router } = this.#selection();
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
     const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal));
     const position = () => this.#reader?.position ?? start;
@@ -293,7 +310,7 @@ class Syncer implements SyncUnit {
     this.#reader = new LogReader({
       log,
       clock: world.clock,
-      open: (s) => this.#openStream(start, s),
+      open: (s) => gate(this.#openStream(start, s), start, s),
       start,
       order,
       applier,
@@ -366,8 +383,8 @@ class Syncer implements SyncUnit {
     };
   }
 
-  #router() {
-    return createRouter(this.#config.routes, { caseSensitive: this.#config.caseSensitive, sourceId: this.#config.sourceId });
+  #selection(): TableSelection {
+    return this.#options.selection ?? selectionOf(this.#config);
   }
 
   async #close(): Promise<void> {

@@ -68,6 +68,8 @@ export interface SubTaskStatusMessage {
   readonly sync?: Readonly<Record<string, unknown>>;
   readonly detail?: {
     readonly lagMs: number | string;
+    readonly backlogBytes?: number | string;
+    readonly isAddingTables?: boolean;
     readonly etaSeconds: number | string;
     readonly rowsPerSecond: number;
     readonly bytesPerSecond: number;

@@ -49,6 +49,7 @@ service Worker {
   rpc OperateSchema (OperateWorkerSchemaRequest) returns (CommonWorkerResponse);
   rpc OperateV1Meta (OperateV1MetaRequest) returns (OperateV1MetaResponse);
   rpc HandleError (HandleWorkerErrorRequest) returns (CommonWorkerResponse);
+  rpc ReloadSubtask (ReloadSubtaskRequest) returns (CommonWorkerResponse);
   rpc GetWorkerCfg (GetWorkerCfgRequest) returns (GetWorkerCfgResponse);
   rpc CheckSubtasksCanUpdate (CheckSubtasksCanUpdateRequest) returns (CheckSubtasksCanUpdateResponse);
   rpc GetWorkerValidatorStatus (GetValidationStatusRequest) returns (GetValidationStatusResponse);
@@ -82,11 +83,16 @@ message StartTaskRequest {
   string safeModeDuration = 1001;
   // The name of the user's file, for messages.
   string file = 1002;
+  string until = 1010;
 }
 message StartTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
 message OperateTaskRequest { TaskOp op = 1; string name = 2; repeated string sources = 3; }
 message OperateTaskResponse { TaskOp op = 1; bool result = 2; string msg = 3; repeated CommonWorkerResponse sources = 4; }
-message UpdateTaskRequest { string task = 1; repeated string sources = 2; string file = 1000; }
+message UpdateTaskRequest {
+  string task = 1; repeated string sources = 2; string file = 1000;
+  // Without inPlace, the task must be paused or stopped, and the fields after it have no effect.
+  bool inPlace = 1001; bool dryRun = 1002; bool noHistory = 1003; string until = 1004;
+}
 message UpdateTaskResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; string checkResult = 4; }
 message CheckTaskRequest { string task = 1; int64 errCnt = 2; int64 warnCnt = 3; string startTime = 4; string file = 1000; }
 message CheckTaskResponse { bool result = 1; string msg = 2; }
@@ -137,6 +143,8 @@ message TableProgress { string source = 1; string target = 2; int64 finishedRows
 message SubTaskDetail {
   // Milliseconds; meaningful in Sync only.
   int64 lagMs = 1;
+  int64 backlogBytes = 20;
+  bool isAddingTables = 21;
   // -1 when it is not known.
   int64 etaSeconds = 2;
   double rowsPerSecond = 3;
@@ -216,6 +224,7 @@ message GetCfgRequest { CfgType type = 1; string name = 2; }
 message GetCfgResponse { bool result = 1; string msg = 2; string cfg = 3; }
 message GetMasterCfgRequest {}
 message GetMasterCfgResponse { string cfg = 1; }
+message ReloadSubtaskRequest { string task = 1; }
 message GetWorkerCfgRequest {}
 message GetWorkerCfgResponse { string cfg = 1; }
 message ListTaskConfigsResponse { bool result = 1; string msg = 2; map<string, string> taskConfigs = 3; }

@@ -4,7 +4,7 @@ import { masterWire, wireSchema, workerWire } from "./wire.ts";
 describe("wire", () => {
   test("has every documented call", () => {
     expect(masterWire.methods.size).toBe(30);
-    expect(workerWire.methods.size).toBe(11);
+    expect(workerWire.methods.size).toBe(12);
   });
 
   test("prints 64-bit integers as text, enums as names, an unset message as null and only the set member of a choice", () => {

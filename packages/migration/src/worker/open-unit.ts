@@ -1,28 +1,57 @@
 /** The units of this build, as a worker opens them. */
+
 import { MysqlServerError, openConnection, quoteTable, quoteText } from "@skein/mysql";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
 import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { openReplication } from "../live/replication.ts";
+import { Supervisor } from "../live/supervisor.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
 import { codedTargetError } from "../target/target.ts";
+import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
-import type { FirstStep, OpenUnit, UnitContext } from "./unit-context.ts";
+import type { FirstStep, OpenUnit, SyncControl, UnitContext } from "./unit-context.ts";
 
 export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) => {
   const { world, config, worker } = context;
+  const supervisor = new Supervisor(world, config);
+  const pace = supervisor.throttle?.pace;
   switch (step) {
     case "copy":
-      return createCopyUnit(world, config, { worker });
+      return supervisor.supervise(createCopyUnit(world, config, { worker, pace }));
     case "dump":
-      return createDumpUnit(world, config);
+      return supervisor.supervise(createDumpUnit(world, config, pace));
     case "load":
-      return createLoadUnit(world, config, { worker });
+      return supervisor.supervise(createLoadUnit(world, config, { worker }, pace));
     case "sync":
-      return createSyncUnit({ ...context, config: { ...config, serverId: await context.streamId() }, copy: await watermarks(context) });
+      return openSync(context, supervisor);
   }
 };
+
+async function openSync(context: UnitContext, supervisor: Supervisor): Promise<Unit & SyncControl> {
+  const { world, worker, signal } = context;
+  const config = { ...context.config, serverId: await context.streamId() };
+  const start = { ...context.start, startTime: "", safeModeDurationMs: null };
+  const replication = await openReplication(
+    {
+      world,
+      config,
+      worker,
+      throttle: supervisor.throttle,
+      openMain: async (stream) => createSyncUnit({ ...context, ...stream, config, copy: await watermarks(context) }),
+      openAdded: async (added, stream) =>
+        createSyncUnit({ world, worker, signal, start, ...stream, config: added, copy: await watermarks({ ...context, config: added }) }),
+    },
+    signal,
+  );
+  const control: SyncControl = {
+    handleError: (request) => replication.stream().handleError(request),
+    operateSchema: (request) => replication.stream().operateSchema(request),
+  };
+  return Object.assign(supervisor.supervise(replication), control);
+}
 
 /** Where a worker continues that has not run this subtask before: with Sync when that has left a checkpoint in the target. */
 export const firstStep: FirstStep = async (steps, context) => {

@@ -52,6 +52,7 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
       })) as never,
     // Loaded on demand: it brings a native module that a worker needs for nothing else.
     OperateV1Meta: async (request) => (await import("../v1-import/worker-meta.ts")).operateV1Meta(options.world, request),
+    ReloadSubtask: async (request) => (await common((source) => source.reload(text(request, "task")).then(() => ""))) as never,
     GetWorkerCfg: async () => ({ cfg: options.configToml }),
     CheckSubtasksCanUpdate: async (request) => {
       try {

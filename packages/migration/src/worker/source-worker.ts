@@ -128,6 +128,16 @@ export class SourceWorker implements AsyncDisposable {
     this.#command(name, "Running");
   }
 
+  /** Restarts a subtask from its checkpoint, with the configuration that is now stored. One that was told to rest is left alone. */
+  async reload(name: string): Promise<void> {
+    await this.#entries.get(name)?.queue;
+    const entry = this.#entries.get(name);
+    if (entry === undefined || entry.isDropped || entry.subtask.state.result?.isCanceled === true) return;
+    this.#drop(name);
+    this.#command(name, "Running");
+    await this.#entries.get(name)?.queue;
+  }
+
   async #followStages(signal: AbortSignal): Promise<void> {
     const { world, store } = this.#options;
     for await (const step of follow(world, store, { prefix: keys.stagesOf(this.sourceId) }, { signal })) {

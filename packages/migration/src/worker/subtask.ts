@@ -109,7 +109,7 @@ export class Subtask {
 
   status(): SubTaskStatusMessage {
     const unit = this.#unit?.status() ?? this.#lastStatus;
-    const epoch = (this.#unit as { readonly epoch?: number } | null)?.epoch ?? 0;
+    const epoch = this.#unit?.epoch ?? 0;
     return subtaskStatus({ name: this.name, state: this.#state, step: this.#steps[this.#step] ?? "sync", unit, epoch });
   }
 
@@ -151,7 +151,7 @@ export class Subtask {
         if (step === "load") await unlessAborted(this.#options.loadFiles.take(), signal);
         await this.#runUnit(step, config, start, signal);
         if (run.isStopAsked) break;
-        if (!hasEnd(step))
+        if (!hasEnd(step) && config.until === undefined)
           throw new MysqlConnectionError("CLOSED", config.from, "the source ended the stream, probably because it is shutting down");
         if (step === "load") await unlessAborted(this.#options.loadFiles.leave(), signal);
         if (this.#step + 1 >= this.#steps.length) return this.#apply({ kind: "allFinished" });

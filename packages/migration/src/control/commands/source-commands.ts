@@ -14,7 +14,7 @@ const operations: Readonly<Record<string, string>> = {
 
 export const operateSource: Command = {
   usage: "operate-source <operate-type> [config-file ...] [-w worker] [--print-sample-config]",
-  about: "`create`/`stop`/`show` upstream MySQL/MariaDB source",
+  about: "`create`/`update`/`stop`/`show` upstream MySQL/MariaDB source",
   flags: [
     { name: "worker", short: "w", kind: "string", about: "the worker that the new source is bound to" },
     { name: "print-sample-config", short: "p", kind: "bool", about: "print a sample source.yaml" },

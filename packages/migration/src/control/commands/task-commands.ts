@@ -15,6 +15,12 @@ const startTime = {
     "where in the binlog to begin, as a time: '2024-01-02 15:04:05' or 2024-01-02T15:04:05; the source's time zone unless one is given",
 } as const;
 
+const until = {
+  name: "until",
+  kind: "string",
+  about: "where replication ends: a GTID set, a position such as mysql-bin.000007:1234, a time, or none",
+} as const;
+
 export const checkTask: Command = {
   usage: "check-task <config-file> [--error count] [--warn count]",
   about: "Checks the configuration file of the task",
@@ -38,6 +44,7 @@ export const startTask: Command = {
   flags: [
     { name: "remove-meta", kind: "bool", about: "drop what an earlier task of this name left in the target's meta schema" },
     startTime,
+    until,
   ],
   run: async (context) => {
     if (context.args.length !== 1) wrongUse();
@@ -48,10 +55,35 @@ export const startTask: Command = {
       task,
       file,
       sources: context.list("source"),
+      until: context.flag("until"),
       removeMeta: context.flag("remove-meta") === "true",
       startTime: context.flag("start-time"),
     };
     context.answer("StartTask", await context.call("StartTask", request));
+  },
+};
+
+export const updateTask: Command = {
+  usage: "update-task [-s source ...] [--dry-run] [--no-history] [--until end] <config-file>",
+  about: "Changes a task while it runs",
+  flags: [
+    { name: "dry-run", kind: "bool", about: "print what would change, and change nothing" },
+    { name: "no-history", kind: "bool", about: "do not copy the existing rows of added or rerouted tables" },
+    until,
+  ],
+  run: async (context) => {
+    if (context.args.length !== 1) wrongUse();
+    const file = context.args[0] as string;
+    const request = {
+      task: await withTlsContents(context.world, await fileText(context.world, file), file),
+      file,
+      sources: context.list("source"),
+      inPlace: true,
+      dryRun: context.flag("dry-run") === "true",
+      noHistory: context.flag("no-history") === "true",
+      until: context.flag("until"),
+    };
+    context.answer("UpdateTask", await context.call("UpdateTask", request));
   },
 };
 

@@ -1,8 +1,10 @@
 /** `operate-source`: sources are added, removed, shown, enabled and disabled. */
+
 import type { SourceConfig } from "../../config/source-config.ts";
 import { parseSource } from "../../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml } from "../../config/stored.ts";
 import { dmErrors } from "../../errors.ts";
+import { updateSource } from "../../live/update-source.ts";
 import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
@@ -97,8 +99,11 @@ export function operateSourceCommands(context: ServiceContext, questions: Worker
           case "ShowSource":
             return { result: true, msg: "", sources: show(leader, ids) };
           case "UpdateSource": {
-            // Other changes: stop the source and create it again.
-            if (enabled === "") return { result: false, msg: notUpdatedText, sources: [] };
+            if (enabled === "") {
+              const updated: CommonWorkerResponse[] = [];
+              for (const config of configs) updated.push(await updateSource({ context, questions, leader, signal }, config));
+              return { result: true, msg: "", sources: updated };
+            }
             const sources: CommonWorkerResponse[] = [];
             for (const source of list(request, "sourceID")) sources.push(...(await setEnabled(leader, source, enabled === "true", signal)));
             return { result: sources.every(({ result }) => result), msg: "", sources };

@@ -1,8 +1,11 @@
 /** The commands that take a task file: `start-task`, `update-task` and `check-task`. */
+
 import type { Message } from "@skein/rpc";
 import { admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";
 import { dmErrors } from "../../errors.ts";
+import { withUntil } from "../../live/core/until.ts";
+import { updateInPlace } from "../../live/update-task.ts";
 import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
@@ -33,7 +36,8 @@ export function taskFileCommands(
         const safeModeDuration = checkedDuration(request, "safeModeDuration");
         return latched(latches, task.name, "starting the task", async () => {
           const wanted = list(request, "sources");
-          const { subtasks, unknown } = chosen(stored, wanted);
+          const { subtasks: named, unknown } = chosen(stored, wanted);
+          const subtasks = withUntil(named, text(request, "until"));
           const clear = ready.filter((each) => subtasks.some((other) => other.sourceId === each.sourceId));
           const failures = unknown.map(
             (source): CommonWorkerResponse => ({ result: false, msg: "source not found in task's config", source, worker: "" }),
@@ -93,6 +97,12 @@ export function taskFileCommands(
           source,
           worker: "",
         }));
+        if (request["inPlace"] === true) {
+          const update = () => updateInPlace({ context, questions, leader, signal }, { task, stored, ready }, request);
+          sources.push(...(await latched(latches, task.name, "updating the task", update)));
+          const msg = request["dryRun"] === true ? "dry run: nothing was changed" : "";
+          return { result: sources.every(({ result }) => result), msg, sources, checkResult: check.text };
+        }
         for (const subtask of subtasks) {
           const toml = subtaskToToml(subtask);
           const worker = workerOf(leader.state, subtask.sourceId) ?? "";
@@ -100,6 +110,8 @@ export function taskFileCommands(
             readonly success?: boolean;
             readonly msg?: string;
           };
+          if (can.success === true && leader.state.stages.get(subtask.sourceId)?.get(task.name) === "Running")
+            throw dmErrors.updateRunning([task.name, subtask.sourceId]);
           if (can.success === true)
             await leader.apply({ kind: "updateSubtasks", subtasks: [{ source: subtask.sourceId, task: task.name, toml }] });
           sources.push({ result: can.success === true, msg: can.msg ?? "", source: subtask.sourceId, worker });

@@ -261,7 +261,6 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
     case "updateSubtasks":
       for (const each of event.subtasks) {
         if (draft.subtasks.get(each.source)?.has(each.task) !== true) throw dmErrors.subtasksMissing([each.task]);
-        if (draft.stages.get(each.source)?.get(each.task) === "Running") throw dmErrors.updateRunning([each.task, each.source]);
         setNested(draft.subtasks, each.source, each.task, each.toml);
         operations.push({ op: "put", key: keys.subtask(each.source, each.task), value: each.toml });
       }

@@ -14,6 +14,7 @@ export const metaTableSuffixes = [
   "copy_table",
   "copy_chunk",
   "copy_target",
+  "former_scope",
   "copy_state",
   "copy_progress",
   "validator_checkpoint",

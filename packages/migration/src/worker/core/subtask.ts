@@ -10,7 +10,7 @@
  * T1 A unit runs only in Running, Pausing and Stopping.
  * T2 A pause that was asked for shows `isCanceled`; one by an error shows its errors, and is the only one that is resumed by itself.
  * T3 Pausing an error-paused subtask makes it a pause that was asked for.
- * T4 Replication has no end: a task with it never finishes. When its stream ends, the source has gone, and it is tried again.
+ * T4 Without `--until`, replication never finishes. When its stream ends, the source has gone, and it is tried again.
  */
 import type { CodedError } from "@skein/base";
 import { dmErrors } from "../../errors.ts";

@@ -1,0 +1,54 @@
+/** The records of added tables in the target: prepared before their copy, and handed to the source when they have caught up. */
+import { quoteTable, quoteText } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { metaTable, textLiteral } from "../target/core/meta-tables.ts";
+import type { Split } from "./core/scopes.ts";
+import { addedIdPrefix, type SavedScope } from "./saved-scopes.ts";
+import { metaName, rowsIfThere } from "./servers.ts";
+import { recordedTables, type Servers, surveyAdded, tablesOf } from "./survey.ts";
+
+/** A copy that starts a table again clears its target table, unless another id is registered as writing to it. */
+export async function prepareCopy(servers: Servers, split: Split, id: string): Promise<void> {
+  const { target, config, signal } = servers;
+  if ((await recordedTables(servers)).some((each) => each.id === id)) return;
+  const writers = metaName(config, "copy_target");
+  const added = await surveyAdded(servers, split);
+  await target.execute(`DELETE FROM ${writers} WHERE id LIKE '${addedIdPrefix(config)}%'`, signal);
+  for (const { route, isShared } of added) {
+    const [schema, table, source] = [route.schema, route.table, config.sourceId].map((name) => quoteText(name));
+    await target.execute(
+      isShared
+        ? `INSERT IGNORE INTO ${writers} (target_schema, target_table, id) VALUES (${schema}, ${table}, ${source})`
+        : `DELETE FROM ${writers} WHERE target_schema = ${schema} AND target_table = ${table} AND id = ${source}`,
+      signal,
+    );
+  }
+}
+
+/** One transaction for a Target, to run when both streams have stopped at the same position. Throws 38156. */
+export async function handOverStatements(servers: Servers, split: Split, id: string, former: readonly SavedScope[]): Promise<string[]> {
+  const { config, target, signal } = servers;
+  const records = (await recordedTables(servers)).filter(({ schema, table }) => split.added.filter.tableAllowed(schema, table));
+  // The other stream may have replicated a DROP DATABASE later than this one recreated the table.
+  const written = new Set(records.filter((each) => each.id === id).map(({ schema, table }) => quoteTable(schema, table)));
+  for (const { from, to } of await tablesOf(servers, split.added))
+    if (written.has(from) && (await rowsIfThere(target, `SELECT 1 FROM ${to} LIMIT 0`, signal)) === null)
+      throw dmErrors.addedTableLost([to]);
+
+  const meta = (suffix: string) => metaTable(config.metaSchema, config.name, suffix);
+  const source = textLiteral(config.sourceId);
+  const places = new Set(records.map(({ schema, table }) => `cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`));
+  const byTable = ["syncer_checkpoint", "copy_table", "copy_chunk"].map(meta);
+  const others = ["copy_target", "onlineddl"].map(meta);
+  return [
+    ...[...places].flatMap((place) =>
+      byTable.flatMap((table) => [
+        `DELETE FROM ${table} WHERE id = ${source} AND ${place}`,
+        `UPDATE ${table} SET id = ${source} WHERE id = '${id}' AND ${place}`,
+      ]),
+    ),
+    ...others.map((table) => `UPDATE IGNORE ${table} SET id = ${source} WHERE id = '${id}'`),
+    ...[...byTable, ...others].map((table) => `DELETE FROM ${table} WHERE id LIKE '${addedIdPrefix(config)}%'`),
+    `DELETE FROM ${meta("former_scope")} WHERE number IN (${former.map(({ number }) => number).join(", ")})`,
+  ];
+}

@@ -1,0 +1,37 @@
+/** Asks the target which statement of a stalled unit is waiting, and for whom. */
+import { quoteText } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { Blocker } from "../unit.ts";
+import { addedIdPrefix } from "./saved-scopes.ts";
+import { metaName, type Probe } from "./servers.ts";
+
+const name = "`(?:[^`]|``)+`";
+const qualifiedName = new RegExp(`${name}\\.${name}`);
+
+/** Null if nothing waits, or the target does not say. Statements are not quoted, because they contain rows. */
+export async function findWait(target: Probe, config: SubtaskConfig, signal: AbortSignal): Promise<Blocker | null> {
+  const first = async (sql: string) => {
+    const rows = await target.ask(sql, signal);
+    return rows instanceof Error ? undefined : rows[0];
+  };
+  const own = `SELECT connection_id FROM ${metaName(config, "fence_connection")} WHERE id = ${quoteText(config.sourceId)} OR id LIKE '${addedIdPrefix(config)}%'`;
+  const [id, seconds, state = "", statement = ""] =
+    (await first(
+      `SELECT ID, TIME, STATE, LEFT(INFO, 400) FROM information_schema.PROCESSLIST WHERE ID IN (${own}) AND INFO IS NOT NULL AND TIME >= 1 ORDER BY TIME DESC`,
+    )) ?? [];
+  if (id === undefined) return null;
+  const [holder, locked] =
+    (await first(`SELECT blocking_pid, locked_table FROM sys.innodb_lock_waits WHERE waiting_pid = ${Number(id)}`)) ?? [];
+  if (holder !== undefined)
+    return {
+      what: `session ${holder} of the target holds a row lock in ${locked}; the task has waited ${seconds} s`,
+      nextStep: `End that session's transaction, or run KILL ${holder} in the target.`,
+    };
+  const table = qualifiedName.exec(statement)?.[0];
+  return {
+    what: `a statement${table === undefined ? "" : ` on ${table}`} has run for ${seconds} s in session ${id} of the target${state === "" ? "" : ` (${state})`}`,
+    nextStep: /lock/i.test(state)
+      ? "End the transaction or LOCK TABLES that uses this table; SHOW PROCESSLIST in the target lists the sessions."
+      : "Wait. Index builds and schema changes of large tables take time.",
+  };
+}

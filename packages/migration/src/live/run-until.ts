@@ -1,0 +1,82 @@
+/** Replicates up to `--until`. It returns only if the target is exactly there; a target that is further is an error. */
+import { type Connection, currentPosition, formatPosition, openBinlogStream, openConnection, type Position } from "@skein/mysql";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { endpointOf } from "../endpoint.ts";
+import { dmErrors } from "../errors.ts";
+import { LogOrder } from "../sync/core/log-order.ts";
+import { sourceSeconds } from "../sync/source-link.ts";
+import { positionAtTime, secondsOf } from "../sync/start-time.ts";
+import type { ReplicationOptions } from "./addition.ts";
+import { isPast, parseUntil } from "./core/until.ts";
+import { createGate } from "./gate.ts";
+import { connect } from "./servers.ts";
+import { streamEnded, type UnitRunner } from "./unit-runner.ts";
+
+const byFile = new LogOrder("file");
+
+export async function runUntil(options: ReplicationOptions, runner: UnitRunner, text: string, signal: AbortSignal): Promise<void> {
+  const { config, throttle } = options;
+  const until = parseUntil(text, config);
+  if (until.by === "time") return runUntilTime(options, runner, text, signal);
+  const order = new LogOrder(until.by);
+  const isEnd = (position: Position) => (until.by === "gtid" || position.file !== "") && order.reaches(position, until.position);
+  const unit = await options.openMain({ gate: createGate(throttle, isEnd) });
+  await runner.run(unit, signal);
+  if (unit.flushed === null || !isEnd(unit.flushed)) throw streamEnded(config);
+  const furthest = await withCopy(options, unit.flushed, signal);
+  if (isPast(furthest, until.position)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
+}
+
+/** Ends before the first transaction that is not older, which is where `--start-time` begins. */
+async function runUntilTime(options: ReplicationOptions, runner: UnitRunner, text: string, signal: AbortSignal): Promise<void> {
+  const { world, config, throttle } = options;
+  const order = new LogOrder(config.enableGtid ? "gtid" : "file");
+  await using source = await connect(world, config.from, signal);
+  const seconds = await secondsOf(text, source, signal);
+  let hasMetLater = false;
+  const unit = await options.openMain({
+    gate: createGate(throttle, (_, next) => (hasMetLater = next !== null && next.timestamp >= seconds)),
+  });
+  // An idle source sends no later transaction.
+  const isIdleAtEnd = async (own: AbortSignal) => {
+    await world.clock.sleep(1000, own);
+    if ((await sourceSeconds(source, signal)) < seconds) return false;
+    const end = await currentPosition(source, signal);
+    return unit.applied !== null && order.reaches(unit.applied, end);
+  };
+  const wasIdle = await runner.run(unit, signal, isIdleAtEnd);
+  if (unit.flushed === null || !(wasIdle || hasMetLater)) throw streamEnded(config);
+  const furthest = await withCopy(options, unit.flushed, signal);
+  if (await includesTime(options, source, text, furthest, signal)) throw dmErrors.untilPassed([text, formatPosition(furthest)]);
+}
+
+/** Whether a transaction from that time on ends at or before `end`. */
+async function includesTime(
+  { world, config }: ReplicationOptions,
+  connection: Connection,
+  time: string,
+  end: Position,
+  signal: AbortSignal,
+) {
+  const endpoint = endpointOf(config.from);
+  const seconds = await secondsOf(time, connection, signal);
+  try {
+    const { position: start } = await positionAtTime(world, time, { connection, endpoint, serverId: 0 }, signal);
+    for await (const events of openBinlogStream(world, endpoint, { serverId: 0, start, by: "position", untilEnd: true, signal })) {
+      const first = events.find(({ kind, timestamp }) => kind === "gtid" && timestamp >= seconds);
+      if (first !== undefined) return byFile.reaches(end, first.end);
+    }
+  } catch (error) {
+    if (!dmErrors.startTimeTooLate.is(error)) throw error;
+  }
+  return false;
+}
+
+/** Copied rows may be newer than the position that replication has reached. */
+async function withCopy({ world, config }: ReplicationOptions, applied: Position, signal: AbortSignal): Promise<Position> {
+  if (config.mode === "incremental") return applied;
+  await using target = await openConnection(world, endpointOf(config.to), { mode: "bytes", signal });
+  const copy = await loadCopyState(target, config, config.flavor || "mysql", signal);
+  const order = new LogOrder(config.enableGtid ? "gtid" : "file");
+  return (copy?.tables ?? []).reduce((furthest, { high }) => (order.reaches(furthest, high) ? furthest : high), applied);
+}

@@ -1,0 +1,40 @@
+/**
+ * `<task>_former_scope` in the target lists the scopes that updates have replaced, until the added tables have their history. It is
+ * in the target so that it outlives `stop-task`, like the checkpoint. The master only appends, and a worker deletes only what it has
+ * read, so an update that races with the end of the previous one is not lost.
+ */
+import { hash } from "node:crypto";
+import { type Connection, quoteText } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { Scope } from "../filter/core/table-selection.ts";
+import { metaTableOptions } from "../target/core/meta-tables.ts";
+import { scopeText } from "./core/scopes.ts";
+import { metaName, rowsIfThere } from "./servers.ts";
+
+export interface SavedScope extends Scope {
+  readonly number: number;
+}
+
+const digest = (text: string) => hash("sha256", text).slice(0, 12);
+
+/** Added tables keep their progress and their fence in the task's meta tables, as if they came from a source with this id. */
+export const addedId = (former: readonly SavedScope[], present: Scope): string =>
+  addedIdPrefix(present) + digest(`${former.at(-1)?.number} ${scopeText(present)}`);
+
+export const addedIdPrefix = ({ sourceId }: Scope): string => `+${digest(sourceId)}`;
+
+/** Oldest first. */
+export async function loadScopes(target: Connection, config: SubtaskConfig, signal: AbortSignal): Promise<SavedScope[]> {
+  const sql = `SELECT number, scope FROM ${metaName(config, "former_scope")} WHERE id = ${quoteText(config.sourceId)} ORDER BY number`;
+  const rows = (await rowsIfThere(target, sql, signal)) ?? [];
+  return rows.map(([number, text = ""]) => ({ ...(JSON.parse(text) as Scope), number: Number(number) }));
+}
+
+export async function saveScope(target: Connection, config: SubtaskConfig, signal: AbortSignal): Promise<void> {
+  const table = metaName(config, "former_scope");
+  await target.execute(
+    `CREATE TABLE IF NOT EXISTS ${table} (number bigint NOT NULL AUTO_INCREMENT PRIMARY KEY, id varchar(64) NOT NULL, scope longtext NOT NULL) ${metaTableOptions}`,
+    signal,
+  );
+  await target.execute(`INSERT INTO ${table} (id, scope) VALUES (${quoteText(config.sourceId)}, ${quoteText(scopeText(config))})`, signal);
+}

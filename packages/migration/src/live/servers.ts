@@ -1,0 +1,58 @@
+/** Connections of their own for questions to a task's servers, so that a blocked unit does not block them. */
+import type { World } from "@skein/base";
+import { type Connection, MysqlServerError, openConnection, quoteTable } from "@skein/mysql";
+import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
+
+export const connect = (world: World, server: DbConfig, signal: AbortSignal): Promise<Connection> =>
+  openConnection(world, endpointOf(server), { mode: "text", signal });
+
+/** Quoted for the connections of this file. */
+export const metaName = ({ metaSchema, name }: SubtaskConfig, suffix: string): string => quoteTable(metaSchema, `${name}_${suffix}`);
+
+/** Null if the table or its schema does not exist. NULL values become "". */
+export async function rowsIfThere(connection: Connection, sql: string, signal: AbortSignal): Promise<string[][] | null> {
+  try {
+    return (await connection.query(sql, signal)).rows.map((row) => row.map((value) => value ?? ""));
+  } catch (error) {
+    if (error instanceof MysqlServerError && [1049, 1109, 1146].includes(error.errno)) return null;
+    throw error;
+  }
+}
+
+const answerMsMax = 5000;
+
+/** For one caller's repeated questions. Connects on first use, and again after a failure. */
+export class Probe implements Disposable {
+  readonly #world: World;
+  readonly #server: DbConfig;
+  #connection: Connection | null = null;
+
+  constructor(world: World, server: DbConfig) {
+    this.#world = world;
+    this.#server = server;
+  }
+
+  /** A server that refuses or stays silent is an answer too, so its error is returned. */
+  async ask(sql: string, outer: AbortSignal): Promise<string[][] | Error> {
+    outer.throwIfAborted();
+    const patience = new AbortController();
+    const giveUp = () => patience.abort(new Error(`no answer within ${answerMsMax / 1000} s`));
+    const timer = this.#world.clock.timer(answerMsMax, giveUp);
+    outer.addEventListener("abort", giveUp);
+    try {
+      if (this.#connection?.isOpen !== true) this.#connection = await connect(this.#world, this.#server, patience.signal);
+      return (await this.#connection.query(sql, patience.signal)).rows.map((row) => row.map((value) => value ?? ""));
+    } catch (error) {
+      outer.throwIfAborted();
+      return error as Error;
+    } finally {
+      timer.cancel();
+      outer.removeEventListener("abort", giveUp);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection?.destroy();
+  }
+}

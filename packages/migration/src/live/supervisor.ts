@@ -1,0 +1,105 @@
+/**
+ * Runs beside a unit: throttles it, and finds out what holds it up and when it will be done. A unit that keeps up and has no
+ * `throttle` causes no queries.
+ */
+import { formatSize, TaskGroup, type World } from "@skein/base";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { Blocker, ProgressStatus, SyncStatus, Unit, UnitStatus } from "../unit.ts";
+import { BacklogMeter, backlogBytes } from "./core/backlog.ts";
+import { findWait } from "./lock-waits.ts";
+import { Probe } from "./servers.ts";
+import { Throttle } from "./throttle.ts";
+
+const lookMs = 1000;
+/** Less lag is the normal state of a busy task. */
+const behindMsMin = 2000;
+
+export class Supervisor {
+  readonly throttle: Throttle | null;
+  readonly #world: World;
+  readonly #config: SubtaskConfig;
+  readonly #backlog = new BacklogMeter();
+  #wait: Blocker | null = null;
+
+  constructor(world: World, config: SubtaskConfig) {
+    this.#world = world;
+    this.#config = config;
+    this.throttle = config.throttle ? new Throttle(world, config, config.throttle) : null;
+  }
+
+  supervise(unit: Unit): Unit {
+    return {
+      get kind() {
+        return unit.kind;
+      },
+      get epoch() {
+        return unit.epoch ?? 0;
+      },
+      run: async (signal) => {
+        await using beside = new TaskGroup(signal);
+        beside.spawn(async (own) => this.throttle?.watch(own));
+        beside.spawn((own) => this.#watch(unit, own));
+        await unit.run(beside.signal);
+      },
+      stop: (graceMs) => {
+        const stopped = unit.stop(graceMs);
+        this.throttle?.release();
+        return stopped;
+      },
+      status: () => this.#amend(unit.status()),
+      [Symbol.asyncDispose]: () => unit[Symbol.asyncDispose](),
+    };
+  }
+
+  async #watch(unit: Unit, signal: AbortSignal): Promise<void> {
+    using source = new Probe(this.#world, this.#config.from);
+    using target = new Probe(this.#world, this.#config.to);
+    let before: string | number | null = null;
+    for (;;) {
+      await this.#world.clock.sleep(lookMs, signal);
+      const status = unit.status();
+      const mark = markOf(status);
+      this.#wait = mark !== null && mark === before ? await findWait(target, this.#config, signal) : null;
+      before = mark;
+      if (status.kind === "Sync") this.#backlog.note(this.#world.clock.monotonicMs(), await readBacklog(source, status.sync, signal));
+    }
+  }
+
+  #amend(status: UnitStatus): UnitStatus {
+    if (status.kind === "Dump") return { ...status, dump: this.#withHold(status.dump) };
+    if (status.kind === "Load") return { ...status, load: this.#withHold(status.load) };
+    return { ...status, sync: this.#withHold(this.#withBacklog(status.sync)) };
+  }
+
+  /** Nobody knows how long a hold lasts, so there is no end time during one. */
+  #withHold<T extends ProgressStatus>(progress: T): T {
+    const blocker = this.throttle?.blocker ?? this.#wait;
+    return blocker === null ? progress : { ...progress, blocker, etaSeconds: null };
+  }
+
+  #withBacklog(sync: SyncStatus): SyncStatus {
+    const { bytes, outlook } = this.#backlog;
+    if (sync.lagMs < behindMsMin) return sync.blocker === null && sync.syncerBinlog !== "" ? { ...sync, etaSeconds: 0 } : sync;
+    if (sync.blocker !== null || outlook === "unknown") return { ...sync, backlogBytes: bytes };
+    if (outlook !== "never") return { ...sync, backlogBytes: bytes, etaSeconds: outlook };
+    const blocker = {
+      what: `the source writes faster than the target applies; ${formatSize(bytes)} of binlog is waiting`,
+      nextStep: "Check the target's load. If it has room, raise `worker-count` and run `dmctl update-task`.",
+    };
+    return { ...sync, backlogBytes: bytes, blocker };
+  }
+}
+
+/** Changes whenever the unit makes progress in the target; null while it has nothing to write. */
+function markOf(status: UnitStatus): string | number | null {
+  if (status.kind === "Sync") return status.sync.lagMs < behindMsMin ? null : status.sync.syncerBinlog;
+  return status.kind === "Load" ? status.load.finishedBytes : null;
+}
+
+async function readBacklog(source: Probe, sync: SyncStatus, signal: AbortSignal): Promise<number | null> {
+  if (sync.lagMs < behindMsMin) return null;
+  const rows = await source.ask("SHOW BINARY LOGS", signal);
+  if (rows instanceof Error) return null;
+  const files = rows.map(([name = "", bytes]) => ({ name, bytes: Number(bytes) }));
+  return backlogBytes(files, sync.syncerBinlog);
+}

@@ -1,0 +1,89 @@
+/** Which of the source's tables an update adds, and whether their history can be copied correctly. */
+import { type Connection, quoteTable, quoteText } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
+import type { TableSelection } from "../filter/core/table-selection.ts";
+import type { Split } from "./core/scopes.ts";
+import { addedIdPrefix } from "./saved-scopes.ts";
+import { metaName, rowsIfThere } from "./servers.ts";
+
+export interface Servers {
+  readonly source: Connection;
+  readonly target: Connection;
+  readonly config: SubtaskConfig;
+  readonly signal: AbortSignal;
+}
+
+export interface RoutedTable {
+  /** Quoted names. */
+  readonly from: string;
+  readonly to: string;
+  readonly route: Route;
+}
+
+export async function tablesOf({ source, signal }: Servers, { filter, router }: TableSelection): Promise<RoutedTable[]> {
+  const sql = "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE NOT LIKE '%VIEW' ORDER BY 1, 2";
+  return ((await rowsIfThere(source, sql, signal)) ?? []).flatMap(([schema = "", table = ""]) => {
+    if (!filter.tableAllowed(schema, table)) return [];
+    const route = router.route(schema, table);
+    return [{ from: quoteTable(schema, table), to: quoteTable(route.schema, route.table), route }];
+  });
+}
+
+/** The source's tables that the meta tables know, each with the id under which they do. */
+export async function recordedTables({ target, config, signal }: Servers) {
+  const of = (suffix: string) =>
+    rowsIfThere(
+      target,
+      `SELECT id, cp_schema, cp_table FROM ${metaName(config, suffix)} WHERE cp_table <> '' AND ${ownIds(config)}`,
+      signal,
+    );
+  const rows = [...((await of("syncer_checkpoint")) ?? []), ...((await of("copy_table")) ?? [])];
+  return rows.map(([id = "", schema = "", table = ""]) => ({ id, schema, table }));
+}
+
+/** The added tables; `isShared` if a kept table has the same target. Throws 38151 and 38152. */
+export async function surveyAdded(servers: Servers, split: Split): Promise<(RoutedTable & { readonly isShared: boolean })[]> {
+  await refuseCascades(servers, split);
+  const keptTargets = new Set((await tablesOf(servers, split.kept)).map(({ to }) => to));
+  const added = (await tablesOf(servers, split.added)).map((table) => ({ ...table, isShared: keptTargets.has(table.to) }));
+  const migratedBefore = new Set((await recordedTables(servers)).map(({ schema, table }) => quoteTable(schema, table)));
+  for (const { from, to, route, isShared } of added) {
+    if (!(await hasRows(servers, to))) continue;
+    // A copy never removes rows, so those that are there must be known to belong to other tables.
+    const areOfOthers = !migratedBefore.has(from) && (isShared || (await hasOtherSource(servers, route)));
+    if (!areOfOthers) throw dmErrors.addedTableHasRows([from, to]);
+  }
+  return added;
+}
+
+/** `from` is a table with an optional condition. */
+export async function hasRows({ target, signal }: Servers, from: string): Promise<boolean> {
+  return (await rowsIfThere(target, `SELECT 1 FROM ${from} LIMIT 1`, signal))?.length === 1;
+}
+
+export const hasCheckpoint = (servers: Servers, id: string): Promise<boolean> =>
+  hasRows(servers, `${metaName(servers.config, "syncer_checkpoint")} WHERE id = ${quoteText(id)} AND is_global = 1`);
+
+const ownIds = (config: SubtaskConfig) => `(id = ${quoteText(config.sourceId)} OR id LIKE '${addedIdPrefix(config)}%')`;
+
+function hasOtherSource(servers: Servers, { schema, table }: Route): Promise<boolean> {
+  const place = `target_schema = ${quoteText(schema)} AND target_table = ${quoteText(table)}`;
+  return hasRows(servers, `${metaName(servers.config, "copy_target")} WHERE ${place} AND NOT ${ownIds(servers.config)}`);
+}
+
+/** The target repeats cascades, which is correct only while both tables are at the same position. */
+async function refuseCascades({ source, signal }: Servers, { kept, added }: Split): Promise<void> {
+  const sql =
+    "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS " +
+    "WHERE DELETE_RULE NOT IN ('RESTRICT', 'NO ACTION') OR UPDATE_RULE NOT IN ('RESTRICT', 'NO ACTION')";
+  for (const [schema = "", table = "", parentSchema = "", parent = ""] of (await rowsIfThere(source, sql, signal)) ?? []) {
+    const ends: [string, string][] = [
+      [schema, table],
+      [parentSchema, parent],
+    ];
+    const [one, other] = [added, kept].map(({ filter }) => ends.find((end) => filter.tableAllowed(...end)));
+    if (one !== undefined && other !== undefined) throw dmErrors.addedTableCascades([quoteTable(...one), quoteTable(...other)]);
+  }
+}

@@ -1,0 +1,74 @@
+/** `update-task`: plans the change for every source, then stores it and has the workers continue with it. */
+import type { Message } from "@skein/rpc";
+import type { AdmittedTask } from "../config/admit-task.ts";
+import { subtaskToToml } from "../config/stored.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { asCodedError } from "../errors.ts";
+import { workerOf } from "../master/core/scheduler.ts";
+import type { Leader } from "../master/leader.ts";
+import { list, text } from "../master/request.ts";
+import type { ServiceContext } from "../master/service-context.ts";
+import { chosen, subtasksOf } from "../master/stored-configs.ts";
+import type { WorkerQuestions } from "../master/worker-questions.ts";
+import type { CommonWorkerResponse } from "../wire/messages.ts";
+import { withUntil } from "./core/until.ts";
+import { planUpdate } from "./plan-update.ts";
+import { saveScope } from "./saved-scopes.ts";
+import { connect } from "./servers.ts";
+
+export interface Leading {
+  readonly context: ServiceContext;
+  readonly questions: WorkerQuestions;
+  readonly leader: Leader;
+  readonly signal: AbortSignal;
+}
+
+/** One answer per source, with its plan as the message. */
+export async function updateInPlace(leading: Leading, admitted: AdmittedTask, request: Message): Promise<CommonWorkerResponse[]> {
+  const { context, leader, signal } = leading;
+  const task = admitted.task.name;
+  const present = (source: string) => subtasksOf(leader.state, task, [source], (each) => context.cipher.decrypt(each))[0] as SubtaskConfig;
+  const wanted = chosen(admitted.ready, list(request, "sources")).subtasks.map((each) => ({
+    ...each,
+    until: present(each.sourceId).until,
+  }));
+  const plans = await Promise.all(
+    withUntil(wanted, text(request, "until")).map(async (after) => {
+      const source = after.sourceId;
+      const isStopped = leader.state.stages.get(source)?.get(task) === "Stopped";
+      const update = { before: present(source), after, isStopped, wantsHistory: request["noHistory"] !== true };
+      const stored = admitted.stored.find(({ sourceId }) => sourceId === source) as SubtaskConfig;
+      return {
+        source,
+        task,
+        toml: subtaskToToml({ ...stored, until: after.until }),
+        ...update,
+        ...(await planUpdate(context.world, update, signal)),
+      };
+    }),
+  );
+  const isReal = request["dryRun"] !== true;
+  if (isReal) {
+    for (const { before, after } of plans.filter(({ copiesHistory }) => copiesHistory)) {
+      await using target = await connect(context.world, after.to, signal);
+      await saveScope(target, before, signal);
+    }
+    await leader.apply({ kind: "updateSubtasks", subtasks: plans.map(({ source, toml }) => ({ source, task, toml })) });
+  }
+  return Promise.all(
+    plans.map(async ({ source, lines }) => {
+      const problem = isReal ? await reload(leading, source, task) : null;
+      return { result: problem === null, msg: problem ?? lines.join("; "), source, worker: workerOf(leader.state, source) ?? "" };
+    }),
+  );
+}
+
+/** Returns the problem, if there is one. A subtask that is paused or has no worker reads its configuration when it next runs. */
+async function reload({ questions, leader, signal }: Leading, source: string, task: string): Promise<string | null> {
+  if (leader.state.stages.get(source)?.get(task) !== "Running" || workerOf(leader.state, source) === null) return null;
+  const answer = await questions
+    .ask(leader.state, source, "ReloadSubtask", { task }, signal)
+    .catch((error: unknown) => ({ result: false, msg: asCodedError(error).message }));
+  if (answer["result"] === true) return null;
+  return `the update is stored, but the worker has not confirmed it; please repeat the command: ${text(answer, "msg")}`;
+}
