@@ -15,8 +15,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   expression: { imports: ["base", "mysql"] },
   servers: { imports: ["base"] },
   metastore: { imports: ["base", "rpc"] },
-  migration: { imports: ["base", "rpc", "metastore", "mysql"] },
-  placement: { imports: ["base", "rpc", "metastore"] },
+  migration: { imports: ["base", "rpc", "dashboard", "metastore", "mysql"] },
+  placement: { imports: ["base", "rpc", "dashboard", "metastore"] },
   store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
   kvclient: { imports: ["base", "rpc", "placement", "store"] },
   sql: { imports: ["base", "rpc", "mysql", "expression", "metastore", "placement", "store", "kvclient"] },
@@ -46,6 +46,7 @@ export const layers: Readonly<Record<string, Layer>> = {
 /** Entries of packages besides their index: what a user needs without the whole package. Their `package.json` exports them. */
 export const entries: Readonly<Record<string, readonly string[]>> = {
   cli: ["testing"],
+  dashboard: ["page"],
   mysql: ["testing"],
   placement: ["client", "testing", "wire"],
   "shared-disk": ["testing"],

@@ -2,7 +2,9 @@
  * A unit is one processing stage of a subtask: Dump → Load → Sync. The worker's subtask runner owns units: it opens one,
  * runs it, shows its status and stops it; the unit knows nothing of stages, metastore or auto-resume.
  */
+
 import type { CodedError } from "@skein/base";
+import type { DurationSample } from "@skein/dashboard/page";
 
 export type UnitKind = "Check" | "Dump" | "Load" | "Sync" | "Relay";
 
@@ -96,6 +98,7 @@ export interface SyncStatus extends ProgressStatus {
   readonly secondsBehindMaster: number;
   /** Source commit time of the newest event not yet applied, against the source's clock; 0 only when nothing is left to apply. */
   readonly lagMs: number;
+  readonly lagHistory?: readonly DurationSample[];
   /** Binlog that is still to be applied; measured only while replication is behind. */
   readonly backlogBytes?: number;
   /** Set until the tables that an update added have caught up; lists them while they are copied. */

@@ -1,8 +1,10 @@
 /** From sources to the bundles that an installation runs: they need Node alone, neither `node_modules` nor a build on the host. */
+
 import { join, relative } from "node:path";
 import { type Build, builtFrom, type World } from "@skein/base";
+import { buildPage } from "@skein/dashboard";
 import { checkoutFolder } from "@skein/servers";
-import { type BuildOptions, build } from "esbuild";
+import { type BuildOptions, build, type Plugin } from "esbuild";
 import { programs } from "./programs.ts";
 
 /** jq reads its WebAssembly from a file next to the bundle. */
@@ -45,6 +47,7 @@ export const commonJsGlobals = [
 
 /** Bundles all programs; `<name>.mjs` in the folder starts one. */
 export async function makeBundles(world: World, folder: string): Promise<Bundles> {
+  const page = await buildPage();
   const { metafile } = await build({
     ...(await commonOptions(world)),
     entryPoints: Object.fromEntries(programs.map((name) => [name, join(checkoutFolder, "bin", `${name}.ts`)])),
@@ -52,11 +55,16 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     outExtension: { ".js": ".mjs" },
     chunkNames: "shared-[hash]",
     splitting: true,
+    plugins: [prebuilt(page)],
     external: ["cpu-features", "*/sshcrypto.node"], // optional native parts of ssh2, which works without them
     target: "node24",
     banner: { js: commonJsGlobals },
   });
-  await world.disk.writeFileAtomic(join(folder, "LICENSES.txt"), await licencesOf(world, Object.keys(metafile.inputs)), { mode: 0o644 });
+  await world.disk.writeFileAtomic(
+    join(folder, "LICENSES.txt"),
+    await licencesOf(world, [...Object.keys(metafile.inputs), ...page.sources]),
+    { mode: 0o644 },
+  );
   await world.disk.writeFileAtomic(join(folder, jqCode), await world.disk.readFile(join(checkoutFolder, jqFolder, jqCode)), {
     mode: 0o644,
   });
@@ -71,6 +79,14 @@ export async function makeBundles(world: World, folder: string): Promise<Bundles
     return seen;
   };
   return { folder, filesOf: new Map(programs.map((name) => [name, [...filesFrom(`${name}.mjs`)].sort()])) };
+}
+
+function prebuilt({ files }: Awaited<ReturnType<typeof buildPage>>): Plugin {
+  const contents = `export const buildPage = async () => (${JSON.stringify({ files, sources: [] })});`;
+  return {
+    name: "dashboard",
+    setup: (bundler) => bundler.onLoad({ filter: /dashboard\/src\/page\/build-page\.ts$/ }, () => ({ contents })),
+  };
 }
 
 /** The licences of the libraries that these files belong to. */

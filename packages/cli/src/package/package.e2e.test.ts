@@ -155,6 +155,12 @@ test("the archive runs a region store, which the documented program uses as Java
   for (const file of await writeExamples(project)) expect(await run(process.execPath, [file], project)).toBe("hello\n");
 });
 
+test("the archive serves the dashboard", async () => {
+  const page = `http://${(await regionStore()).replace("http://", "")}/dashboard`;
+  expect(await (await fetch(page)).text()).toContain('data-part="regions"');
+  expect(await (await fetch(`${page}/main.js`)).text()).toContain("Plan a recovery");
+});
+
 test("the archive runs the SQL quick start", async () => {
   const page = await readFile(join(host, "skein/docs/sql/quick-start.md"), "utf8");
   await using sql = await openSql({ host: "127.0.0.1", port: (await servers()).sqlPort, user: "root", password: "" }, { database: "test" });

@@ -2,7 +2,9 @@
  * Runs beside a unit: throttles it, and finds out what holds it up and when it will be done. A unit that keeps up and has no
  * `throttle` causes no queries.
  */
+
 import { formatSize, TaskGroup, type World } from "@skein/base";
+import { type DurationSample, withSample } from "@skein/dashboard/page";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Blocker, ProgressStatus, SyncStatus, Unit, UnitStatus } from "../unit.ts";
 import { BacklogMeter, backlogBytes } from "./core/backlog.ts";
@@ -19,6 +21,7 @@ export class Supervisor {
   readonly #world: World;
   readonly #config: SubtaskConfig;
   readonly #backlog = new BacklogMeter();
+  #lagHistory: readonly DurationSample[] = [];
   #wait: Blocker | null = null;
 
   constructor(world: World, config: SubtaskConfig) {
@@ -61,14 +64,16 @@ export class Supervisor {
       const mark = markOf(status);
       this.#wait = mark !== null && mark === before ? await findWait(target, this.#config, signal) : null;
       before = mark;
-      if (status.kind === "Sync") this.#backlog.note(this.#world.clock.monotonicMs(), await readBacklog(source, status.sync, signal));
+      if (status.kind !== "Sync") continue;
+      this.#lagHistory = withSample(this.#lagHistory, this.#world.clock.nowMs(), status.sync.lagMs / 1000);
+      this.#backlog.note(this.#world.clock.monotonicMs(), await readBacklog(source, status.sync, signal));
     }
   }
 
   #amend(status: UnitStatus): UnitStatus {
     if (status.kind === "Dump") return { ...status, dump: this.#withHold(status.dump) };
     if (status.kind === "Load") return { ...status, load: this.#withHold(status.load) };
-    return { ...status, sync: this.#withHold(this.#withBacklog(status.sync)) };
+    return { ...status, sync: this.#withHold(this.#withBacklog({ ...status.sync, lagHistory: this.#lagHistory })) };
   }
 
   /** Nobody knows how long a hold lasts, so there is no end time during one. */
@@ -92,8 +97,9 @@ export class Supervisor {
 
 /** Changes whenever the unit makes progress in the target; null while it has nothing to write. */
 function markOf(status: UnitStatus): string | number | null {
-  if (status.kind === "Sync") return status.sync.lagMs < behindMsMin ? null : status.sync.syncerBinlog;
-  return status.kind === "Load" ? status.load.finishedBytes : null;
+  if (status.kind !== "Sync") return status.kind === "Load" ? status.load.finishedBytes : null;
+  const { lagMs, syncerBinlog, addedTables } = status.sync;
+  return lagMs >= behindMsMin ? syncerBinlog : (addedTables?.reduce((sum, { finishedRows }) => sum + finishedRows, 0) ?? null);
 }
 
 async function readBacklog(source: Probe, sync: SyncStatus, signal: AbortSignal): Promise<number | null> {

@@ -92,6 +92,7 @@ const operation = (
 export const operations: readonly Operation[] = [
   operation("GET", "/cluster/info", "getClusterInfo", "id and topology of the cluster", 200),
   operation("PUT", "/cluster/info", "updateClusterInfo", "set the topology", 200, { body: topology }),
+  operation("GET", "/cluster/overview", "getOverview", "sources, subtasks and DDL locks, as the dashboard shows them", 200),
   operation("GET", "/cluster/masters", "getClusterMasters", "list masters", 200),
   operation("DELETE", "/cluster/masters/{master-name}", "offlineMaster", "remove a master that was stopped", 204),
   operation("GET", "/cluster/workers", "getClusterWorkers", "list workers", 200),
@@ -127,6 +128,7 @@ export const operations: readonly Operation[] = [
   }),
   operation("GET", "/sources/{source-name}/schemas", "getSourceSchemas", "databases of a source", 200),
   operation("GET", "/sources/{source-name}/schemas/{schema-name}", "getSourceTables", "tables of a source's database", 200),
+  operation("POST", "/tasks/check", "checkTask", "run the prechecks of a task", 200, { body: object({ task: taskShape }, ["task"]) }),
   operation("POST", "/tasks/converters", "convertTask", "a task as JSON and as task.yaml", 200, {
     body: object({ task: taskShape, task_config_file: text }),
   }),

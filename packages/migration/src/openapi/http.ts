@@ -1,12 +1,15 @@
 /**
  * The master's HTTP beyond its status paths: the OpenAPI under `/api/v1` (when it is enabled) and the JSON gateway of the gRPC service
- * under `/apis/v1alpha1` (always).
+ * under `/apis/v1alpha1` (always), and the dashboard with its share of the OpenAPI under `/dashboard/api/v1` (always).
  */
+
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { isCodedError } from "@skein/base";
+import { withPage } from "@skein/dashboard/page";
 import { ApiError, codedForm } from "./api-error.ts";
 import type { ApiContext } from "./ask-master.ts";
 import { queryValue, shapeProblem } from "./check-request.ts";
+import { dashboardOperations, withoutEchoes } from "./dashboard-handlers.ts";
 import { type Operation, openApiDocument, operations } from "./document.ts";
 import { answerGateway } from "./gateway.ts";
 import { handlers } from "./handlers.ts";
@@ -23,7 +26,7 @@ const bodyBytesMax = 8 * 1024 * 1024;
 /** Answers every request, turning exceptions into error responses. */
 export function createMasterHttp(options: MasterHttpOptions): RequestListener {
   const document = `${JSON.stringify(openApiDocument(options.version), null, 4)}\n`;
-  return (request, response) => {
+  return withPage("migration", (request, response) => {
     // `//` and `http://[` pass HTTP's grammar and are not URLs; throwing here would end the process.
     const url = URL.parse(request.url ?? "/", "http://master");
     if (url === null) return send(response, 400, "text/plain; charset=utf-8", "400 bad request\n");
@@ -35,7 +38,7 @@ export function createMasterHttp(options: MasterHttpOptions): RequestListener {
       options.world.log.warn("an HTTP request failed", { component: "openapi", path: url.pathname, error });
       response.destroy();
     });
-  };
+  });
 }
 
 async function answer(
@@ -52,19 +55,26 @@ async function answer(
     const { status, text } = await answerGateway(options.service, request.method ?? "GET", url, body, signal);
     return send(response, status, "application/json", text);
   }
-  if (!options.isOpenApiEnabled || !url.pathname.startsWith("/api/v1/"))
+  const isDashboard = url.pathname.startsWith("/dashboard/api/v1/");
+  if (!isDashboard && !(options.isOpenApiEnabled && url.pathname.startsWith("/api/v1/")))
     return send(response, 404, "text/plain; charset=utf-8", "404 page not found\n");
   if (url.pathname === "/api/v1/dm.json") return send(response, 200, "application/json; charset=utf-8", document);
   if (url.pathname === "/api/v1/docs") return send(response, 200, "text/html; charset=utf-8", docsPage);
   try {
-    const { operation, params } = route(request.method ?? "GET", url.pathname.slice("/api/v1".length));
+    const { operation, params } = route(request.method ?? "GET", url.pathname.replace(/^.*?\/api\/v1/, ""));
+    if (isDashboard && !dashboardOperations.has(`${operation.method} ${operation.path}`)) return send(response, 404, null, "");
     const query = checkedQuery(operation, url.searchParams);
     const value = checkedBody(operation, body);
     const handle = handlers[operation.id];
     if (handle === undefined) throw new Error(`operation ${operation.id} has no handler`);
     const result = await handle({ params, query, body: value, signal }, options);
     if (result === undefined) return send(response, operation.success, null, "");
-    return send(response, operation.success, "application/json; charset=utf-8", jsonText(result));
+    return send(
+      response,
+      operation.success,
+      "application/json; charset=utf-8",
+      isDashboard ? JSON.stringify(withoutEchoes(result)) : jsonText(result),
+    );
   } catch (error) {
     if (error === signal.reason) throw error;
     if (error instanceof ApiError && error.kind === "missing") return send(response, 404, null, "");

@@ -69,6 +69,7 @@ export interface SubTaskStatusMessage {
   readonly detail?: {
     readonly lagMs: number | string;
     readonly backlogBytes?: number | string;
+    readonly lagHistory?: readonly { readonly time: number; readonly seconds: number }[];
     readonly isAddingTables?: boolean;
     readonly etaSeconds: number | string;
     readonly rowsPerSecond: number;

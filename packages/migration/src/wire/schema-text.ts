@@ -140,11 +140,13 @@ message SyncStatus {
 // Ours: what \`query-status --why\` and the dashboard show.
 message Blocker { string what = 1; string nextStep = 2; }
 message TableProgress { string source = 1; string target = 2; int64 finishedRows = 3; int64 totalRows = 4; string state = 5; }
+message LagSample { uint32 time = 1; double seconds = 2; }
 message SubTaskDetail {
   // Milliseconds; meaningful in Sync only.
   int64 lagMs = 1;
   int64 backlogBytes = 20;
   bool isAddingTables = 21;
+  repeated LagSample lagHistory = 22;
   // -1 when it is not known.
   int64 etaSeconds = 2;
   double rowsPerSecond = 3;

@@ -106,6 +106,7 @@ export function subtaskStatus(facts: {
           blockers,
           lagMs: whole(sync.lagMs),
           backlogBytes: sync.backlogBytes ?? 0,
+          lagHistory: sync.lagHistory ?? [],
           isAddingTables: sync.addedTables !== undefined,
           tables: sync.addedTables ?? [],
           epoch: facts.epoch,

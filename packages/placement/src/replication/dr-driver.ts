@@ -1,4 +1,5 @@
 /** Runs the state machine of DR Auto-Sync for one term of leadership. A state is durable before any store receives it. */
+import { type DurationSample, withSample } from "@skein/dashboard/page";
 import type { StoreId } from "../core/model.ts";
 import { pdErrors } from "../errors.ts";
 import type { RuleSet } from "../rules/core/rule-set.ts";
@@ -30,6 +31,8 @@ const graceMs = 2000;
 const scanRegionsMax = 10_000;
 
 export class DrDriver {
+  /** The recovery point during this term. */
+  lagHistory: readonly DurationSample[] = [];
   readonly #pd: PdServices;
   readonly #rules: () => RuleSet | null;
   readonly #contacts = new Contacts();
@@ -82,6 +85,7 @@ export class DrDriver {
       try {
         await this.#pd.world.clock.sleep(waitMs, signal);
         await this.#tick(signal);
+        if (this.state.phase !== "majority") this.#sampleLag();
         waitMs = tickMs;
       } catch (error) {
         if (!signal.aborted) this.#pd.log.warn("cannot update the replication state; retrying", { error });
@@ -89,6 +93,11 @@ export class DrDriver {
       }
     }
     stopListening();
+  }
+
+  #sampleLag(): void {
+    const { seconds, entries, partial } = this.situation().lag.total;
+    this.lagHistory = withSample(this.lagHistory, this.#pd.world.clock.nowMs(), partial && entries === 0 ? -1 : seconds);
   }
 
   heard(id: StoreId, report?: Report): void {

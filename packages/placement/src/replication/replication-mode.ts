@@ -44,6 +44,7 @@ export function createReplicationMode(rules: () => RuleSet | null = () => null):
     routes: () => [
       { method: "GET", path: `${api}/replication_mode/status`, handle: () => json(standardStatus(driver().situation())) },
       { method: "GET", path: `${api}/dr/status`, handle: () => json(drStatus(driver().situation())) },
+      { method: "GET", path: `${api}/dr/history`, handle: () => json(driver().lagHistory) },
     ],
     // A store that is too old to follow orders still counts as alive, and holds the cluster in sync_recover.
     onStoreHeartbeat: (store) => term?.driver.heard(store.meta.id),

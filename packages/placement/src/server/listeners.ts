@@ -1,5 +1,7 @@
 /** The client ports of a member. */
+
 import type { TlsFiles, World } from "@skein/base";
+import { withPage } from "@skein/dashboard/page";
 import { createServer, implement, RpcError, type RpcServer } from "@skein/rpc";
 import { pdErrors } from "../errors.ts";
 import * as dr from "../wire/dr.ts";
@@ -48,5 +50,5 @@ export function withoutQuorum(world: World, name: string, routes: readonly HttpR
   };
   const refuseAll = (methods: object) => Object.fromEntries(Object.keys(methods).map((method) => [method, unavailable]));
   const services = [implement(pdpb.pd, refuseAll(pdpb.pd.methods)), implement(dr.replication, refuseAll(dr.replication.methods))];
-  return { services, http: router.listener };
+  return { services, http: withPage("regions", router.listener) };
 }

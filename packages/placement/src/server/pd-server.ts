@@ -5,7 +5,9 @@
  *   port:   gRPC pdpb.PD · gRPC etcd v3 · gRPC health · HTTP/1
  *   lead:   campaign ─▶ read ─▶ serve ─▶ lost, resigned or broken ─▶ campaign …
  */
+
 import { isAbort, type Logger, type LogLevel, TaskGroup, type TlsFiles, type World } from "@skein/base";
+import { withPage } from "@skein/dashboard/page";
 import { etcdServices, type MemberStore, type Metastore, metastoreErrors } from "@skein/metastore";
 import { withRoster } from "../failover/core/roster.ts";
 import { QuorumRecovery } from "../failover/quorum-recovery.ts";
@@ -226,7 +228,7 @@ class PdProcess implements PdServer {
       cluster: parts.cluster,
     });
     const services = [...own, ...metaServices({ pd, store: parts.store, control }), ...etcd];
-    this.#listeners = await listen(world, config, tls, { services, http: router.listener });
+    this.#listeners = await listen(world, config, tls, { services, http: withPage("regions", router.listener) });
     this.#log.info("the placement driver is listening", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
     this.#group.spawn((signal) => this.#campaignOn(parts.store, pd, members, signal));
     void this.#group.join().then(

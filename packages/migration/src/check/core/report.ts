@@ -57,6 +57,12 @@ export function detailOf(report: CheckReport): string {
   return JSON.stringify(report, null, "\t").replaceAll("\n", "\n\t");
 }
 
+/** The failures and warnings inside such a message. */
+export function findingsIn(message: string): readonly CheckResult[] {
+  const detail = /\tdetail: (\{\n.*\n\t\})/s.exec(message)?.[1];
+  return detail === undefined ? [] : (JSON.parse(detail) as CheckReport).results;
+}
+
 /** The message of `check-task` and `start-task` when no check failed; empty if none ran. */
 export function passedText(report: CheckReport): string {
   if (report.summary.total === 0) return "";

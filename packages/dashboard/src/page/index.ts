@@ -1,0 +1,2 @@
+export { type DurationSample, withSample } from "./duration-history.ts";
+export { withPage } from "./with-page.ts";

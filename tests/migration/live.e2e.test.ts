@@ -1,0 +1,57 @@
+import { openSql } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type LiveFixture, patience, startLiveFixture } from "./live-fixture.ts";
+
+let live: LiveFixture;
+beforeAll(async () => {
+  live = await startLiveFixture();
+});
+afterAll(() => live[Symbol.asyncDispose]());
+
+test("added tables get their history while the others replicate, even if the worker is killed", async () => {
+  const { from, to, file, must, why, cluster } = live;
+  await from.query(`CREATE DATABASE shop; USE shop; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a; CREATE TABLE keyless (id INT);
+    INSERT INTO b SELECT seq FROM seq_1_to_500; INSERT INTO keyless VALUES (1), (1)`);
+  await must("start-task", await file("shop", ["a"]));
+  await live.applied("shop");
+  const wider = await file("shop", ["a", "b", "keyless"]);
+  await to.query("CREATE TABLE shop.b (id INT PRIMARY KEY); INSERT INTO shop.b VALUES (-1)");
+  await expect(must("update-task", wider)).rejects.toThrow(/code=38151.*`shop`.`b`/);
+  await to.query("TRUNCATE shop.b");
+  {
+    await using _ = await live.write(
+      (n) => `BEGIN; ${["a", "b", "keyless"].map((t) => `INSERT INTO shop.${t} VALUES (${n});`).join("")} COMMIT`,
+    );
+    await using locker = await openSql(live.target);
+    await locker.query("BEGIN; INSERT INTO shop.b VALUES (1)");
+    expect(await must("update-task", wider)).toContain("copy `shop`.`b` to `shop`.`b`, then replicate it");
+    await expect.poll(() => why("shop"), patience).toMatch(/session \d+ of the target holds a row lock in `shop`.`b`/);
+    await from.query("INSERT INTO shop.a VALUES (7)");
+    await expect.poll(() => live.ids("shop.a"), patience).toContain(7);
+    await cluster.workers[0]?.kill("SIGKILL");
+    cluster.workers[0]?.restart();
+    await locker.query("ROLLBACK");
+    await expect.poll(() => to.query("SELECT id FROM dm_meta.shop_former_scope"), patience).toEqual([]);
+  }
+  await live.applied("shop");
+  await live.expectEqual("shop");
+});
+
+test("a throttled task writes nothing, and then ends exactly at --until", async () => {
+  const { from, to, file, must, why, cluster } = live;
+  await from.query("CREATE DATABASE held; CREATE TABLE held.a (id INT PRIMARY KEY)");
+  await must("start-task", await file("held", ["a"]));
+  await live.applied("held");
+  await to.query("CREATE TABLE held.busy SELECT 1 AS n");
+  const throttled = await file("held", ["a"], { throttle: { "target-query": "SELECT n FROM held.busy" } });
+  await must("update-task", throttled);
+  await from.query("INSERT INTO held.a VALUES (1)");
+  const [end] = await from.query("SELECT @@gtid_binlog_pos AS gtid");
+  await from.query("INSERT INTO held.a VALUES (2)");
+  await must("update-task", throttled, "--until", end?.["gtid"] ?? "");
+  await expect.poll(() => why("held"), patience).toContain("throttled: target-query returned 1");
+  expect(await live.ids("held.a")).toEqual([]);
+  await to.query("UPDATE held.busy SET n = 0");
+  await expect.poll(() => cluster.subtask("held"), patience).toMatchObject({ stage: "Finished" });
+  expect(await live.ids("held.a")).toEqual([1]);
+});

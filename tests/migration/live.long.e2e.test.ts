@@ -1,0 +1,140 @@
+import { seededRandom } from "@skein/base";
+import { openSql, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type LiveFixture, patience, startLiveFixture } from "./live-fixture.ts";
+
+describe.each([
+  { name: "MariaDB by position", start: startMariadb, gtid: false },
+  { name: "MySQL by GTID", start: startMysql, gtid: true },
+])("$name", (options) => {
+  let live: LiveFixture;
+  beforeAll(async () => {
+    live = await startLiveFixture(options);
+  });
+  afterAll(() => live[Symbol.asyncDispose]());
+
+  async function begin(name: string, statements = "DO 0") {
+    await live.from.query(
+      `CREATE DATABASE ${name}; USE ${name}; CREATE TABLE a (id INT PRIMARY KEY); INSERT INTO a VALUES (1); ${statements}`,
+    );
+    await live.must("start-task", await live.file(name, ["a"]));
+    await live.applied(name);
+  }
+
+  test("additions under writes and DDL survive kills and stop-task at random moments", async () => {
+    const { must, file, cluster } = live;
+    const tables = ["t1", "t2", "t3", "t4", "t5"];
+    await begin("grow", tables.map((table, at) => `CREATE TABLE ${table} (id INT ${at % 2 ? "PRIMARY KEY" : ""})`).join(";"));
+    const random = seededRandom(1, "kills");
+    {
+      await using _ = await live.write((n) =>
+        n % 97 === 0
+          ? `ALTER TABLE grow.${tables[n % 5]} ADD c${n} INT DEFAULT ${n}`
+          : `BEGIN; ${["a", ...tables].map((t) => `INSERT INTO grow.${t} (id) VALUES (${n}); DELETE FROM grow.${t} WHERE id = ${n - 300};`).join("")} COMMIT`,
+      );
+      for (let count = 1; count <= tables.length; count++) {
+        const path = await file("grow", ["a", ...tables.slice(0, count)]);
+        await must("update-task", path);
+        if (count === 3) {
+          await must("stop-task", "grow");
+          await must("start-task", path);
+        } else {
+          await cluster.world.clock.sleep(random.float() * 900);
+          await cluster.workers[0]?.kill("SIGKILL");
+          cluster.workers[0]?.restart();
+        }
+        await expect.poll(() => live.why("grow"), patience).toMatch(/Running, Sync \(lag.*nothing blocks it/s);
+        await expect.poll(() => live.to.query("SELECT id FROM dm_meta.grow_former_scope"), patience).toEqual([]);
+      }
+    }
+    await live.applied("grow");
+    await live.expectEqual("grow");
+  });
+
+  test("routes and filters change in place; a dry run and a refused update change nothing", async () => {
+    const { must, file, from, ids } = live;
+    await begin(
+      "move",
+      "CREATE TABLE b LIKE a; INSERT INTO b VALUES (9); CREATE TABLE c (id INT, FOREIGN KEY (id) REFERENCES a (id) ON DELETE CASCADE)",
+    );
+    await expect(must("update-task", await file("move", ["a", "c"]))).rejects.toThrow("code=38152");
+    const routes = { r: { "schema-pattern": "move", "table-pattern": "*", "target-schema": "move", "target-table": "moved" } };
+    expect(await must("update-task", await file("move", ["a"], { routes }), "--dry-run")).toContain("stop replicating `move`.`a`");
+    await from.query("INSERT INTO move.a VALUES (2)");
+    await live.applied("move");
+    await must("update-task", await file("move", ["a"], { routes }));
+    await live.applied("move");
+    const filters = { f: { "schema-pattern": "move", "table-pattern": "a", events: ["delete"], action: "Ignore" } };
+    await must("update-task", await file("move", ["a", "b"], { routes, filters }));
+    await from.query("DELETE FROM move.a; INSERT INTO move.a VALUES (3)");
+    await live.applied("move");
+    expect(await ids("move.a")).toEqual([1, 2]);
+    expect(await ids("move.moved")).toEqual([1, 2, 3, 9]);
+  });
+
+  test("--until takes a position and the source's local time, and reports an end that was passed", async () => {
+    const { must, from, ids, why } = live;
+    await begin("ends");
+    const path = await live.file("ends", ["a"]);
+    const endsWith = async (until: string, outcome: string) => {
+      await must("update-task", path, "--until", until);
+      await must("resume-task", "ends");
+      await expect.poll(() => why("ends"), patience).toContain(outcome);
+      return ids("ends.a");
+    };
+    const time = async (seconds: number) => (await from.query(`SELECT NOW() + INTERVAL ${seconds} SECOND AS t`))[0]?.["t"] ?? "";
+    await must("pause-task", "ends");
+    await from.query("INSERT INTO ends.a VALUES (2)");
+    const [end] = await from.query("SHOW MASTER STATUS").catch(() => from.query("SHOW BINARY LOG STATUS"));
+    const position = `${end?.["File"]}:${end?.["Position"]}`;
+    await from.query("INSERT INTO ends.a VALUES (3); FLUSH BINARY LOGS; DO SLEEP(1.1)");
+    const between = await time(0);
+    await from.query("INSERT INTO ends.a VALUES (4)");
+    expect(await endsWith(position, "Finished")).toEqual([1, 2]);
+    expect(await endsWith(between, "Finished")).toEqual([1, 2, 3]);
+    expect(await endsWith(await time(2), "Finished")).toEqual([1, 2, 3, 4]);
+    await endsWith(position, "error 38155");
+    await endsWith(between, "error 38155");
+    await endsWith("none", "nothing blocks it");
+  });
+
+  test("status names a locked table with the backlog, and a busy source holds a copy back", async () => {
+    await begin("waits");
+    await using locker = await openSql(live.target);
+    await locker.query("LOCK TABLES waits.a READ");
+    await live.from.query("INSERT INTO waits.a VALUES (2)");
+    await expect.poll(() => live.why("waits"), patience).toMatch(/of binlog to go, end time unknown.*on `waits`.`a`.*lock/s);
+    await locker.query("UNLOCK TABLES");
+
+    await live.from.query("CREATE DATABASE slow; CREATE TABLE slow.a SELECT 1 AS id; DO GET_LOCK('busy', 0)");
+    await using waiter = await openSql(live.source);
+    const waiting = waiter.query("DO GET_LOCK('busy', 600)");
+    await live.must("start-task", await live.file("slow", ["a"], { throttle: { "source-threads-running": 1 } }));
+    await expect.poll(() => live.why("slow"), patience).toContain("throttled: the source's Threads_running is");
+    await expect(live.ids("slow.a")).rejects.toThrow(/slow/);
+    await live.must("update-task", await live.file("slow", ["a"]));
+    await live.applied("slow");
+    await live.expectEqual("slow");
+    await Promise.all([waiting, live.from.query("DO RELEASE_LOCK('busy')")]);
+  });
+});
+
+test("after a failover a source moves to the replica, once that has everything", async () => {
+  await using live = await startLiveFixture();
+  await using replica = await startMariadb(live.cluster.world, { gtid: true, serverId: 77, settings: { "log-slave-updates": "ON" } });
+  await using session = await openSql(replica);
+  const gtids = async () => (await live.from.query("SELECT @@gtid_binlog_pos AS g"))[0]?.["g"];
+  await session.query(`RESET MASTER; SET GLOBAL gtid_slave_pos = '${await gtids()}'`);
+  await live.from.query("CREATE DATABASE ha; CREATE TABLE ha.a (id INT PRIMARY KEY); INSERT INTO ha.a VALUES (1)");
+  await live.must("start-task", await live.file("ha", ["a"]));
+  await live.applied("ha");
+  const from = { host: replica.host, port: replica.port, user: replica.user, password: replica.password };
+  const moved = await live.cluster.writeFile("moved.yaml", JSON.stringify({ "source-id": "src", "enable-gtid": true, from }));
+  await expect(live.must("operate-source", "update", moved)).rejects.toThrow("code=38157");
+
+  const { host, port, user, password } = live.source;
+  await session.query(`CHANGE MASTER TO MASTER_HOST = '${host}', MASTER_PORT = ${port}, MASTER_USER = '${user}', MASTER_PASSWORD = '${password}',
+    MASTER_USE_GTID = slave_pos; START SLAVE; DO MASTER_GTID_WAIT('${await gtids()}', 60); STOP SLAVE; INSERT INTO ha.a VALUES (2)`);
+  await live.must("operate-source", "update", moved);
+  await expect.poll(() => live.ids("ha.a"), patience).toEqual([1, 2]);
+});
