@@ -6,9 +6,9 @@ import { type DmCluster, planTopology, startCluster, startRegionCluster } from "
 import { testMirror } from "@skein/cli/testing";
 import { dashboards, ruleFiles } from "@skein/dashboard";
 import { createKvClient } from "@skein/kvclient";
-import { endsWithUs, findProgram, makePrivateFolder, serverErrors, startMariadb } from "@skein/servers";
-import { chromium } from "playwright-core";
+import { endsWithUs, makePrivateFolder, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { launchBrowser } from "../support/browser.ts";
 
 const world = nodeWorld();
 const running = new AsyncDisposableStack();
@@ -161,12 +161,7 @@ test("panels and rules use only metrics and labels that the servers export", asy
 });
 
 test("a browser shows the panels, a paused task, a dead worker, and a dead Prometheus", async () => {
-  const program = await findProgram(world, "chromium");
-  if (program === null) throw serverErrors.programMissing(["chromium"]);
-  await using browser = await chromium.launch({
-    executablePath: program.command,
-    args: ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server"],
-  });
+  await using browser = await launchBrowser();
   const page = await browser.newPage({ httpCredentials: login });
   page.setDefaultTimeout(patience.timeout);
   const errors: string[] = [];
