@@ -54,11 +54,12 @@ test("a migration from an empty cluster to its removal, in a browser", async () 
   await to.query("ROLLBACK");
   await see(/Lag over the last/);
 
-  await to.query("INSERT INTO orders VALUES (1000)");
-  await from.query("INSERT INTO orders VALUES (1000)");
+  await to.query("CREATE DATABASE unrelated; INSERT INTO orders VALUES (1000)");
+  await from.query("CREATE DATABASE unrelated; DROP DATABASE unrelated; INSERT INTO orders VALUES (1000)");
   await see(/Duplicate entry/);
   await see(/Next: .*conflicting row/);
   await look("error");
+  expect(await to.query("SHOW DATABASES LIKE 'unrelated'")).toHaveLength(1);
   expect(await page.locator("b").count()).toBe(0);
   await to.query("DELETE FROM orders WHERE id = 1000");
   await press("Resume task shop");

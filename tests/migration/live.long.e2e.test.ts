@@ -1,6 +1,13 @@
-import { seededRandom } from "@skein/base";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { nodeWorld, seededRandom } from "@skein/base";
 import { openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parseSource } from "../../packages/migration/src/config/source-yaml.ts";
+import type { SubtaskConfig } from "../../packages/migration/src/config/subtask-config.ts";
+import { makeSubtasks, parseTask } from "../../packages/migration/src/config/task-yaml.ts";
+import { openUnit } from "../../packages/migration/src/worker/open-unit.ts";
+import { endpointOf, openSqlCluster } from "../support/sql-cluster.ts";
 import { type LiveFixture, patience, startLiveFixture } from "./live-fixture.ts";
 
 describe.each([
@@ -49,6 +56,64 @@ describe.each([
     }
     await live.applied("grow");
     await live.expectEqual("grow");
+  });
+
+  test("a crash at each step of an addition loses and repeats nothing", async () => {
+    await begin("steps", "CREATE TABLE b (id INT); INSERT INTO b VALUES (1), (1)");
+    await live.must("pause-task", "steps");
+    const path = await live.file("steps", ["a", "b"]);
+    await live.must("update-task", path);
+    const source = parseSource(`flavor: ${live.source.family}\n${await readFile(join(live.cluster.folder, "src.yaml"), "utf8")}`);
+    const config = makeSubtasks(parseTask(await readFile(path, "utf8")), new Map([["src", source]]))[0] as SubtaskConfig;
+    const start = { startTime: "", safeModeDurationMs: null, waitTimeOnStopMs: 0 };
+    {
+      await using _ = await live.write((n) => `INSERT INTO steps.a VALUES (${n}); INSERT INTO steps.b VALUES (${n % 3})`);
+      for (const point of ["live:copied", "live:level", "live:joined"]) {
+        const crash = new AbortController();
+        const { signal } = crash;
+        const at = async (name: string) => {
+          if (name === point) crash.abort(new Error(point));
+          signal.throwIfAborted();
+        };
+        const real = nodeWorld();
+        const world = { ...real, faults: { ...real.faults, at } };
+        await using unit = await openUnit("sync", {
+          world,
+          config,
+          start,
+          signal,
+          worker: point,
+          flagsUsed: async () => {},
+          streamId: async () => 99,
+        });
+        await expect(unit.run(signal)).rejects.toThrow(point);
+      }
+    }
+    await live.must("resume-task", "steps");
+    await live.applied("steps");
+    await live.expectEqual("steps");
+  });
+
+  test("an addition can be taken back, and a table that was removed is copied afresh", async () => {
+    const { must, file, from, to } = live;
+    await begin("undo_it", "CREATE TABLE b LIKE a; INSERT INTO b VALUES (1), (2)");
+    const update = async (...tables: string[]) => must("update-task", await file("undo_it", tables));
+    await to.query(
+      "CREATE TABLE undo_it.b (id INT PRIMARY KEY); CREATE TRIGGER undo_it.no BEFORE INSERT ON undo_it.b FOR EACH ROW SIGNAL SQLSTATE '45000'",
+    );
+    await update("a", "b");
+    await expect.poll(() => live.why("undo_it"), patience).toMatch(/Running.*added tables failed/s);
+    for (const column of ["x", "y"]) {
+      await update("a");
+      await from.query(`ALTER TABLE undo_it.b ADD ${column} INT FIRST; DELETE FROM undo_it.b WHERE id = 1`);
+      await live.applied("undo_it");
+      await to.query("DROP TABLE undo_it.b");
+      await update("a", "b");
+      await live.applied("undo_it");
+      await from.query(`UPDATE undo_it.b SET ${column} = 5`);
+      await live.applied("undo_it");
+      await live.expectEqual("undo_it");
+    }
   });
 
   test("routes and filters change in place; a dry run and a refused update change nothing", async () => {
@@ -137,4 +202,36 @@ test("after a failover a source moves to the replica, once that has everything",
     MASTER_USE_GTID = slave_pos; START SLAVE; DO MASTER_GTID_WAIT('${await gtids()}', 60); STOP SLAVE; INSERT INTO ha.a VALUES (2)`);
   await live.must("operate-source", "update", moved);
   await expect.poll(() => live.ids("ha.a"), patience).toEqual([1, 2]);
+});
+
+test("tables can be added when the target is Skein's SQL server", async () => {
+  await using live = await startLiveFixture();
+  await using sql = await openSqlCluster(nodeWorld(), "live");
+  const more = { "target-database": endpointOf(sql.cluster.find("sql-1")) };
+  await live.from.query(
+    "CREATE DATABASE own; USE own; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a; INSERT INTO b VALUES (1)",
+  );
+  await live.must("start-task", await live.file("own", ["a"], more));
+  await live.applied("own");
+  await live.must("update-task", await live.file("own", ["a", "b"], more));
+  await live.from.query("INSERT INTO b VALUES (2)");
+  await live.applied("own");
+  await using session = await sql.connect();
+  expect(await session.query("SELECT id FROM own.b ORDER BY id")).toEqual([{ id: "1" }, { id: "2" }]);
+});
+
+test("a task that is throttled until the source drops its stream still catches up", async () => {
+  await using live = await startLiveFixture();
+  await live.from.query("CREATE DATABASE hold; USE hold; CREATE TABLE a (id INT AUTO_INCREMENT PRIMARY KEY, t TEXT)");
+  await live.to.query("CREATE DATABASE ops; CREATE TABLE ops.busy SELECT 0 AS n");
+  await live.must("start-task", await live.file("hold", ["a"], { throttle: { "target-query": "SELECT n FROM ops.busy" } }));
+  await live.applied("hold");
+  await live.to.query("UPDATE ops.busy SET n = 1");
+  await expect.poll(() => live.why("hold"), patience).toContain("throttled");
+  for (let turn = 0; turn < 40; turn++) await live.from.query("INSERT INTO a (t) SELECT REPEAT('x', 10000) FROM seq_1_to_100");
+  const [stream] = await live.from.query("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'");
+  await live.from.query(`KILL ${stream?.["ID"]}`);
+  await live.to.query("UPDATE ops.busy SET n = 0");
+  await live.applied("hold");
+  await live.expectEqual("hold");
 });

@@ -7,7 +7,7 @@ const makeRoom =
   "Please make room on the server's disk or raise its size limit; if the task does not resume automatically, use `resume-task`.";
 const grant = "Please grant the account the privilege named in the error, then `resume-task`. `check-task` lists the missing privileges.";
 const login =
-  "Please check the user and password on the server, then `resume-task`. To change them in the configuration: `stop-task`, `operate-source stop` and `create` (for a source account only), then `start-task`, which continues from the checkpoint.";
+  "Please check the user and password on the server, then `resume-task`. To change them in the configuration, use `operate-source update` for a source and `update-task` for the target.";
 const startAgain =
   "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
 

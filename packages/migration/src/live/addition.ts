@@ -56,6 +56,7 @@ export class Addition {
   readonly #order: LogOrder;
   readonly #addedConfig: SubtaskConfig;
   #unit: Unit | null = null;
+  #isAhead = false;
   #failure: string | null = null;
 
   constructor(options: ReplicationOptions, runner: UnitRunner, former: readonly SavedScope[]) {
@@ -73,6 +74,7 @@ export class Addition {
   async run(signal: AbortSignal): Promise<void> {
     const ends = await this.#runSideBySide(signal);
     const [behind, goal] = this.#order.reaches(ends.kept, ends.added) ? (["added", ends.kept] as const) : (["kept", ends.added] as const);
+    this.#isAhead = behind === "kept";
     const unit = await this.#open(behind, (position) => this.#order.reaches(position, goal));
     await this.#runner.run(unit, signal);
     const end = this.#endOf(unit);
@@ -87,6 +89,7 @@ export class Addition {
     let what = "added tables are being copied";
     if (load !== null) what += `: ${load.finishedRows} of about ${load.totalRows} rows`;
     if (status?.kind === "Sync") what = `added tables are catching up, ${status.sync.secondsBehindMaster} s behind`;
+    if (this.#isAhead) what = "added tables are waiting for the others to reach their position";
     const blocker =
       this.#failure === null
         ? { what, nextStep: "Wait. The other tables continue to replicate." }

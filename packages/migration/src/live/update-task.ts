@@ -1,4 +1,5 @@
 /** `update-task`: plans the change for every source, then stores it and has the workers continue with it. */
+
 import type { Message } from "@skein/rpc";
 import type { AdmittedTask } from "../config/admit-task.ts";
 import { subtaskToToml } from "../config/stored.ts";
@@ -11,6 +12,7 @@ import type { ServiceContext } from "../master/service-context.ts";
 import { chosen, subtasksOf } from "../master/stored-configs.ts";
 import type { WorkerQuestions } from "../master/worker-questions.ts";
 import type { CommonWorkerResponse } from "../wire/messages.ts";
+import { stepsOf } from "../worker/core/subtask.ts";
 import { withUntil } from "./core/until.ts";
 import { planUpdate } from "./plan-update.ts";
 import { saveScope } from "./saved-scopes.ts";
@@ -56,16 +58,22 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
     await leader.apply({ kind: "updateSubtasks", subtasks: plans.map(({ source, toml }) => ({ source, task, toml })) });
   }
   return Promise.all(
-    plans.map(async ({ source, lines }) => {
-      const problem = isReal ? await reload(leading, source, task) : null;
+    plans.map(async ({ source, lines, after }) => {
+      const problem = isReal ? await reload(leading, after) : null;
       return { result: problem === null, msg: problem ?? lines.join("; "), source, worker: workerOf(leader.state, source) ?? "" };
     }),
   );
 }
 
 /** Returns the problem, if there is one. A subtask that is paused or has no worker reads its configuration when it next runs. */
-async function reload({ questions, leader, signal }: Leading, source: string, task: string): Promise<string | null> {
+async function reload(
+  { questions, leader, signal }: Leading,
+  { sourceId: source, name: task, mode }: SubtaskConfig,
+): Promise<string | null> {
   if (leader.state.stages.get(source)?.get(task) !== "Running" || workerOf(leader.state, source) === null) return null;
+  // A finished copy, dump or load must not run again.
+  const { subTaskStatus } = await questions.queryOne(leader.state, source, task, signal);
+  if (subTaskStatus[0]?.stage === "Finished" && !stepsOf(mode).includes("sync")) return null;
   const answer = await questions
     .ask(leader.state, source, "ReloadSubtask", { task }, signal)
     .catch((error: unknown) => ({ result: false, msg: asCodedError(error).message }));

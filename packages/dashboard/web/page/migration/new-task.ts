@@ -123,7 +123,8 @@ async function checksStep(draft: Draft): Promise<Step> {
   const checks = await api<Checks>("POST", "/tasks/check", { task });
   const start = async () => {
     await api("POST", "/tasks", { task });
-    await api("POST", `${taskPath(draft.name)}/start`);
+    // A checkpoint left under this name would skip the copy that the plan promises.
+    await api("POST", `${taskPath(draft.name)}/start`, { remove_meta: true });
     return null;
   };
   return {
@@ -131,6 +132,7 @@ async function checksStep(draft: Draft): Promise<Step> {
     content: [
       findings(checks),
       text(`${modes[draft.mode]}. Rows in ${draft.target.host}:${draft.target.port} that have the same key are overwritten.`),
+      text(`If an earlier task called ${draft.name} left a checkpoint there, it is discarded.`),
       isMerging(draft) && text("Databases of the same name are merged, and their schema changes wait for each other."),
       table(
         ["Source", "Database"],
@@ -160,13 +162,26 @@ function taskOf(draft: Draft): object {
   return {
     name: draft.name,
     task_mode: draft.mode,
+    task_config_file: baseFile(draft),
     ...(isMerging(draft) ? { shard_mode: "pessimistic" } : {}),
     enhance_online_schema_change: true,
     on_duplicate: "replace",
     target_config: draft.target,
     table_migrate_rule: draft.chosen.map(({ source, schema }) => ({
-      source: { source_name: source, schema: patternOf(schema), table: "*" },
+      source: { source_name: source, schema: patternOf(schema), table: "" },
     })),
     source_config: { source_conf: draft.sources.map((source_name) => ({ source_name })) },
   };
+}
+
+/** Rules alone become `do-tables`, which would also replicate CREATE and DROP DATABASE of databases that were not chosen. */
+function baseFile({ name, mode, sources, chosen, target }: Draft): string {
+  const patterns = (id: string) => chosen.filter(({ source }) => source === id).map(({ schema }) => patternOf(schema));
+  return JSON.stringify({
+    name,
+    "task-mode": mode,
+    "target-database": { ...target, password: "" },
+    "mysql-instances": sources.map((id) => ({ "source-id": id, "block-allow-list": id })),
+    "block-allow-list": Object.fromEntries(sources.map((id) => [id, { "do-dbs": patterns(id) }])),
+  });
 }

@@ -1,7 +1,7 @@
 import { openDialog, planned } from "../dialog.ts";
 import { type Content, tag } from "../dom.ts";
 import { graph } from "../graph.ts";
-import { badge, button, card, count, duration, facts, folded, list, notice, row, table, text } from "../widgets.ts";
+import { badge, button, card, count, duration, facts, folded, list, notice, row, shellWord, table, text } from "../widgets.ts";
 import { api, type Overview, type Source, type Subtask, taskPath } from "./api.ts";
 import { openCutover } from "./cutover.ts";
 import { newTask } from "./new-task.ts";
@@ -29,7 +29,7 @@ function taskCard(name: string, sources: readonly Source[], hasLock: boolean): C
   const parts = sources.map((source) => ({ source, subtask: source.subtasks.find((each) => each.name === name) }));
   const lags = parts.flatMap(({ source, subtask }) => {
     const samples = subtask?.detail?.lagHistory.map(({ time, seconds }) => [time, seconds < 0 ? null : seconds] as const) ?? [];
-    return subtask?.unit === "Sync" ? [{ label: source.name, samples }] : [];
+    return subtask?.unit === "Sync" && subtask.stage === "Running" ? [{ label: source.name, samples }] : [];
   });
   return card(
     name,
@@ -38,7 +38,7 @@ function taskCard(name: string, sources: readonly Source[], hasLock: boolean): C
         name,
         parts.map(({ subtask }) => subtask?.stage),
       ),
-      lags.length > 0 && button("Cutover", () => void openCutover(name)),
+      parts.some(({ subtask }) => subtask?.unit === "Sync") && button("Cutover", () => void openCutover(name)),
     ),
     hasLock && text(tag("a", { href: "#ddl-locks" }, "A DDL lock is open.")),
     parts.map(({ source, subtask }) =>
@@ -60,8 +60,8 @@ function actions(name: string, stages: readonly (string | undefined)[]): Content
   const pausing = text("The task stops writing and keeps its place. The source must keep its binlog until you resume.");
   const removal = list([
     "Copying and replication stop on all its sources.",
-    `The cluster forgets its configuration. To save that first, use dmctl config task.`,
-    "The target keeps its tables and the checkpoint, so a new task of this name continues from here.",
+    `The cluster forgets its configuration. To save that first: dmctl config task ${shellWord(name)}`,
+    "The target keeps its tables and the checkpoint, so dmctl start-task can continue from here.",
   ]);
   const isResting = stages.includes("Paused") || stages.includes("Stopped");
   return [

@@ -22,11 +22,7 @@ export async function loadHealth(): Promise<Content> {
     }),
     tag("progress", { max: total, value: healthy.count, "aria-label": "Healthy regions" }),
     stuck.count > 0 &&
-      notice(
-        "bad",
-        `Regions that cannot be read or written: ${named(stuck)}.`,
-        "Bring their stores back. If those are gone for good, see Recovery.",
-      ),
-    short.count > 0 && notice("warn", `Regions short of replicas: ${named(short)}.`, `pd-ctl region ${short.examples[0]} --why`),
+      notice("bad", `No reads or writes in region ${named(stuck)}.`, "Bring their stores back. If those are gone for good, see Recovery."),
+    short.count > 0 && notice("warn", `Replicas are missing in region ${named(short)}.`, `pd-ctl region ${short.examples[0]} --why`),
   );
 }

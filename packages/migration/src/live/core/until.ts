@@ -1,15 +1,17 @@
 /** The text of `--until`. */
+
 import { comparePositions, type GtidSet, gtidSetHas, type Position, parseGtidSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { parseStartTime } from "../../sync/core/start-time-text.ts";
+import { stepsOf } from "../../worker/core/subtask.ts";
 
 export type Until = { readonly by: "time" } | { readonly by: "file" | "gtid"; readonly position: Position };
 
 /** Throws 38154. */
 export function parseUntil(text: string, config: Pick<SubtaskConfig, "mode" | "flavor" | "enableGtid">): Until {
   const refusal = (problem: string, cause?: unknown) => dmErrors.untilInvalid([text, problem], cause);
-  if (["full", "dump", "load"].includes(config.mode)) throw refusal(`task-mode ${config.mode} does not replicate`);
+  if (!stepsOf(config.mode).includes("sync")) throw refusal(`task-mode ${config.mode} does not replicate`);
   if (parseStartTime(text) !== null) return { by: "time" };
   // The second form is the one that `query-status` prints.
   const [, file, offset] = /^(\S+\.\d+):(\d+)$/.exec(text) ?? /^\((\S+\.\d+), ?(\d+)\)$/.exec(text) ?? [];
