@@ -28,7 +28,7 @@ export async function startLiveFixture({ start = startMariadb, gtid = true } = {
     from,
     to,
     /** Writes a task file. `more` may define routes and filters, which the source then uses. */
-    file: (name: string, tables: readonly string[], more: Readonly<Record<string, object>> = {}) => {
+    file: (name: string, tables: readonly string[], more: Readonly<Record<string, object | string>> = {}) => {
       const rules = { "route-rules": Object.keys(more["routes"] ?? {}), "filter-rules": Object.keys(more["filters"] ?? {}) };
       const task = {
         name,

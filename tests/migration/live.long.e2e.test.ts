@@ -235,3 +235,26 @@ test("a task that is throttled until the source drops its stream still catches u
   await live.applied("hold");
   await live.expectEqual("hold");
 });
+
+test("a task that catches up over several binlog files tells the time left", async () => {
+  await using live = await startLiveFixture();
+  await live.from.query("CREATE DATABASE late; USE late; CREATE TABLE a (id INT AUTO_INCREMENT PRIMARY KEY)");
+  await live.must("start-task", await live.file("late", ["a"]));
+  await live.applied("late");
+  await live.to.query("CREATE TRIGGER late.slow BEFORE INSERT ON late.a FOR EACH ROW DO IF(NEW.id % 4000 = 0, SLEEP(0.2), 0)");
+  await live.must("pause-task", "late");
+  await live.from.query(`${"INSERT INTO a SELECT NULL FROM seq_1_to_4000;".repeat(100)} FLUSH BINARY LOGS;`.repeat(3));
+  await live.must("resume-task", "late");
+  await expect.poll(() => live.why("late"), patience).toMatch(/of binlog to go, \d+ s left/);
+});
+
+test("--start-time without a zone is the source's local time", async () => {
+  await using live = await startLiveFixture();
+  for (const side of [live.from, live.to]) await side.query("CREATE DATABASE zone; CREATE TABLE zone.a (id INT PRIMARY KEY)");
+  await live.from.query("INSERT INTO zone.a VALUES (1); DO SLEEP(1.1)");
+  const [now] = await live.from.query("SELECT NOW() AS t");
+  await live.from.query("INSERT INTO zone.a VALUES (2)");
+  await live.must("start-task", await live.file("zone", ["a"], { "task-mode": "incremental" }), "--start-time", now?.["t"] ?? "");
+  await live.applied("zone");
+  expect(await live.ids("zone.a")).toEqual([2]);
+});

@@ -57,7 +57,12 @@ function update(element: HTMLElement, item: Tag): void {
     else element.setAttribute(name, value === true ? "" : String(value));
   }
   shown.set(element, item);
-  element.onclick = item.onClick ?? null;
+  if (item.onClick !== undefined) element.addEventListener("click", clicked);
   if (item.draw === undefined) show(element, item.children);
   else item.draw(element);
+}
+
+/** One listener for all elements, so that adding it again has no effect. */
+function clicked({ currentTarget }: Event): void {
+  shown.get(currentTarget as Node)?.onClick?.();
 }
