@@ -1,5 +1,4 @@
 /** The short status of all tasks, and the status in words. Pure. */
-import { formatSize } from "@skein/base";
 import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
 export interface StatusSummary {
@@ -110,7 +109,7 @@ function progressText(subtask: SubTaskStatusMessage): string {
     if (subtask.unit === "Sync") parts.push(`lag ${String(detail.lagMs)} ms`);
     if (detail.rowsPerSecond > 0) parts.push(`${Math.round(detail.rowsPerSecond)} rows/s`);
     if (detail.bytesPerSecond > 0) parts.push(`${(detail.bytesPerSecond / 1e6).toFixed(1)} MB/s`);
-    if (Number(detail.backlogBytes) > 0) parts.push(`${formatSize(Number(detail.backlogBytes))} of binlog to go`);
+    if (Number(detail.backlogBytes) > 0) parts.push(`${(Number(detail.backlogBytes) / 1e6).toFixed(2)} MB of binlog to go`);
     const seconds = Number(detail.etaSeconds);
     if (subtask.stage === "Running" && seconds !== 0) parts.push(seconds < 0 ? "end time unknown" : `${seconds} s left`);
   }

@@ -3,7 +3,7 @@
  * `throttle` causes no queries.
  */
 
-import { formatSize, TaskGroup, type World } from "@skein/base";
+import { TaskGroup, type World } from "@skein/base";
 import { type DurationSample, withSample } from "@skein/dashboard/page";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Blocker, ProgressStatus, SyncStatus, Unit, UnitStatus } from "../unit.ts";
@@ -88,7 +88,7 @@ export class Supervisor {
     if (sync.blocker !== null || outlook === "unknown") return { ...sync, backlogBytes: bytes };
     if (outlook !== "never") return { ...sync, backlogBytes: bytes, etaSeconds: outlook };
     const blocker = {
-      what: `the source writes faster than the target applies; ${formatSize(bytes)} of binlog is waiting`,
+      what: "the source writes faster than the target applies, so the backlog grows",
       nextStep: "Check the target's load. If it has room, raise `worker-count` and run `dmctl update-task`.",
     };
     return { ...sync, backlogBytes: bytes, blocker };
