@@ -12,6 +12,8 @@ export interface DcrIni {
   readonly restart: Readonly<Record<"ASM" | "DB", Restart>>;
   readonly autoOpenCheckSeconds: number | undefined;
   readonly linkCheckIp: string | undefined;
+  /** Cuts a host off from the shared disks. It gets the host and the seqno as arguments. */
+  readonly fenceCommand: string | undefined;
   readonly cssPort: number | undefined;
   readonly asmPort: number | undefined;
   readonly checkCssActive: boolean;
@@ -34,6 +36,7 @@ export function dcrIniOf({ file, top }: Ini): DcrIni {
     restart: { ASM: restartOf(top, "ASM"), DB: restartOf(top, "DB") },
     autoOpenCheckSeconds: top.optionalInteger("DMDCR_AUTO_OPEN_CHECK", { min: 30, max: 86400 }),
     linkCheckIp: top.optional("DMDCR_LINK_CHECK_IP"),
+    fenceCommand: top.optional("DMDCR_FENCE_CMD"),
     cssPort: top.optionalInteger("DMDCR_CSS_PORT", portRange),
     asmPort: top.optionalInteger("DMDCR_ASM_PORT", portRange),
     checkCssActive: top.flag("DMDCR_CHECK_CSS_ACTIVE", false),

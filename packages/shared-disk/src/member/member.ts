@@ -5,6 +5,7 @@
  */
 import type { ClusterConfig, Endpoint } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
+import type { WriteLease } from "./write-lease.ts";
 
 export interface MemberHandlers {
   /**
@@ -48,6 +49,8 @@ export interface MemberHealth {
 
 export interface Member {
   readonly endpoint: Endpoint;
+  /** Guards the writes to the shared disks. It is valid from `start` on. */
+  readonly lease: WriteLease;
   /** The configuration in force. */
   readonly config: ClusterConfig;
   /**

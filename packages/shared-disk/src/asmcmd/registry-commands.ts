@@ -1,0 +1,103 @@
+/** The commands that read and change an existing DCR. */
+import { sameName } from "../config/ini.ts";
+import { readIni, writeUserText } from "../config/read-ini.ts";
+import type { Tool } from "../config/tool.ts";
+import { endpointName, groupTypes, memberTypes } from "../dcr/core/cluster-config.ts";
+import type { ClusterState } from "../dcr/core/cluster-state.ts";
+import { checkImport, extensionOf, isSameConfig } from "../dcr/core/config-changes.ts";
+import { configFileOf, formatConfig } from "../dcr/core/format-config.ts";
+import { offlineWriter } from "../dcr/core/layout.ts";
+import { type ConfigFile, parseConfig, unknownKeys } from "../dcr/core/parse-config.ts";
+import { dcrErrors } from "../dcr/errors.ts";
+import { Registry } from "../dcr/registry.ts";
+import { lockForTool } from "../dcr/tool-lock.ts";
+import { text } from "../text.ts";
+import { VotingFile } from "../voting/voting-file.ts";
+import { refuseWhileRunning } from "./offline.ts";
+
+export async function readConfigFile(tool: Tool, path: string): Promise<ConfigFile> {
+  const file = parseConfig(await readIni(tool, path));
+  for (const key of unknownKeys(file.config))
+    tool.say(text(`[WARNING]${path}: unknown key ${key} has no effect`, `[WARNING]${path}: 未知配置项 ${key} 不起作用`));
+  return file;
+}
+
+export async function exportRegistry(tool: Tool, disks: readonly string[], path: string): Promise<void> {
+  await using registry = await Registry.open(tool, disks);
+  const state = await registry.latestState();
+  const target = await tool.world.disk.stat(path);
+  // With the two paths swapped or mistyped, the export would replace a disk.
+  if (target && (target.kind !== "file" || target.sizeBytes > 1024 * 1024)) throw dcrErrors.notTextFile(path);
+  await writeUserText(tool, path, formatConfig(configFileOf(state, await registry.pending(state))));
+}
+
+export async function importRegistry(tool: Tool, disks: readonly string[], path: string): Promise<void> {
+  const { config, errors } = await readConfigFile(tool, path);
+  if (groupTypes.some((type) => errors[type] === undefined)) throw dcrErrors.notExported(path);
+  await editOffline(tool, disks, (state) => {
+    checkImport(state.config, config);
+    state.config = config;
+    state.generation++;
+    state.resize = null;
+    for (const type of memberTypes) state.groups[type].errors = [...new Set(errors[type])];
+  });
+}
+
+export function clearErrors(tool: Tool, disks: readonly string[], groupName: string): Promise<void> {
+  return editOffline(tool, disks, ({ config, groups }) => {
+    const type = config.groups.find(({ name }) => sameName(name, groupName))?.type;
+    if (type === undefined) throw dcrErrors.unknownGroup(groupName, config.groups.map(({ name }) => name).join(", "));
+    if (type !== "CSS") groups[type].errors = [];
+  });
+}
+
+/** Stores the new node next to the configuration in force. Running processes do not look at it before `extend node`. */
+export async function extendRegistry(tool: Tool, disks: readonly string[], path: string, isDryRun: boolean): Promise<void> {
+  const { config } = await readConfigFile(tool, path);
+  await using registry = await Registry.open(tool, disks);
+  const plan = async () => {
+    const state = await registry.latestState();
+    const pending = await registry.pending(state);
+    if (pending && !isSameConfig(pending.config, config)) throw dcrErrors.extensionPending(pending.seqno);
+    return isSameConfig(state.config, config) ? null : { generation: state.generation, resize: extensionOf(state.config, config) };
+  };
+  // The first check comes before the lock, so that a refusal writes nothing at all.
+  const extension = await plan();
+  if (extension === null)
+    return tool.say(text(`[WARNING]${path} has no new node; nothing was written`, `[WARNING]${path} 中没有新增节点，未做修改`));
+  const { seqno } = extension.resize;
+  const names = groupTypes.map((type) => endpointName(config, type, seqno)).join(", ");
+  if (isDryRun)
+    return tool.say(text(`Node ${seqno} (${names}) can be added; nothing was written`, `可以增加节点 ${seqno}(${names})，未做修改`));
+  await using _lock = await lockForTool(tool, registry.disks);
+  await registry.changeSettings({ extension: await plan() });
+  tool.say(
+    text(
+      `Node ${seqno} (${names}) is in the DCR; run extend node in dmcssm`,
+      `节点 ${seqno}(${names})已写入 DCR，请在 dmcssm 执行 extend node`,
+    ),
+  );
+}
+
+export async function cancelExtension(tool: Tool, disks: readonly string[]): Promise<void> {
+  await using registry = await Registry.open(tool, disks);
+  await using _lock = await lockForTool(tool, registry.disks);
+  await registry.changeSettings({ extension: null });
+}
+
+export async function checkRegistry(tool: Tool, disks: readonly string[]): Promise<void> {
+  await using registry = await Registry.open(tool, disks);
+  await registry.settings();
+  await using _voting = await VotingFile.open(tool, (await registry.latestState()).config);
+  const { present, count } = registry.disks;
+  if (present.length < count) throw dcrErrors.needsRecovery(present.length, count);
+}
+
+async function editOffline(tool: Tool, disks: readonly string[], edit: (state: ClusterState) => void): Promise<void> {
+  await using registry = await Registry.open(tool, disks);
+  await refuseWhileRunning(tool, registry.disks.name, (await registry.latestState()).config);
+  await using _lock = await lockForTool(tool, registry.disks);
+  const state = await registry.latestState();
+  edit(state);
+  await registry.writeState(offlineWriter, { ...state, version: state.version + 1 });
+}

@@ -1,0 +1,67 @@
+/**
+ * A record that survives a torn write, and damage to either of its two copies.
+ *
+ *   copy: crc32 u32 · length u32 · sequence f64 · payload, padded to whole blocks
+ */
+import { assert, crc32, type DiskFile } from "@skein/base";
+import type { Place } from "./core/layout.ts";
+
+export const blockBytes = 4096;
+const headerBytes = 16;
+
+interface Copy {
+  readonly offset: number;
+  /** 0 if the copy is empty or damaged. */
+  readonly sequence: number;
+  readonly payload: Uint8Array | null;
+}
+
+export async function readRecord<Value>(file: DiskFile, place: Place): Promise<Value | null> {
+  const [, { payload }] = await readCopies(file, place);
+  return payload && (JSON.parse(new TextDecoder().decode(payload)) as Value);
+}
+
+/** Durable when it returns. The older copy goes first, so one of the two is intact at every moment. */
+export async function writeRecord(file: DiskFile, place: Place, value: unknown): Promise<void> {
+  const payload = new TextEncoder().encode(JSON.stringify(value));
+  const length = headerBytes + payload.length;
+  assert(length <= place.bytes, `a record of ${length} bytes fits its place`);
+  const copies = await readCopies(file, place);
+  const bytes = new Uint8Array(wholeBlocks(length));
+  const view = new DataView(bytes.buffer);
+  view.setUint32(4, length, true);
+  view.setFloat64(8, copies[1].sequence + 1, true);
+  bytes.set(payload, headerBytes);
+  view.setUint32(0, crc32(bytes.subarray(4, length)), true);
+  for (const { offset } of copies) {
+    await file.write(offset, bytes);
+    await file.sync();
+  }
+}
+
+/** The older one first. */
+async function readCopies(file: DiskFile, { offset, bytes }: Place): Promise<readonly [Copy, Copy]> {
+  let first: Copy;
+  let second: Copy;
+  // A slow read can overlap the writes of both copies, which must not look like an empty record.
+  for (let attempts = 1; ; attempts++) {
+    const both = await file.read(offset, 2 * bytes);
+    first = decode(offset, both.subarray(0, bytes));
+    second = decode(offset + bytes, both.subarray(bytes));
+    if (first.payload || second.payload || attempts === 3) break;
+  }
+  return first.sequence <= second.sequence ? [first, second] : [second, first];
+}
+
+function decode(offset: number, bytes: Uint8Array): Copy {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const length = bytes.length > headerBytes ? view.getUint32(4, true) : 0;
+  const isIntact = length > headerBytes && length <= bytes.length && crc32(bytes.subarray(4, length)) === view.getUint32(0, true);
+  return isIntact
+    ? { offset, sequence: view.getFloat64(8, true), payload: bytes.subarray(headerBytes, length) }
+    : { offset, sequence: 0, payload: null };
+}
+
+function wholeBlocks(bytes: number): number {
+  return Math.ceil(bytes / blockBytes) * blockBytes;
+}

@@ -1,0 +1,160 @@
+import { causeText } from "@skein/base";
+import type { Tool } from "../config/tool.ts";
+import { errors } from "../errors.ts";
+import type { Place } from "./core/layout.ts";
+import { dcrErrors } from "./errors.ts";
+import { findDisks, type Header, inspectDisk, type Stored, SystemDisk } from "./system-disk.ts";
+
+interface Copy {
+  readonly disk: SystemDisk;
+  readonly header: Header;
+  /** Calls that the majority did not wait for. The disk gets no new ones until they end, which keeps its writes in order. */
+  overdue: number;
+}
+
+const stragglerMs = 250;
+const rescanMs = { healthy: 10_000, degraded: 1000 };
+/** More than the writes that a dead process can have left on a minority of the disks. */
+const sequenceGap = 10_000;
+
+/** Records on one disk, or on a majority of 3 or 5 DCRV disks. Replaced disks are picked up while it is open. */
+export class DiskSet implements AsyncDisposable {
+  readonly name: string;
+  readonly header: Header;
+  readonly #tool: Tool;
+  readonly #copies = new Map<number, Copy>();
+  readonly #sequences = new Map<number, number>();
+  #scannedMs = 0;
+  #scanning: Promise<void> | undefined;
+  #isDegraded = false;
+
+  private constructor(tool: Tool, name: string, header: Header) {
+    this.#tool = tool;
+    this.name = name;
+    this.header = header;
+  }
+
+  static async open(tool: Tool, paths: readonly string[], kind: "DCR" | "VOTE"): Promise<DiskSet> {
+    const found = (await Promise.all(paths.map((path) => disksAt(tool, path, kind)))).flat();
+    const [first] = found;
+    if (first === undefined) throw dcrErrors.notInitialized(paths.join());
+    const foreign = found.find(({ header }) => header.setId !== first.header.setId);
+    if (foreign) throw dcrErrors.twoClusters(first.path, foreign.path);
+    const set = new DiskSet(tool, paths.join(), first.header);
+    if (set.count === 1) await set.#adopt(first.path, first.header);
+    else await set.#rescan();
+    return set;
+  }
+
+  get count(): number {
+    return this.header.count;
+  }
+
+  get present(): Header[] {
+    return [...this.#copies.values()].map(({ header }) => header);
+  }
+
+  async read<Value>(place: Place): Promise<Value | null> {
+    return (await this.newest<Value>(place))?.value ?? null;
+  }
+
+  async newest<Value>(place: Place): Promise<Stored<Value> | undefined> {
+    const copies = await this.#onMajority((disk) => disk.read<Value>(place));
+    return copies.filter((copy) => copy !== null).sort((a, b) => b.sequence - a.sequence)[0];
+  }
+
+  async write(place: Place, value: unknown): Promise<void> {
+    const stored = this.count === 1 ? 0 : ((await this.newest(place))?.sequence ?? 0);
+    const sequence = Math.max(stored, this.#sequences.get(place.offset) ?? stored + sequenceGap) + 1;
+    this.#sequences.set(place.offset, sequence);
+    await this.#onMajority((disk) => disk.write(place, { sequence, value }));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#scanning;
+    await Promise.allSettled(this.#copies.values().map(({ disk }) => disk[Symbol.asyncDispose]()));
+  }
+
+  async #onMajority<Result>(call: (disk: SystemDisk) => Promise<Result>): Promise<Result[]> {
+    this.#rescanIfDue();
+    const results: Result[] = [];
+    const running = new Map<Copy, Promise<unknown>>();
+    const hasMajority = Promise.withResolvers<void>();
+    let reason = "missing or slow";
+    const attempt = async (copy: Copy) => {
+      if (results.push(await call(copy.disk)) > this.count / 2) hasMajority.resolve();
+    };
+    for (const copy of this.#copies.values().filter(({ overdue }) => overdue === 0)) {
+      const ended = attempt(copy).catch((error: unknown) => (reason = `${copy.disk.path}: ${causeText(error)}`));
+      running.set(
+        copy,
+        ended.then(() => running.delete(copy)),
+      );
+    }
+    await Promise.race([Promise.all(running.values()), hasMajority.promise]);
+    if (results.length < this.count) await this.#awaitStragglers(running);
+    this.#noteHealth(results.length < this.count, reason);
+    if (results.length <= this.count / 2) throw dcrErrors.noMajority(results.length, this.count, reason);
+    return results;
+  }
+
+  async #awaitStragglers(running: ReadonlyMap<Copy, Promise<unknown>>): Promise<void> {
+    const timeout = Promise.withResolvers<void>();
+    const timer = this.#tool.world.clock.timer(stragglerMs, timeout.resolve);
+    await Promise.race([Promise.all(running.values()), timeout.promise]);
+    timer.cancel();
+    for (const [copy, ended] of running) {
+      copy.overdue++;
+      void ended.then(() => copy.overdue--);
+    }
+  }
+
+  #noteHealth(isDegraded: boolean, reason: string): void {
+    if (isDegraded && !this.#isDegraded) this.#tool.world.log.warn("a DCR or voting disk cannot be used", { reason });
+    this.#isDegraded = isDegraded;
+  }
+
+  #rescanIfDue(): void {
+    const dueMs = this.#scannedMs + rescanMs[this.#isDegraded ? "degraded" : "healthy"];
+    if (this.count === 1 || this.#scanning || this.#tool.world.clock.monotonicMs() < dueMs) return;
+    this.#scanning = this.#rescan().finally(() => {
+      this.#scanning = undefined;
+    });
+  }
+
+  async #rescan(): Promise<void> {
+    this.#scannedMs = this.#tool.world.clock.monotonicMs();
+    const found = await findDisks(this.#tool, this.header.folders);
+    for (const [index, { disk, header }] of this.#copies) {
+      const now = found.find(({ path }) => path === disk.path)?.header;
+      if (now?.setId !== header.setId || now.incarnation !== header.incarnation) this.#drop(index);
+    }
+    // A disk that cannot be opened stays missing until the next scan.
+    for (const { path, header } of found) if (header?.setId === this.header.setId) await this.#adopt(path, header).catch(() => {});
+  }
+
+  async #adopt(path: string, header: Header): Promise<void> {
+    if (header.incarnation <= (this.#copies.get(header.index)?.header.incarnation ?? -1)) return;
+    const disk = await SystemDisk.open(this.#tool, path);
+    this.#drop(header.index);
+    this.#copies.set(header.index, { disk, header, overdue: 0 });
+  }
+
+  #drop(index: number): void {
+    // Closing a failed disk may fail or hang as well.
+    this.#copies
+      .get(index)
+      ?.disk[Symbol.asyncDispose]()
+      .catch(() => {});
+    this.#copies.delete(index);
+  }
+}
+
+async function disksAt(tool: Tool, path: string, kind: "DCR" | "VOTE"): Promise<{ readonly path: string; readonly header: Header }[]> {
+  const facts = await tool.world.disk.stat(path);
+  if (facts === null) throw errors.notFound(path);
+  const all = facts.kind === "folder" ? await findDisks(tool, [path]) : [await inspectDisk(tool, path)];
+  const fitting = all.filter(({ label }) => label?.kind === kind || label?.kind === "DCRV");
+  if (fitting.length === 0 && facts.kind !== "folder") throw dcrErrors.wrongDisk(path, `${kind.toLowerCase()}disk`);
+  return fitting.flatMap(({ path, header }) => (header ? [{ path, header }] : []));
+}

@@ -1,0 +1,166 @@
+import { assert } from "@skein/base";
+import type { Tool } from "../config/tool.ts";
+import { type MemberType, seqnosOf } from "../dcr/core/cluster-config.ts";
+import type { ClusterState, Command, GroupState, RunningResize } from "../dcr/core/cluster-state.ts";
+import type { View } from "../dcr/core/view.ts";
+import { failureOf } from "../errors.ts";
+import { clipped, type MemberHeartbeat } from "../voting/core/heartbeat.ts";
+import type { MemberHandlers } from "./member.ts";
+import { isWitnessReachable } from "./witness.ts";
+
+export interface DutiesOptions {
+  readonly tool: Tool;
+  readonly type: MemberType;
+  readonly seqno: number;
+  readonly witness: string | undefined;
+  readonly handlers: MemberHandlers;
+  /** Results are written into it. */
+  readonly beat: MemberHeartbeat;
+  /** Runs work while heartbeats go on, and sends one when it is done. A rejection halts the member. */
+  readonly inBackground: (work: Promise<void>) => void;
+}
+
+/** Turns the state that CSS has decided into calls of a seated member's handlers, each at most once. */
+export class Duties {
+  readonly #options: DutiesOptions;
+  #running = new AbortController();
+  #lastCommand = 0;
+  #lastLinkCheck = 0;
+  #finishedView = 0;
+  #starting: Promise<void> | undefined;
+  #opening: Promise<void> | undefined;
+  #hasStarted = false;
+  #isServing = false;
+  #prepared: RunningResize | undefined;
+  #isPreparing = false;
+
+  constructor(options: DutiesOptions) {
+    this.#options = options;
+  }
+
+  follow(state: ClusterState): void {
+    const { type, seqno, inBackground } = this.#options;
+    const group = state.groups[type];
+    // A view with a new node needs that node's address, so the configuration comes first.
+    this.#followResize(state);
+    const command = group.procedure?.commands.find((each) => each.seqno === seqno);
+    if (command?.sequence !== this.#lastCommand) this.#running.abort();
+    if (command && command.sequence > this.#lastCommand) inBackground(this.#obey(command, group));
+    if (group.linkCheck > this.#lastLinkCheck) inBackground(this.#checkLink(group.linkCheck));
+  }
+
+  reportHealth(): void {
+    if (!this.#hasStarted) return;
+    const { beat, handlers } = this.#options;
+    const health = handlers.health();
+    beat.isCrashOver = health.isCrashOver;
+    beat.unreachable = health.unreachable;
+    if (this.#isServing) beat.status = health.status;
+  }
+
+  async #obey(command: Command, group: GroupState): Promise<void> {
+    const { tool, beat } = this.#options;
+    const line = `check css cmd: ${command.name}, cmd_seq: ${command.sequence}`;
+    tool.world.log.info(line);
+    this.#lastCommand = command.sequence;
+    this.#running = new AbortController();
+    const { signal } = this.#running;
+    try {
+      await this.#execute(command, group, signal);
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+    if (signal.aborted) return;
+    // A view that was finished must not see an abort later.
+    this.#running = new AbortController();
+    beat.answered = command.sequence;
+    tool.say(line);
+  }
+
+  async #execute({ name }: Command, { view, seats, procedure }: GroupState, signal: AbortSignal): Promise<void> {
+    assert(view !== null, "commands are issued within a view");
+    const { handlers, beat } = this.#options;
+    switch (name) {
+      case "EP START":
+        beat.status = "STARTUP";
+        await (this.#starting ??= handlers.start(view));
+        this.#hasStarted = true;
+        return;
+      case "EP START2":
+      case "EP RECOVER":
+      case "EP OPEN":
+        return this.#enter(view, signal);
+      case "EP REAL OPEN":
+        return this.#open();
+      case "EP_CRASH":
+        this.#isServing = false;
+        beat.status = "CRASH_RECV";
+        await this.#enter(view, signal);
+        // The failure may have replaced an EP REAL OPEN that this node had not yet read.
+        return this.#open();
+      case "EP STOP":
+        await handlers.stop(procedure?.subjects.length === seats.length ? "group" : "node");
+        this.#isServing = false;
+        beat.status = "SHUTDOWN";
+        return;
+    }
+  }
+
+  async #enter(view: View, signal: AbortSignal): Promise<void> {
+    const { handlers, beat } = this.#options;
+    if (view.number === this.#finishedView) return;
+    await handlers.changeView(view, signal);
+    signal.throwIfAborted();
+    this.#finishedView = view.number;
+    if (beat.status === "STARTUP") beat.status = "AFTER REDO";
+  }
+
+  async #open(): Promise<void> {
+    await (this.#opening ??= this.#options.handlers.open());
+    this.#isServing = true;
+  }
+
+  async #checkLink(id: number): Promise<void> {
+    const { tool, witness, beat } = this.#options;
+    this.#lastLinkCheck = id;
+    const isIsolated = witness !== undefined && !(await isWitnessReachable(tool.world, witness));
+    if (id === this.#lastLinkCheck) beat.link = { id, isIsolated };
+  }
+
+  #followResize({ resize, generation }: ClusterState): void {
+    const { beat, seqno, inBackground } = this.#options;
+    if (this.#isPreparing) return;
+    const undecided = resize?.phase === "commit" ? null : resize;
+    if (this.#prepared && this.#prepared.id !== undecided?.id) this.#settle(this.#prepared, generation);
+    if (undecided && undecided.id !== beat.vote?.id && undecided.seqno !== seqno && this.#isServing) inBackground(this.#prepare(undecided));
+  }
+
+  async #prepare(resize: RunningResize): Promise<void> {
+    const { beat, handlers } = this.#options;
+    this.#isPreparing = true;
+    try {
+      const { malDigest } = await handlers.prepareResize(resize);
+      this.#prepared = resize;
+      beat.vote = { id: resize.id, malDigest, failure: null };
+    } catch (error) {
+      handlers.abortResize();
+      beat.vote = { id: resize.id, malDigest: "", failure: clipped(failureOf(error)) };
+    }
+    this.#isPreparing = false;
+  }
+
+  /** No resize commits without this member's vote, so a new generation can only be the one that it has prepared. */
+  #settle(resize: RunningResize, generation: number): void {
+    const { beat, handlers, tool, type } = this.#options;
+    this.#prepared = undefined;
+    if (generation === beat.generation) return handlers.abortResize();
+    handlers.commitResize(resize);
+    const nodes = seqnosOf(resize.config, type);
+    tool.world.log.info("DCR_LOAD: reloaded the DCR and the MAL file", {
+      [resize.kind]: resize.seqno,
+      nodes,
+      generation,
+      malDigest: beat.vote?.malDigest,
+    });
+  }
+}
