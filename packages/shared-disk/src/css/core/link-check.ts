@@ -1,0 +1,40 @@
+/** Decides who stays when members that all write heartbeats cannot reach each other. */
+import type { MemberType } from "../../dcr/core/cluster-config.ts";
+import { seatedSeqnos } from "../../dcr/core/cluster-state.ts";
+import { expelAll } from "./failures.ts";
+import { isPunctual, lateSeconds, seatedBeat } from "./picture.ts";
+import { noteCommand, type Round, without } from "./round.ts";
+
+type Link = readonly [from: number, to: number];
+
+/** Nodes notice a cut at different moments, and a verdict on the first report could keep the node that is cut off. */
+const steadySeconds = lateSeconds + 1;
+
+export function checkLinks(round: Round, type: MemberType): void {
+  const group = round.state.groups[type];
+  const members = seatedSeqnos(group);
+  const beatOf = (seqno: number) => seatedBeat(round, type, seqno);
+  const broken = members.flatMap((from) => members.filter((to) => beatOf(from)?.unreachable.includes(to)).map((to): Link => [from, to]));
+  if (broken.length === 0) {
+    group.linkCheck = 0;
+    return;
+  }
+  if (group.linkCheck === 0) {
+    group.linkCheck = ++round.state.sequence;
+    for (const seqno of members) noteCommand(round, type, "LINK_CHECK", seqno, group.linkCheck);
+  }
+  // A frozen or dead node is unreachable too. It does not answer, and is left to the heartbeat check.
+  if (!members.every((seqno) => beatOf(seqno)?.link?.id === group.linkCheck && isPunctual(round, type, seqno))) return;
+  if (type === "DB" && round.state.groups.ASM.linkCheck !== 0) return;
+  if (round.stopwatch.secondsOf(`${type} links ${broken.join(" ")}`) < steadySeconds) return;
+  const isolated = members.filter((seqno) => beatOf(seqno)?.link?.isIsolated);
+  const joining = group.procedure?.kind === "join" ? group.procedure.subjects : [];
+  expelAll(round, type, joining.length > 0 ? joining : without(members, survivorsOf(members, broken, isolated)), "linkLost");
+}
+
+/** The fully connected set with the most nodes that reach the witness; then the largest; then the one with the lowest seqnos. */
+export function survivorsOf(members: readonly number[], broken: readonly Link[], isolated: readonly number[]): number[] {
+  const subsets = members.reduce<number[][]>((sets, seqno) => sets.flatMap((set) => [[...set, seqno], set]), [[]]);
+  const connected = subsets.filter((set) => !broken.some(([from, to]) => set.includes(from) && set.includes(to)));
+  return connected.sort((a, b) => without(b, isolated).length - without(a, isolated).length || b.length - a.length)[0] ?? [];
+}

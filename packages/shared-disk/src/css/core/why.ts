@@ -1,0 +1,133 @@
+/** Explains every endpoint that is not serving, and names the operator's next step. */
+import { causes } from "../../dcr/core/causes.ts";
+import { endpointName, type GroupType, groupOf, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
+import { isOpen, seatOf } from "../../dcr/core/cluster-state.ts";
+import { type Text, text } from "../../text.ts";
+import { absentees, isActive, isCrashOver, lateSeconds, type Picture } from "./picture.ts";
+import { unreadyMember } from "./supervise.ts";
+
+export interface Explanation {
+  readonly name: string;
+  readonly reason: Text;
+  readonly next: Text;
+}
+
+type Finding = Omit<Explanation, "name">;
+
+const wait = text("wait; CSS continues by itself", "请等待，CSS 会自动继续");
+const commandLines: Readonly<Record<GroupType, string>> = {
+  CSS: "dmcss DCR_INI=<dmdcr.ini>",
+  ASM: "dmasmsvr DCR_INI=<dmdcr.ini>",
+  DB: "dmserver <dm.ini> DCR_INI=<dmdcr.ini>",
+};
+
+export function explain(picture: Picture): Explanation[] {
+  return picture.state.config.groups.flatMap(({ type, endpoints }) =>
+    endpoints.flatMap(({ name, seqno }) => {
+      const finding = type === "CSS" ? explainCss(picture, seqno) : explainMember(picture, type, seqno);
+      return finding ? [{ name, ...finding }] : [];
+    }),
+  );
+}
+
+function explainCss(picture: Picture, seqno: number): Finding | undefined {
+  if (isActive(picture, "CSS", seqno)) return late(picture, "CSS", seqno);
+  return { reason: text("not running", "未运行"), next: startHint(picture, "CSS", seqno) };
+}
+
+function explainMember(picture: Picture, type: MemberType, seqno: number): Finding | undefined {
+  const group = picture.state.groups[type];
+  if (group.victims.some((victim) => victim.seqno === seqno)) return unfenced(picture, type, seqno);
+  if (seatOf(group, seqno)) return late(picture, type, seqno) ?? busy(picture, type, seqno);
+  return isActive(picture, type, seqno) ? waiting(picture, type, seqno) : down(picture, type, seqno);
+}
+
+function unfenced({ state: { config } }: Picture, type: MemberType, seqno: number): Finding {
+  const host = hostOf(config, "ASM", seqno);
+  const command = `ep crash ${groupOf(config, type).name}.${endpointName(config, type, seqno)}`;
+  return {
+    reason: text(
+      "expelled, but it may still write to the shared disks, so recovery waits",
+      "已被踢出，但仍可能写共享存储，故障处理因此等待",
+    ),
+    next: text(
+      `start dmcss on ${host}; or power that host off, then run: ${command}`,
+      `在 ${host} 上启动 dmcss；或关闭该主机电源后执行: ${command}`,
+    ),
+  };
+}
+
+function late(picture: Picture, type: GroupType, seqno: number): Finding | undefined {
+  const seconds = Math.floor(picture.seen[type][seqno]?.stillSeconds ?? 0);
+  if (seconds < lateSeconds) return undefined;
+  const limit = groupOf(picture.state.config, type).diskCheckSeconds;
+  const verdict = text(`check the process; it counts as failed after ${limit} s`, `请检查该进程，${limit} 秒后将被认定为故障`);
+  return {
+    reason: text(`no heartbeat for ${seconds} s`, `已有 ${seconds} 秒没有心跳`),
+    next: picture.state.isAutoCheck ? verdict : text("css startup"),
+  };
+}
+
+function busy(picture: Picture, type: MemberType, seqno: number): Finding | undefined {
+  const beat = picture.seen[type][seqno]?.beat;
+  if (beat === undefined) return undefined;
+  if (beat.unreachable.length > 0) {
+    const peers = namesOf(picture, type, beat.unreachable);
+    return {
+      reason: text(`no MAL link to ${peers}`, `与 ${peers} 的 MAL 链路中断`),
+      next: text("check the network and the MAL files", "请检查网络和 MAL 配置文件"),
+    };
+  }
+  const command = picture.state.groups[type].procedure?.commands.find((each) => each.seqno === seqno && each.sequence > beat.answered);
+  if (command) return { reason: text(`running ${command.name}`, `正在执行 ${command.name}`), next: wait };
+  if (beat.status === "OPEN") return undefined;
+  const isByOperator = beat.status === "MOUNT" || beat.status === "SUSPEND";
+  return { reason: text(`in state ${beat.status}`, `处于 ${beat.status} 状态`), next: isByOperator ? text("alter database open") : wait };
+}
+
+function waiting(picture: Picture, type: MemberType, seqno: number): Finding {
+  const { config, groups, isAutoCheck } = picture.state;
+  const behind = (other: GroupType, at: number): Finding => {
+    const name = endpointName(config, other, at);
+    return { reason: text(`waiting for ${name}`, `正在等待 ${name}`), next: text(`see ${name}`, `参见 ${name}`) };
+  };
+  if (!isActive(picture, "CSS", seqno)) return behind("CSS", seqno);
+  if (type === "DB" && !seatOf(groups.ASM, seqno)) return behind("ASM", seqno);
+  if (!isAutoCheck) return { reason: text("auto check is off", "CSS 自动监控已关闭"), next: text("css startup") };
+  const blocker = groups[type].victims[0]?.seqno ?? unreadyMember(picture, type);
+  if (blocker !== undefined) return behind(type, blocker);
+  if (groups[type].seats.length === 0) {
+    const missing = namesOf(picture, type, absentees(picture, type));
+    const command = `open force ${groupOf(config, type).name}`;
+    return {
+      reason: text(`the group opens when all its OK nodes run; missing: ${missing}`, `所有 OK 节点启动后组才会打开，尚缺: ${missing}`),
+      next: text(`start them, or run: ${command}`, `启动这些节点，或执行: ${command}`),
+    };
+  }
+  const isFlushing = isOpen(groups[type]) && !isCrashOver(picture, type);
+  return {
+    reason: isFlushing ? text("the last crash handling is not over", "上次故障处理未真正完成") : text("waiting to join", "正在等待加入"),
+    next: wait,
+  };
+}
+
+function down(picture: Picture, type: MemberType, seqno: number): Finding {
+  const beat = picture.seen[type][seqno]?.beat;
+  const departure = picture.state.groups[type].departures[seqno];
+  const isAutomatic = isActive(picture, "CSS", seqno) && picture.seen.CSS[seqno]?.beat.autoRestart[type] === true;
+  const next = isAutomatic ? text("wait; its dmcss restarts it", "请等待 dmcss 自动拉起") : startHint(picture, type, seqno);
+  if (beat === undefined) return { reason: text("never started", "从未启动"), next };
+  const cause = departure?.guid === beat.guid ? departure.cause : "exited";
+  const { en, zh } = (cause === "exited" && beat.failure?.text) || causes[cause];
+  return { reason: text(`not running: ${en}`, `未运行: ${zh}`), next };
+}
+
+function startHint({ state: { config } }: Picture, type: GroupType, seqno: number): Text {
+  const host = hostOf(config, "ASM", seqno);
+  const line = config.diskLoadPath === "" ? commandLines[type] : commandLines[type].replace("dmasmsvr", "dmasmsvrm");
+  return text(`on ${host}, run: ${line}`, `在 ${host} 上执行: ${line}`);
+}
+
+function namesOf({ state }: Picture, type: GroupType, seqnos: readonly number[]): string {
+  return seqnos.map((seqno) => endpointName(state.config, type, seqno)).join(", ") || "-";
+}

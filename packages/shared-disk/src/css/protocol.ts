@@ -1,0 +1,47 @@
+/** What a monitor can ask a CSS. */
+import type { MemberType } from "../dcr/core/cluster-config.ts";
+import type { Text } from "../text.ts";
+import type { DoorbellCalls } from "../voting/doorbell.ts";
+import type { Order } from "./core/orders.ts";
+import type { Picture } from "./core/picture.ts";
+
+export type CssCalls = DoorbellCalls & {
+  /** Takes one of the ten places for monitors, until the connection closes. */
+  register(request: { readonly name: string }): { readonly seqno: number; readonly name: string; readonly lastNote: number };
+  /** From a scan of the disks that began after the request. */
+  status(request: null): CssStatus;
+  /** Waits up to a second for new lines. */
+  notes(request: { readonly after: number }): Note[];
+  /** The caller comes first. */
+  monitors(request: null): MonitorInfo[];
+  order(request: Order): { readonly resizeId: number };
+  autoRestart(request: { readonly type: MemberType; readonly isOn: boolean }): null;
+  startup(request: { readonly type: MemberType }): null;
+};
+
+export interface CssStatus {
+  readonly seqno: number;
+  readonly isControl: boolean;
+  readonly timeMs: number;
+  readonly picture: Picture;
+  /** The node that `extend dcrdisk` has written and `extend node` has not yet admitted. */
+  readonly pendingSeqno: number | null;
+}
+
+export interface Note {
+  readonly id: number;
+  readonly timeMs: number;
+  readonly text: Text;
+}
+
+export interface MonitorInfo {
+  readonly id: number;
+  readonly connectedMs: number;
+  readonly address: string;
+  readonly name: string;
+}
+
+/** `[2024-12-18 16:49:23:812]` */
+export function stamp(localTime: string): string {
+  return `[${localTime.replace(".", ":")}]`;
+}

@@ -1,0 +1,111 @@
+import type { Random } from "@skein/base";
+import { isLong, seeds } from "@skein/sim";
+import { expect, test } from "vitest";
+import { namesOf, runningCluster, type SimulatedCluster } from "./testing/simulated-cluster.ts";
+
+const nodes = [0, 1, 2];
+const names = namesOf(nodes);
+
+function startMissing(cluster: SimulatedCluster, wanted: readonly string[]): void {
+  cluster.start(...wanted.filter((name) => !cluster.running().includes(name)));
+}
+
+/** All that an operator does is to start what is not running. */
+async function bringUp(cluster: SimulatedCluster, seqnos: readonly number[]): Promise<void> {
+  const isWhole = () => cluster.running().length === 3 * seqnos.length && cluster.isServing(...seqnos.map((seqno) => `DSC${seqno}`));
+  for (let attempts = 0; attempts < 120 && !isWhole(); attempts++) {
+    startMissing(cluster, namesOf(seqnos));
+    await cluster.pass(0.5);
+  }
+  expect(isWhole(), cluster.transcript()).toBe(true);
+}
+
+function harm(cluster: SimulatedCluster, random: Random): void {
+  const name = random.pick(names);
+  const host = random.pick(nodes);
+  const later = (undo: () => void) => cluster.simulation.clock.schedule(random.between(100, 15_000), undo);
+  const pause = (each: string) => {
+    const process = cluster.process(each);
+    process.freeze();
+    later(() => process.thaw());
+  };
+  const duringWrite = (act: (writer: string) => void) => {
+    let writes = random.below(30);
+    cluster.onWrite = (writer) => void (writes-- === 0 && act(writer.name));
+  };
+  const unplug = () => {
+    cluster.unplugged.add(host);
+    later(() => cluster.unplugged.delete(host));
+  };
+  random.pick<() => unknown>([
+    () => cluster.kill(name),
+    () => cluster.powerOff(host),
+    () => cluster.process(name).terminate(),
+    () => pause(name),
+    () => namesOf([host]).map(pause),
+    () => duringWrite((writer) => cluster.kill(writer)),
+    () => duringWrite(pause),
+    unplug,
+    () => void cluster.process(`CSS${host}`).console.send("set master force"),
+    () =>
+      cluster.openMonitor([
+        random.pick([
+          `ep halt GRP_DSC.DSC${host}`,
+          "ep stop GRP_DSC",
+          "open force GRP_DSC",
+          "open force GRP_ASM",
+          `shrink node ${host} check`,
+        ]),
+      ]),
+  ])();
+}
+
+test.each(seeds({ fixed: 4, fresh: isLong ? 2 : 0 }))(
+  "views stay safe under any faults, and the cluster comes back, seed %i",
+  async (seed) => {
+    const dcrIni = ["", "DMDCR_LINK_CHECK_IP = witness", "DMDCR_FENCE_CMD = /sbin/power off"][seed % 3] ?? "";
+    const cluster = await runningCluster({ seed, nodes: 3, diskCheckSeconds: 5, isMirrored: seed % 4 === 0, dcrIni });
+    const random = cluster.simulation.random.fork("harm");
+    cluster.simulation.network.faults = { delayMs: [0, 5], resets: 0.005 };
+    for (let round = 0; round < 20; round++) {
+      harm(cluster, random);
+      if (random.chance(0.6)) startMissing(cluster, names);
+      await cluster.pass(random.pick([0.05, 0.3, 2, 8]) * random.float());
+    }
+    cluster.onWrite = () => {};
+    await cluster.pass(15);
+    await bringUp(cluster, nodes);
+    expect(cluster.transcript()).not.toContain("[-1]");
+  },
+);
+
+/** Adds node 2 as an operator would, repeating a step that failed. Returns how many writes that took. */
+async function addNodeKillingAt(fatalWrite: number): Promise<number> {
+  const cluster = await runningCluster();
+  let writes = 0;
+  let victim = "";
+  cluster.onWrite = (writer) => {
+    if (++writes !== fatalWrite) return;
+    victim = writer.name;
+    writer.kill();
+    // As a service manager would. A CSS that stays down takes its node with it.
+    if (victim.startsWith("CSS")) cluster.simulation.clock.schedule(1000, () => startMissing(cluster, [victim]));
+  };
+  if (!(await cluster.extendDisk(nodes)).includes("success")) expect(await cluster.extendDisk(nodes)).toContain("success");
+  if (!(await cluster.monitor("extend node")).includes("execute success")) {
+    await bringUp(cluster, [0, 1]);
+    await cluster.pass(2);
+    expect(await cluster.monitor("extend node", "show")).toContain("DSC2");
+  }
+  await bringUp(cluster, nodes);
+  // A database that was never restarted still has the commands of the group's first start in its output.
+  for (const seqno of [0, 1].filter((each) => victim !== `ASM${each}` && victim !== `DSC${each}`))
+    expect(cluster.process(`DSC${seqno}`).output(), `write ${fatalWrite} of ${victim}`).toContain("EP START2");
+  return writes;
+}
+
+test("a kill at any write while a node is added costs no other node, and the step can be repeated", { timeout: 600_000 }, async () => {
+  const writes = await addNodeKillingAt(0);
+  expect(writes).toBeGreaterThan(50);
+  for (let write = 1; write <= writes; write += isLong ? 1 : 97) await addNodeKillingAt(write);
+});

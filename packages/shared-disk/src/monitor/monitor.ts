@@ -1,0 +1,135 @@
+import { TaskGroup } from "@skein/base";
+import { type Address, formatAddress } from "../config/address.ts";
+import type { CssmIni } from "../config/cssm-ini.ts";
+import type { Tool } from "../config/tool.ts";
+import { activeSeqnos, type Picture } from "../css/core/picture.ts";
+import { cssErrors } from "../css/errors.ts";
+import { type CssCalls, type CssStatus, stamp } from "../css/protocol.ts";
+import { hostOf } from "../dcr/core/cluster-config.ts";
+import type { Text } from "../text.ts";
+import { type CssConnection, connectToCss } from "../voting/css-connection.ts";
+import { monitorErrors } from "./errors.ts";
+
+export interface Css {
+  readonly seqno: number;
+  readonly name: string;
+  readonly connection: CssConnection<CssCalls>;
+}
+
+const pollMs = 100;
+const electionMsMax = 10_000;
+/** Longer than any limit of CSS itself. */
+const commandMsMax = 20 * 60_000;
+
+/** A monitor's connections. It also reaches nodes that dmcssm.ini does not list yet. */
+export class Monitor implements AsyncDisposable {
+  readonly tool: Tool;
+  readonly #ini: CssmIni;
+  readonly #tasks: TaskGroup;
+  readonly #addresses = new Map<string, Address>();
+  readonly #connections = new Map<string, Promise<Css>>();
+  readonly #bySeqno = new Map<number, Css>();
+
+  constructor(tool: Tool, ini: CssmIni) {
+    this.tool = tool;
+    this.#ini = ini;
+    this.#tasks = new TaskGroup(tool.signal);
+    for (const address of ini.addresses) this.#addresses.set(formatAddress(address), address);
+    this.#tasks.spawn((signal) => this.#keepConnected(signal));
+  }
+
+  report(line: Text, source = "monitor", timeMs = this.tool.world.clock.nowMs()): void {
+    this.tool.say(`${`[${source}]`.padEnd(19)}${stamp(this.tool.localTime(timeMs))} ${line[this.tool.language]}`);
+  }
+
+  /** From the control CSS, or else from any. */
+  async status(): Promise<CssStatus> {
+    const asked = [...this.#addresses.values()].map(async (address) => {
+      const status = await (await this.#connect(address)).connection.call("status", null);
+      for (const seqno of activeSeqnos(status.picture, "CSS")) if (!this.#bySeqno.has(seqno)) this.#learn(status.picture, seqno);
+      return status;
+    });
+    const fromControl = asked.map(async (status) => ((await status).isControl ? status : Promise.reject(cssErrors.notControl())));
+    return Promise.any(fromControl)
+      .catch(() => Promise.any(asked))
+      .catch(({ errors }: AggregateError) => {
+        const refusal = errors.find((error) => cssErrors.wrongOguid.is(error) || cssErrors.tooManyMonitors.is(error));
+        throw refusal ?? monitorErrors.noCss([...this.#addresses.keys()].join(", "));
+      });
+  }
+
+  async control(): Promise<Css & CssStatus> {
+    const status = await this.#poll(electionMsMax, () => true);
+    if (status === undefined) throw monitorErrors.noControl();
+    return { ...status, ...(await this.css(status.picture, status.seqno)) };
+  }
+
+  async css(picture: Picture, seqno: number): Promise<Css> {
+    return this.#bySeqno.get(seqno) ?? this.#connect(this.#learn(picture, seqno));
+  }
+
+  /** Survives a change of the control CSS. */
+  async until(isDone: (picture: Picture) => boolean, msMax = commandMsMax): Promise<Picture> {
+    const status = await this.#poll(msMax, isDone);
+    if (status === undefined) throw monitorErrors.timedOut();
+    return status.picture;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#tasks[Symbol.asyncDispose]();
+  }
+
+  async #poll(msMax: number, isDone: (picture: Picture) => boolean): Promise<CssStatus | undefined> {
+    const { clock } = this.tool.world;
+    for (const endMs = clock.monotonicMs() + msMax; clock.monotonicMs() < endMs; await clock.sleep(pollMs, this.tool.signal)) {
+      const status = await this.status();
+      if (status.isControl && isDone(status.picture)) return status;
+    }
+    return undefined;
+  }
+
+  #learn({ state, seen }: Picture, seqno: number): Address {
+    const address = { host: hostOf(state.config, "CSS", seqno), port: seen.CSS[seqno]?.beat.port ?? 0 };
+    this.#addresses.set(formatAddress(address), address);
+    return address;
+  }
+
+  async #keepConnected(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.tool.world.clock.sleep(1000, signal);
+      await Promise.allSettled([...this.#addresses.values()].map((address) => this.#connect(address)));
+    }
+  }
+
+  #connect(address: Address): Promise<Css> {
+    const key = formatAddress(address);
+    const known = this.#connections.get(key);
+    if (known) return known;
+    const { promise, resolve, reject } = Promise.withResolvers<Css>();
+    this.#connections.set(key, promise);
+    this.#tasks.spawn(async (signal) => {
+      await this.#follow(address, resolve, signal).catch(reject);
+      this.#connections.delete(key);
+    });
+    return promise;
+  }
+
+  /** Prints the lines of one CSS until its connection ends. */
+  async #follow(address: Address, onReady: (css: Css) => void, signal: AbortSignal): Promise<never> {
+    using connection = await connectToCss<CssCalls>(this.tool.world, address, this.#ini.oguid, signal);
+    const { seqno, name, lastNote } = await connection.call("register", { name: "dmcssm" });
+    const css = { seqno, name, connection };
+    this.#bySeqno.set(seqno, css);
+    onReady(css);
+    try {
+      for (let after = lastNote; ; )
+        for (const note of await connection.call("notes", { after })) {
+          // Two addresses may lead to one CSS.
+          if (this.#bySeqno.get(seqno) === css) this.report(note.text, name, note.timeMs);
+          after = note.id;
+        }
+    } finally {
+      if (this.#bySeqno.get(seqno) === css) this.#bySeqno.delete(seqno);
+    }
+  }
+}

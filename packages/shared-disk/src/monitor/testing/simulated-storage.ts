@@ -1,0 +1,78 @@
+import { posix } from "node:path";
+import type { Disk, DiskFile, World } from "@skein/base";
+
+export interface Attachment {
+  /** The host's own files. */
+  readonly local: Disk;
+  /** Files under /proc and /etc. */
+  readonly systemFile: (path: string) => string | undefined;
+  /** Called as a write reaches the disk. False if the writer died, which tears the write. */
+  readonly survivesWrite: () => boolean;
+}
+
+const folder = "/dev/raw";
+const blockBytes = 4096;
+const sectorBytes = 512;
+const diskBytes = 64 * 1024 * 1024;
+
+/** The disks that all simulated hosts share. I/O waits on the caller's clock, so the write of a frozen process arrives late. */
+export class SimulatedStorage {
+  /** Blocks by offset, by path. */
+  readonly disks = new Map<string, Map<number, Uint8Array>>();
+
+  attach(world: World, { local, systemFile, survivesWrite }: Attachment): Disk {
+    const overrides: Partial<Disk> = {
+      open: async (path, options) => {
+        if (!path.startsWith(folder)) return local.open(path, options);
+        if (options?.create) this.disks.set(path, new Map());
+        this.#blocksOf(path);
+        return this.#open(world, path, survivesWrite);
+      },
+      list: async (path) => (path === folder ? [...this.disks.keys()].map((each) => posix.basename(each)) : local.list(path)),
+      stat: async (path) => {
+        if (path !== folder && !this.disks.has(path)) return local.stat(path);
+        return { kind: path === folder ? "folder" : "file", sizeBytes: diskBytes, modifiedMs: 0 };
+      },
+      readFile: async (path, options) => {
+        const content = systemFile(path);
+        return content === undefined ? local.readFile(path, options) : new TextEncoder().encode(content);
+      },
+    };
+    return new Proxy(local, { get: (_, name: keyof Disk) => overrides[name] ?? local[name].bind(local) });
+  }
+
+  #open({ clock, random }: World, path: string, survivesWrite: () => boolean): DiskFile {
+    const nothing = async () => {};
+    return {
+      read: async (offset, length) => {
+        await clock.sleep(random.float());
+        return this.#read(path, offset, length);
+      },
+      write: async (offset, data) => {
+        await clock.sleep(random.float());
+        const isWhole = survivesWrite();
+        const bytes = this.#read(path, offset, data.length);
+        bytes.set(isWhole ? data : data.subarray(0, sectorBytes * random.below(4)));
+        for (let at = 0; at < bytes.length; at += blockBytes) this.#blocksOf(path).set(offset + at, bytes.subarray(at, at + blockBytes));
+        if (!isWhole) await new Promise(() => {});
+      },
+      size: async () => diskBytes,
+      sync: nothing,
+      truncate: nothing,
+      close: nothing,
+      [Symbol.asyncDispose]: nothing,
+    };
+  }
+
+  #read(path: string, offset: number, length: number): Uint8Array {
+    const bytes = new Uint8Array(length);
+    for (let at = 0; at < length; at += blockBytes) bytes.set(this.#blocksOf(path).get(offset + at) ?? [], at);
+    return bytes;
+  }
+
+  #blocksOf(path: string): Map<number, Uint8Array> {
+    const blocks = this.disks.get(path);
+    if (blocks === undefined) throw new Error("input/output error");
+    return blocks;
+  }
+}
