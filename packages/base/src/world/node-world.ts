@@ -9,6 +9,7 @@ import type { Duplex } from "node:stream";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import { type Random, randomFrom } from "../core/random.ts";
 import { type Logger, silentLogger } from "../logger.ts";
+import { openDirectFile } from "./direct-file.ts";
 import { makeFolder } from "./make-folder.ts";
 import type { Child, Clock, Disk, DiskFile, Faults, Network, Processes, SpawnOptions, World } from "./world.ts";
 
@@ -108,6 +109,7 @@ async function syncFolder(path: string): Promise<void> {
 export const nodeDisk: Disk = {
   open: async (path, options = {}) => {
     const mode = options.mode ?? 0o600;
+    if (options.direct === true) return openDirectFile(path, options.readOnly === true);
     if (options.readOnly === true) return diskFile(await open(path, "r"));
     try {
       return diskFile(await open(path, "r+"));

@@ -37,8 +37,14 @@ export interface Timer {
 }
 
 export interface Disk {
-  /** Opens for reading and writing at offsets; `create` makes the file when it is missing (mode 0600 by default). */
-  open(path: string, options?: { readonly create?: boolean; readonly readOnly?: boolean; readonly mode?: number }): Promise<DiskFile>;
+  /**
+   * Opens for reading and writing at offsets; `create` makes the file when it is missing (mode 0600 by default).
+   * `direct` opens an existing file or device without the page cache; offsets and lengths must then be multiples of 4096.
+   */
+  open(
+    path: string,
+    options?: { readonly create?: boolean; readonly readOnly?: boolean; readonly direct?: boolean; readonly mode?: number },
+  ): Promise<DiskFile>;
   /** The whole file; refuses one that is larger than `limitBytes`. */
   readFile(path: string, options?: { readonly limitBytes?: number }): Promise<Uint8Array>;
   /** Old content or new content, never a mixture, and durable when it returns: temporary file, sync, rename, sync of the folder. */

@@ -34,10 +34,10 @@ export class SystemDisk implements AsyncDisposable {
   }
 
   static async open(tool: Tool, path: string): Promise<SystemDisk> {
-    // Through the page cache, a host would not see what the others write to a device.
-    if ((await tool.world.disk.stat(path))?.kind === "other") throw errors.cannotOpen(path, "a device needs direct I/O");
     try {
-      return new SystemDisk(path, await tool.world.disk.open(path));
+      // Files are for clusters on one machine, where all processes share the page cache.
+      const direct = (await tool.world.disk.stat(path))?.kind === "other";
+      return new SystemDisk(path, await tool.world.disk.open(path, { direct }));
     } catch (error) {
       throw errors.cannotOpen(path, causeText(error));
     }
