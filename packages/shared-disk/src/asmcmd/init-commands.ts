@@ -36,7 +36,8 @@ export async function initVoting(tool: Tool, path: string, iniPath: string): Pro
 
 export async function createSystemGroup(tool: Tool, paths: readonly string[], iniPath: string, password: Secret): Promise<void> {
   const { config } = await readConfigFile(tool, iniPath);
-  if (![1, 3, 5].includes(paths.length) || new Set(paths.map((path) => posix.normalize(path))).size < paths.length) throw dcrErrors.diskCount();
+  if (![1, 3, 5].includes(paths.length) || new Set(paths.map((path) => posix.normalize(path))).size < paths.length)
+    throw dcrErrors.diskCount();
   const folders = config.diskLoadPath.split(",");
   const outside = paths.find((path) => !folders.some((folder) => posix.join(folder, posix.basename(path)) === path));
   if (outside !== undefined) throw dcrErrors.wrongPath(outside, "DCR_DISK_LOAD_PATH");

@@ -12,7 +12,7 @@ import { Alarm } from "../voting/alarm.ts";
 import type { CssHeartbeat } from "../voting/core/heartbeat.ts";
 import { observe } from "../voting/core/sightings.ts";
 import type { Presence } from "../voting/presence.ts";
-import { highestEpoch, nextEpoch, shouldClaim } from "./core/election.ts";
+import { controlCss, highestEpoch, nextEpoch, shouldClaim } from "./core/election.ts";
 import { applyOrder, type Order } from "./core/orders.ts";
 import type { Picture } from "./core/picture.ts";
 import { noteControl, type Round, Stopwatch } from "./core/round.ts";
@@ -29,7 +29,8 @@ export async function createCssNode(tool: Tool, ini: DcrIni, presence: Presence)
   const beats = await presence.voting.scan("CSS", allSeqnos);
   return new CssNode(tool, ini, presence, {
     ...(await presence.firstBeat()),
-    rank: 1 + Math.max(...beats.values().map((beat) => beat?.rank ?? 0)),
+    rank: 1 + Math.max(...beats.values().map((beat) => (beat?.isElecting === false ? beat.rank : 0))),
+    isElecting: true,
     port: ini.cssPort ?? presence.endpoint.port,
     epoch: beats.get(ini.seqno)?.epoch ?? 0,
     isControl: false,
@@ -129,7 +130,9 @@ export class CssNode {
       await this.#scan(elapsedSeconds);
       if (highestEpoch(this.#picture()) > this.#beat.epoch) this.#beat.isControl = false;
       if (this.#beat.isControl) await this.#lead(request);
-      else if (this.#wantsControl || shouldClaim(this.#picture(), this.#ini.seqno)) await this.#claim();
+      else if (this.#wantsControl || shouldClaim(this.#picture(), this.#ini.seqno, this.#stopwatch.secondsOf("running")))
+        await this.#claim();
+      if (controlCss(this.#picture()) !== undefined) this.#beat.isElecting = false;
     } finally {
       request?.reject(cssErrors.controlChanged());
     }

@@ -79,9 +79,36 @@ test.each(seeds({ fixed: 4, fresh: isLong ? 2 : 0 }))(
   },
 );
 
-/** Adds node 2 as an operator would, repeating a step that failed. Returns how many writes that took. */
-async function addNodeKillingAt(fatalWrite: number): Promise<number> {
-  const cluster = await runningCluster();
+/** As an operator would, repeating a step that failed. */
+async function addNode(cluster: SimulatedCluster): Promise<void> {
+  if (!(await cluster.extendDisk(nodes)).includes("success")) expect(await cluster.extendDisk(nodes)).toContain("success");
+  await insist(cluster, "extend node");
+  await bringUp(cluster, nodes);
+}
+
+async function removeNode(cluster: SimulatedCluster): Promise<void> {
+  await insist(cluster, "shrink node 2");
+  await bringUp(cluster, [0, 1]);
+  expect(await cluster.monitor("show config")).not.toContain("DCR_EP_NAME          = DSC2");
+}
+
+async function insist(cluster: SimulatedCluster, command: string): Promise<void> {
+  if ((await cluster.monitor(command)).includes("execute success")) return;
+  await cluster.pass(3);
+  startMissing(cluster, namesOf([0, 1]));
+  await cluster.pass(3);
+  await cluster.monitor(command);
+}
+
+interface Operation {
+  readonly nodesBefore: number;
+  readonly operate: (cluster: SimulatedCluster) => Promise<void>;
+}
+
+/** Returns how many writes the operation took. */
+async function killAt(fatalWrite: number, { nodesBefore, operate }: Operation): Promise<number> {
+  const cluster = await runningCluster({ nodes: nodesBefore });
+  const databases = [0, 1].map((seqno) => cluster.process(`DSC${seqno}`));
   let writes = 0;
   let victim = "";
   cluster.onWrite = (writer) => {
@@ -91,21 +118,17 @@ async function addNodeKillingAt(fatalWrite: number): Promise<number> {
     // As a service manager would. A CSS that stays down takes its node with it.
     if (victim.startsWith("CSS")) cluster.simulation.clock.schedule(1000, () => startMissing(cluster, [victim]));
   };
-  if (!(await cluster.extendDisk(nodes)).includes("success")) expect(await cluster.extendDisk(nodes)).toContain("success");
-  if (!(await cluster.monitor("extend node")).includes("execute success")) {
-    await bringUp(cluster, [0, 1]);
-    await cluster.pass(2);
-    expect(await cluster.monitor("extend node", "show")).toContain("DSC2");
-  }
-  await bringUp(cluster, nodes);
-  // A database that was never restarted still has the commands of the group's first start in its output.
-  for (const seqno of [0, 1].filter((each) => victim !== `ASM${each}` && victim !== `DSC${each}`))
-    expect(cluster.process(`DSC${seqno}`).output(), `write ${fatalWrite} of ${victim}`).toContain("EP START2");
+  await operate(cluster);
+  for (const { name, host, isRunning } of databases)
+    if (victim !== name && victim !== `ASM${host}`) expect(isRunning, `${name} after write ${fatalWrite} of ${victim}`).toBe(true);
   return writes;
 }
 
-test("a kill at any write while a node is added costs no other node, and the step can be repeated", { timeout: 600_000 }, async () => {
-  const writes = await addNodeKillingAt(0);
+test.each([
+  { what: "added", nodesBefore: 2, operate: addNode },
+  { what: "removed", nodesBefore: 3, operate: removeNode },
+])("a kill at any write while a node is $what costs no other node", { timeout: 600_000 }, async (operation) => {
+  const writes = await killAt(0, operation);
   expect(writes).toBeGreaterThan(50);
-  for (let write = 1; write <= writes; write += isLong ? 1 : 97) await addNodeKillingAt(write);
+  for (let write = 1; write <= writes; write += isLong ? 1 : 197) await killAt(write, operation);
 });

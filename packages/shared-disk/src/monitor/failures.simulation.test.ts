@@ -95,7 +95,7 @@ describe("CSS", () => {
   test("the first to start has control, and does not get it back after a restart", async () => {
     const cluster = await formattedCluster();
     cluster.start("CSS1");
-    await cluster.pass(1);
+    await cluster.pass(7);
     cluster.start("CSS0");
     expect(await cluster.row("CSS1")).toMatch(/^Control/);
     expect(await cluster.type("CSS0", "show")).not.toContain("GRP_ASM");
@@ -107,6 +107,14 @@ describe("CSS", () => {
     expect(await cluster.type("CSS0", "halt css 1")).toContain("[-1023]");
     await cluster.type("CSS1", "halt css 0");
     expect(cluster.running()).toEqual(["CSS1"]);
+  });
+
+  test("of nodes that start together, the lowest seqno has control", async () => {
+    const cluster = await formattedCluster();
+    cluster.start("CSS1");
+    await cluster.pass(2);
+    cluster.start("CSS0");
+    expect(await cluster.row("CSS0")).toMatch(/^Control/);
   });
 
   test("a quick restart costs nothing, but a dead CSS takes its node with it", async () => {
@@ -183,6 +191,13 @@ describe("failures", () => {
     cluster.kill("CSS0", "ASM0", "DSC0");
     await cluster.monitor("ep crash GRP_ASM.ASM0", "ep crash GRP_DSC.DSC0");
     await cluster.serves("DSC1");
+  });
+
+  test("the reboot of a host is proof too", async () => {
+    const cluster = await runningCluster();
+    cluster.powerOff(1);
+    cluster.start("CSS1");
+    await cluster.serves("DSC0");
   });
 
   test("DMDCR_FENCE_CMD replaces the operator, but only when it succeeds", async () => {

@@ -2,8 +2,8 @@
  * The CSS that started first takes control, and keeps it while it lives. These rules only pick who tries: safety comes from the
  * epoch, which the control node checks after every write of the state.
  */
-import { nodesMax } from "../../dcr/core/cluster-config.ts";
-import { activeSeqnos, type Picture } from "./picture.ts";
+import { nodesMax, seqnosOf } from "../../dcr/core/cluster-config.ts";
+import { activeSeqnos, electionSeconds, type Picture } from "./picture.ts";
 
 export function controlCss(picture: Picture): number | undefined {
   return activeSeqnos(picture, "CSS").find((seqno) => {
@@ -12,7 +12,10 @@ export function controlCss(picture: Picture): number | undefined {
   });
 }
 
-export function shouldClaim(picture: Picture, self: number): boolean {
+/** Of nodes that start together, the lowest seqno wins, so it alone need not wait for the others. */
+export function shouldClaim(picture: Picture, self: number, runningSeconds: number): boolean {
+  const isLowest = self === seqnosOf(picture.state.config, "CSS")[0];
+  if (picture.seen.CSS[self]?.beat.isElecting && !isLowest && runningSeconds < electionSeconds) return false;
   const rank = (seqno: number) => picture.seen.CSS[seqno]?.beat.rank ?? 0;
   const [first] = activeSeqnos(picture, "CSS").sort((a, b) => rank(a) - rank(b) || a - b);
   return first === self && controlCss(picture) === undefined;

@@ -13,8 +13,8 @@ export interface Picture {
 
 /** Three missed heartbeats. A process this late is given no new work, but is not yet a failure. */
 export const lateSeconds = 3;
-/** How long a heartbeat that never moved may still belong to a running process. */
-const electionSeconds = 5;
+/** How long a new CSS waits for others to show signs of life. */
+export const electionSeconds = 5;
 
 export function isActive({ state, seen, dead }: Picture, type: GroupType, seqno: number): boolean {
   const sighting = seen[type][seqno];

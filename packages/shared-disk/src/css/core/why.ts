@@ -71,8 +71,9 @@ function late(picture: Picture, type: GroupType, seqno: number): Finding | undef
 function busy(picture: Picture, type: MemberType, seqno: number): Finding | undefined {
   const beat = picture.seen[type][seqno]?.beat;
   if (beat === undefined) return undefined;
-  if (beat.unreachable.length > 0) {
-    const peers = namesOf(picture, type, beat.unreachable);
+  const unreachable = beat.unreachable.filter((peer) => seatOf(picture.state.groups[type], peer));
+  if (unreachable.length > 0) {
+    const peers = namesOf(picture, type, unreachable);
     return {
       reason: text(`no MAL link to ${peers}`, `与 ${peers} 的 MAL 链路中断`),
       next: text("check the network and the MAL files", "请检查网络和 MAL 配置文件"),

@@ -30,9 +30,7 @@ export async function formattedCluster(options: ClusterOptions = {}): Promise<Si
 
 export async function runningCluster(options: ClusterOptions = {}): Promise<SimulatedCluster> {
   const cluster = await formattedCluster(options);
-  cluster.start("CSS0");
-  await cluster.pass(0.1);
-  cluster.start(...cluster.names.slice(1));
+  cluster.start(...cluster.names);
   await cluster.serves(...cluster.names.filter((name) => name.startsWith("DSC")));
   return cluster;
 }

@@ -18,8 +18,10 @@ export interface Heartbeat {
 }
 
 export interface CssHeartbeat extends Heartbeat {
-  /** The order of starting. */
+  /** The order of starting. Nodes that start within one election share it. */
   readonly rank: number;
+  /** True until the process has seen a control node. */
+  isElecting: boolean;
   readonly port: number;
   /** The highest epoch that this node has claimed. It survives restarts. */
   epoch: number;

@@ -1,23 +1,35 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nodeWorld } from "@skein/base";
+import { nodeWorld, skeinFolder } from "@skein/base";
 import { expect, test } from "vitest";
-import type { MemberType } from "../dcr/core/cluster-config.ts";
-import * as files from "../local/example-files.ts";
-import { LocalCluster } from "../local/local-cluster.ts";
-import { LocalProcess } from "../local/local-process.ts";
+import { createNetwork } from "../../packages/cli/src/playground/network.ts";
+import type { MemberType } from "../../packages/shared-disk/src/dcr/core/cluster-config.ts";
+import * as files from "../../packages/shared-disk/src/local/example-files.ts";
+import { LocalCluster } from "../../packages/shared-disk/src/local/local-cluster.ts";
+import { LocalProcess } from "../../packages/shared-disk/src/local/local-process.ts";
+
+const memberProgram = join(skeinFolder(), "packages/shared-disk/src/monitor/testing/member.main.ts");
 
 test.each([false, true])(
-  "real processes are added, killed, frozen and removed (mirrored: %s)",
+  "real processes are added, killed, frozen, cut off and removed (mirrored: %s)",
   { timeout: 180_000 },
   async (isMirrored) => {
     const world = nodeWorld();
     await using folder = await mkdtempDisposable(join(tmpdir(), "skein-css-"));
-    await using cluster = new LocalCluster(world, { folder: folder.path, isMirrored, diskCheckSeconds: 10 });
+    await using network = await createNetwork(world, isMirrored ? "loopback" : "auto");
+    const hosts: { readonly address: string; readonly wrapper: readonly string[] }[] = [];
+    for (const name of network.whyNoPartition === null ? ["node0", "node1", "node2"] : []) {
+      const host = await network.addHost(name);
+      const { command, args } = await host.command("env", []);
+      hosts.push({ address: host.address, wrapper: [command, ...args] });
+    }
+    const wrapperOf = (seqno: number) => hosts[seqno]?.wrapper ?? [];
+    const apart = hosts.length > 0 && { wrapperOf, hostOf: (seqno: number) => hosts[seqno]?.address ?? "127.0.0.1" };
+    await using cluster = new LocalCluster(world, { folder: folder.path, isMirrored, diskCheckSeconds: 10, ...apart });
     await using members = new AsyncDisposableStack();
     const start = async (type: MemberType, seqno: number) => {
-      const args = ["--pdeathsig", "SIGKILL", process.execPath, join(import.meta.dirname, "testing/member.main.ts"), type];
+      const args = ["--pdeathsig", "SIGKILL", ...wrapperOf(seqno), process.execPath, memberProgram, type];
       const member = new LocalProcess(
         `${type}${seqno}`,
         world.processes.spawn("setpriv", args, { env: cluster.node(seqno).env }),
@@ -44,7 +56,15 @@ test.each([false, true])(
     await third.printed(/crash \{2\} lost \{1\}/);
     expect(await second.child.exited).toMatchObject({ signal: "SIGKILL" });
     expect(await cluster.monitor("why")).toMatch(/DSC0: not running: its process ended.*DSC1: not running: its disk heartbeat stopped/s);
-    const [removed] = await Promise.all([start("DB", 0), start("DB", 1)]);
+    let [removed] = await Promise.all([start("DB", 0), start("DB", 1)]);
+
+    if (apart) {
+      await network.partition(["node0"]);
+      await removed.printed(/VTD_CMD_SYS_HALT/);
+      await expect.poll(() => cluster.monitor("why"), { timeout: 60_000 }).toContain("ASM0: not running: its MAL link");
+      await network.heal();
+      [removed] = await Promise.all([start("DB", 0), start("ASM", 0)]);
+    }
 
     expect(await cluster.monitor("shrink node 0")).toContain("Command SHRINK NODE 0 execute success");
     expect(await removed.child.exited).toMatchObject({ code: 0 });
