@@ -10,9 +10,10 @@ import { probeSource } from "../master/source-setup.ts";
 import { subtasksOf } from "../master/stored-configs.ts";
 import type { CommonWorkerResponse } from "../wire/messages.ts";
 import { connect, metaName, rowsIfThere } from "./servers.ts";
-import type { Leading } from "./update-task.ts";
+import { type Leading, reload } from "./update-task.ts";
 
-export async function updateSource({ context, leader, signal }: Leading, given: SourceConfig): Promise<CommonWorkerResponse> {
+export async function updateSource(leading: Leading, given: SourceConfig): Promise<CommonWorkerResponse> {
+  const { context, leader, signal } = leading;
   const source = given.sourceId;
   const decrypt = (text: string) => context.cipher.decrypt(text);
   const toml = leader.state.sources.get(source);
@@ -26,14 +27,17 @@ export async function updateSource({ context, leader, signal }: Leading, given: 
     throw dmErrors.notInPlace(["a source's flavor, or any setting outside `from`,"]).with({
       workaround: "Nothing was changed. Please stop its tasks, then use `operate-source stop` and `create`.",
     });
-  for (const task of leader.state.subtasks.get(source)?.keys() ?? [])
-    for (const subtask of subtasksOf(leader.state, task, [source], decrypt)) {
-      const isSameAddress = given.from.host === before.from.host && given.from.port === before.from.port;
-      const problem = isSameAddress ? null : await whyUnfit(context.world, { ...subtask, from: dbConfigOf(given.from, decrypt) }, signal);
-      if (problem !== null) throw dmErrors.sourceUnfit([`${given.from.host}:${given.from.port}`, task, problem]);
-    }
+  const subtasks = [...(leader.state.subtasks.get(source)?.keys() ?? [])].flatMap((task) =>
+    subtasksOf(leader.state, task, [source], decrypt),
+  );
+  const hasMoved = given.from.host !== before.from.host || given.from.port !== before.from.port;
+  for (const subtask of hasMoved ? subtasks : []) {
+    const problem = await whyUnfit(context.world, { ...subtask, from: dbConfigOf(given.from, decrypt) }, signal);
+    if (problem !== null) throw dmErrors.sourceUnfit([`${given.from.host}:${given.from.port}`, subtask.name, problem]);
+  }
   await leader.apply({ kind: "updateSource", source, toml: sourceToToml(after) });
-  return { result: true, msg: "", source, worker: workerOf(leader.state, source) ?? "" };
+  const problem = (await Promise.all(subtasks.map((subtask) => reload(leading, subtask)))).find((each) => each !== null);
+  return { result: problem === undefined, msg: problem ?? "", source, worker: workerOf(leader.state, source) ?? "" };
 }
 
 async function whyUnfit(world: World, config: SubtaskConfig, signal: AbortSignal): Promise<string | null> {

@@ -66,7 +66,7 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
 }
 
 /** Returns the problem, if there is one. A subtask that is paused or has no worker reads its configuration when it next runs. */
-async function reload(
+export async function reload(
   { questions, leader, signal }: Leading,
   { sourceId: source, name: task, mode }: SubtaskConfig,
 ): Promise<string | null> {

@@ -2,9 +2,11 @@
  * All that a worker does for the source it is bound to: follows the expected stages of the source's subtasks in the metadata store and
  * moves each subtask towards its own, one command after the other; tries error-paused ones again.
  */
+
 import { isCodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { decodeHexKey, follow, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
 import type { SourceConfig } from "../config/source-config.ts";
+import { sourceFromToml } from "../config/stored.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../wire/keys.ts";
@@ -264,15 +266,18 @@ export class SourceWorker implements AsyncDisposable {
 
   async #readConfig(task: string): Promise<RunConfig> {
     const { store, source, readSubtask, startOptions } = this.#options;
-    const [item, args, streamIds] = await Promise.all([
+    const [stored, item, args, streamIds] = await Promise.all([
+      store.get(keys.source(source.sourceId)),
       store.get(keys.subtask(source.sourceId, task)),
       store.get(keys.cliArgs(task, source.sourceId)),
       store.range({ prefix: keys.streamIdsOf(source.sourceId) }),
     ]);
     if (item === null) throw dmErrors.subtaskMissing([task]);
     this.#streamIds.learn(streamIds.items);
+    // `operate-source update` changes the address while the source stays bound.
+    const { from } = stored === null ? source : sourceFromToml(textOf(stored));
     return {
-      config: readSubtask(textOf(item), source),
+      config: readSubtask(textOf(item), { ...source, from }),
       start: startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),
     };
   }

@@ -102,7 +102,7 @@ export function operateSourceCommands(context: ServiceContext, questions: Worker
             if (enabled === "") {
               const updated: CommonWorkerResponse[] = [];
               for (const config of configs) updated.push(await updateSource({ context, questions, leader, signal }, config));
-              return { result: true, msg: "", sources: updated };
+              return { result: updated.every(({ result }) => result), msg: "", sources: updated };
             }
             const sources: CommonWorkerResponse[] = [];
             for (const source of list(request, "sourceID")) sources.push(...(await setEnabled(leader, source, enabled === "true", signal)));
