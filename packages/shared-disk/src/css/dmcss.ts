@@ -27,12 +27,13 @@ export async function runDmcss(tool: Tool): Promise<number> {
   tool.say("DMCSS V8");
   await using resources = new AsyncDisposableStack();
   const node = await start(tool, args.required("DCR_INI"), resources).catch((error: unknown) => {
+    if (tool.signal.aborted) return;
     const failure = failureOf(error);
     tool.world.log.fatal("dmcss startup failed", { error });
     tool.terminal.stderr(`dmcss startup failed:[code:${failure.code}] error info :${failure.text[tool.language]}\n`);
   });
-  if (node === undefined) return 1;
   if (tool.signal.aborted) return 0;
+  if (node === undefined) return 1;
   tool.signal.addEventListener("abort", () => node.stop(), { once: true });
   await using tasks = new TaskGroup();
   if (!args.has("-NOCONSOLE"))

@@ -50,7 +50,10 @@ export class SimulatedProcess {
     });
     this.output = tool.output;
     void program(tool)
-      .catch((error: unknown) => tool.say(formatFailure(failureOf(error))))
+      .catch((error: unknown) => {
+        // As in the real launcher, SIGTERM during startup is no failure.
+        if (error !== tool.signal.reason) tool.say(formatFailure(failureOf(error)));
+      })
       .then(() => this.kill());
   }
 
