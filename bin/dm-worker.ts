@@ -30,6 +30,7 @@ await runProcess({
         advertiseAddr: config.advertiseAddr,
         join: config.join,
         keepaliveTtlSeconds: config.keepaliveTtlSeconds,
+        relayDir: config.relayDir,
         configToml: config.toml,
         get versionText() {
           return versionText();

@@ -7,6 +7,7 @@ import { PassThrough, Readable } from "node:stream";
 import { json as readJson } from "node:stream/consumers";
 import { type Child, freePorts, nodeWorld, terminalOf, type World } from "@skein/base";
 import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
+import type { QueryStatusMessage } from "../../packages/migration/src/wire/messages.ts";
 
 export interface Endpoint {
   readonly host: string;
@@ -40,6 +41,7 @@ export class MigrationCluster implements AsyncDisposable {
   static async start(options: {
     readonly workers: number;
     readonly masters?: number;
+    readonly masterFlags?: readonly string[];
     readonly workerFlags?: readonly string[];
   }): Promise<MigrationCluster> {
     const cluster = new MigrationCluster(await mkdtemp(join(tmpdir(), "skein-cluster-")));
@@ -50,6 +52,7 @@ export class MigrationCluster implements AsyncDisposable {
       const name = `master-${i + 1}`;
       const flags = ["--name", name, "--master-addr", `127.0.0.1:${ports[i]}`, "--data-dir", join(cluster.folder, name), "--openapi"];
       if (count > 1) flags.push("--peer-urls", `http://127.0.0.1:${ports[count + i]}`, "--initial-cluster", peers);
+      flags.push(...(options.masterFlags ?? []));
       cluster.masters.push(cluster.#start("dm-master", name, `127.0.0.1:${ports[i]}`, flags));
     }
     for (let i = 0; i < options.workers; i++) await cluster.addWorker(`worker-${i + 1}`, options.workerFlags);
@@ -171,6 +174,10 @@ export class MigrationCluster implements AsyncDisposable {
     return json.sources?.[0]?.subTaskStatus?.[0];
   }
 
+  async sourceStatus(source: string) {
+    return (await this.#poll("query-status", "-s", source)).sources?.[0]?.sourceStatus;
+  }
+
   async writeFile(name: string, text: string): Promise<string> {
     const path = join(this.folder, name);
     await writeFile(path, text, { mode: 0o600 });
@@ -205,7 +212,7 @@ export interface DmctlAnswer {
     readonly msg: string;
     readonly source?: string;
     readonly worker?: string;
-    readonly sourceStatus?: { readonly source: string; readonly worker: string };
+    readonly sourceStatus?: QueryStatusMessage["sourceStatus"];
     readonly subTaskStatus?: readonly SubtaskAnswer[];
   }[];
   readonly members?: readonly {

@@ -31,6 +31,8 @@ export interface KeyValue {
 export type KeySelection = { readonly key: string } | { readonly prefix: string } | { readonly from: string; readonly to: string };
 
 export interface RangeOptions {
+  /** Reads the contacted member's own copy, which works without a quorum. */
+  readonly mayBeStale?: boolean;
   /** The maximum number of items; `more` indicates that the result was cut off. */
   readonly limit?: number;
   /** Reads at a past revision. Throws `compacted` if it is no longer available. */

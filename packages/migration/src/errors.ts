@@ -9,6 +9,7 @@ import { commonErrors } from "./errors/common.ts";
 import { configErrors } from "./errors/config.ts";
 import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
+import { relayErrors } from "./errors/relay.ts";
 import { schedulerErrors } from "./errors/scheduler.ts";
 import { unitErrors } from "./errors/unit.ts";
 import { workerErrors } from "./errors/worker.ts";
@@ -17,6 +18,7 @@ export const dmErrors = {
   ...commonErrors,
   ...configErrors,
   ...unitErrors,
+  ...relayErrors,
   ...liveErrors,
   ...masterErrors,
   ...workerErrors,

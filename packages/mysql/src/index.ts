@@ -1,5 +1,6 @@
+export { BinlogCopyReader, type BinlogPiece, copyBinlog } from "./binlog/binlog-copy.ts";
 export { type BinlogFileOptions, readBinlogFile } from "./binlog/binlog-file.ts";
-export { type BinlogStreamOptions, openBinlogStream } from "./binlog/binlog-stream.ts";
+export { type BinlogStreamOptions, isFrame, openBinlogStream } from "./binlog/binlog-stream.ts";
 export type {
   BinlogEvent,
   EventFacts,

@@ -252,6 +252,7 @@ function rangeRequest(select: KeySelection, options: RangeOptions): Message {
     revision: options.revision ?? 0,
     sort_order: !isSorted ? "NONE" : options.descending === true ? "DESCEND" : "ASCEND",
     sort_target: options.sortBy === "createRevision" ? "CREATE" : "KEY",
+    serializable: options.mayBeStale === true,
     keys_only: options.keysOnly === true,
   };
 }

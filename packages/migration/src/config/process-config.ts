@@ -69,6 +69,7 @@ const masterShape = Type.Object(
     "v1-sources-path": text(),
     "secret-key-path": text(),
     "rpc-timeout": text("30s"),
+    "max-sources-per-worker": Type.Integer({ default: 1, minimum: 1, maximum: 1000 }),
     "rpc-rate-limit": Type.Number({ default: 10 }),
     "rpc-rate-burst": Type.Integer({ default: 40 }),
     openapi: Type.Boolean({ default: false }),
@@ -118,6 +119,7 @@ export interface MasterConfig {
   readonly v1SourcesPath: string;
   readonly secretKeyPath: string;
   readonly rpcTimeoutMs: number;
+  readonly sourcesPerWorkerMax: number;
   readonly rpcRateLimit: number;
   readonly rpcRateBurst: number;
   readonly openapi: boolean;
@@ -169,6 +171,7 @@ export const masterFlags: readonly FlagDefinition[] = [
   { name: "master-addr", kind: "text", help: "address to listen on, host:port" },
   { name: "data-dir", kind: "text", help: "folder of this master's data", defaultText: "default.<name>" },
   { name: "initial-cluster", kind: "text", help: "members of a new cluster: name=peer-url,…" },
+  { name: "max-sources-per-worker", kind: "number", help: "how many sources a worker serves when none is free", defaultText: "1" },
   { name: "peer-urls", kind: "text", help: "addresses for the other masters", defaultText: "http://127.0.0.1:8291" },
   { name: "advertise-peer-urls", kind: "text", help: "peer addresses to advertise" },
   { name: "max-txn-ops", kind: "number", help: "maximum operations per metadata transaction", defaultText: "2048" },
@@ -248,6 +251,7 @@ export function launchMaster(argv: readonly string[], context: LaunchContext): L
       v1SourcesPath: shape["v1-sources-path"],
       secretKeyPath: shape["secret-key-path"],
       rpcTimeoutMs,
+      sourcesPerWorkerMax: shape["max-sources-per-worker"],
       rpcRateLimit: shape["rpc-rate-limit"] > 0 ? shape["rpc-rate-limit"] : 10,
       rpcRateBurst: shape["rpc-rate-burst"] > 0 ? shape["rpc-rate-burst"] : 40,
       openapi: shape.openapi || shape.experimental.openapi,

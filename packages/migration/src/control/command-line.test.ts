@@ -169,7 +169,11 @@ describe("the short status", () => {
   const source = (id: string, subTaskStatus: never[], relayStage?: string) => ({
     result: true,
     msg: "",
-    sourceStatus: { source: id, worker: `w-${id}`, relayStatus: relayStage === undefined ? null : { stage: relayStage, result: null } },
+    sourceStatus: {
+      source: id,
+      worker: `w-${id}`,
+      relayStatus: relayStage === undefined ? null : ({ stage: relayStage, result: null } as never),
+    },
     subTaskStatus,
   });
   const statusOf = (...sources: ReturnType<typeof source>[]) => statusSummary({ result: true, msg: "", sources }).tasks;

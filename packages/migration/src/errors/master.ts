@@ -120,4 +120,9 @@ export const masterErrors = {
   dmctlConfig: dmctl(48003, (problem: string) => `invalid dmctl config: ${problem}`, "Please see `dmctl --help`."),
   openapiCommon: openapi(49001, (problem: string) => `the request failed: ${problem}`),
   openapiTaskSource: openapi(49002, (source: string) => `data source '${source}' of the task does not exist`, "Please create it first."),
+  noQuorum: master(
+    38170,
+    (name: string) => `master ${name} cannot reach a majority of the masters; this answer uses its last known assignments`,
+    "Please start or reconnect the other masters. Until then nothing can be changed, and tasks stop after the workers' `keepalive-ttl`.",
+  ),
 } as const;

@@ -7,6 +7,7 @@
  *
  * A follower forwards what it is asked to the leader.
  */
+
 import { isAbort, type Logger, TaskGroup, type TlsFiles, unlessAborted, type World } from "@skein/base";
 import {
   campaign,
@@ -29,11 +30,12 @@ import { V1Import } from "../v1-import/v1-import.ts";
 import { releaseVersion } from "../version.ts";
 import { encode, type LeaderValue, prefixes } from "../wire/keys.ts";
 import { masterWire } from "../wire/wire.ts";
+import { withLastKnown } from "./last-known.ts";
 import { type Leader, startLeader } from "./leader.ts";
 import { createMasterService } from "./master-service.ts";
 import { createMasterMetrics } from "./metrics.ts";
 import { splitAddress } from "./probe.ts";
-import type { MasterMethod, MasterParts, MasterService } from "./service-context.ts";
+import type { MasterMethod, MasterParts, MasterService, ServiceContext } from "./service-context.ts";
 import { withdrawStaleCandidacies } from "./stale-candidacies.ts";
 import { unseatLostLeaders } from "./unseat-leader.ts";
 import { createWorkerClients, type WorkerClients } from "./worker-client.ts";
@@ -131,14 +133,14 @@ class MasterProcess implements Master {
     if (store.cluster === null) await store.store.delete({ prefix: prefixes.leader });
     const workers = createWorkerClients(this.#world, {
       timeoutMs: config.rpcTimeoutMs,
-      callsMax: config.rpcRateBurst,
+      callsMax: config.rpcRateBurst * config.sourcesPerWorkerMax,
       ...(tls === undefined ? {} : { tls }),
     });
     this.#workers = workers;
     const cipher = createPasswordCipher(secretKey, (length) => this.#world.random.bytes(length));
     if (config.v1SourcesPath !== "")
       this.#v1Import = new V1Import({ world: this.#world, store: store.store, workers, cipher, secretKey }, config.v1SourcesPath);
-    const own = createMasterService({
+    const context: ServiceContext = {
       world: this.#world,
       name: config.name,
       advertiseAddr: config.advertiseAddr,
@@ -158,8 +160,8 @@ class MasterProcess implements Master {
         return String((await client.call(masterWire, "GetMasterCfg", {}, { signal }))["cfg"]);
       },
       ...(tls === undefined ? {} : { tls }),
-    });
-    this.#service = this.#forwarding(own);
+    };
+    this.#service = withLastKnown(this.#forwarding(createMasterService(context)), context);
     const http = createMasterHttp({
       world: this.#world,
       service: this.#service,
@@ -251,6 +253,7 @@ class MasterProcess implements Master {
               world: this.#world,
               store,
               leadership,
+              sourcesPerWorkerMax: this.#options.config.sourcesPerWorkerMax,
               log: this.#world.log,
               onBroken: (error) => {
                 this.#log.error("the leader cannot continue; restarting it", { error });

@@ -27,6 +27,7 @@ export interface LeaderOptions {
   readonly world: World;
   readonly store: Metastore;
   readonly leadership: Leadership;
+  readonly sourcesPerWorkerMax: number;
   readonly log: Logger;
   readonly tls?: TlsFiles;
   /** A failure that only a fresh term as leader can repair. */
@@ -73,7 +74,7 @@ class LeaderWork implements Leader {
   }
 
   async load(signal: AbortSignal): Promise<void> {
-    const { store, world, tls } = this.#options;
+    const { store, world, tls, sourcesPerWorkerMax } = this.#options;
     const items: KeyValue[] = [];
     let revision = 0;
     for (const prefix of statePrefixes) {
@@ -96,7 +97,7 @@ class LeaderWork implements Leader {
         return result === "alive" ? name : null;
       }),
     );
-    await this.#commit(repair(this.#state, new Set(probes.filter((name) => name !== null))));
+    await this.#commit(repair({ ...this.#state, sourcesPerWorkerMax }, new Set(probes.filter((name) => name !== null))));
     for (const name of kept) this.#startProber(name);
     this.#group.spawn((own) => this.#watch(revision + 1, own));
     void this.#group.join().catch((error: unknown) => this.#break(error));
@@ -219,7 +220,7 @@ class LeaderWork implements Leader {
         isAnnounced = true;
         await this.apply({ kind: "online", worker });
       }
-      await world.clock.sleep(result === "refused" ? livenessLimits.probePauseMs / 2 : livenessLimits.probePauseMs, signal);
+      await world.clock.sleep(livenessLimits.probePauseMs, signal);
     }
   }
 }

@@ -29,7 +29,7 @@ export function createMasterService(context: ServiceContext): MasterService {
     ...configurationCommands(context),
     ...syncControlCommands(context, questions),
     ...shardLockCommands(context),
-    ...relayCommands(),
+    ...relayCommands(context, questions),
     ...validationCommands(),
   };
 }

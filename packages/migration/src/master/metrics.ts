@@ -8,7 +8,7 @@ export interface MasterMetrics {
   answerHttp(path: string, versionText: string): Promise<{ readonly status: number; readonly type: string; readonly body: string } | null>;
 }
 
-const stageNumbers = { offline: 0, free: 1, bound: 2 } as const;
+const stageNumbers = { offline: 0, free: 1, bound: 2, relay: 1.5 } as const;
 const plain = "text/plain; charset=utf-8";
 
 export function createMasterMetrics(facts: { readonly leader: () => Leader | null; readonly leaderStarts: () => number }): MasterMetrics {

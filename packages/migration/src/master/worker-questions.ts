@@ -18,18 +18,29 @@ const finishedText = "the subtask has finished, so nothing is left to run; to co
 export type WorkerQuestions = ReturnType<typeof createWorkerQuestions>;
 
 export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "world" | "workers">) {
-  const ask = async (
+  const askWorker = async (
     state: SchedulerState,
+    worker: string | null,
     source: string,
     method: string,
     request: Message,
     signal?: AbortSignal,
     deadlineMs?: number,
   ) => {
-    const worker = workerOf(state, source);
     const facts = worker === null ? undefined : state.workers.get(worker);
-    if (worker === null || facts === undefined) throw dmErrors.workerClientMissing([source]);
-    return workers.call(facts.addr, method, request, signal, deadlineMs);
+    if (facts === undefined) throw dmErrors.workerClientMissing([source]);
+    return workers.call(facts.addr, method, request, signal, deadlineMs, source);
+  };
+  const ask = (state: SchedulerState, source: string, method: string, request: Message, signal?: AbortSignal, deadlineMs?: number) =>
+    askWorker(state, workerOf(state, source), source, method, request, signal, deadlineMs);
+  /** For a worker that may only relay the source. */
+  const queryWorker = async (state: SchedulerState, worker: string, source: string, signal: AbortSignal): Promise<QueryStatusMessage> => {
+    try {
+      return (await askWorker(state, worker, source, "QueryStatus", { name: "" }, signal, pollDeadlineMs)) as unknown as QueryStatusMessage;
+    } catch (error) {
+      signal.throwIfAborted();
+      return { ...unanswered(state, source, error), blockers: [{ what: `worker ${worker} does not answer`, nextStep: "list-member" }] };
+    }
   };
   const queryOne = async (
     state: SchedulerState,
@@ -47,7 +58,12 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
   };
 
   /** Like `queryOne`, with a shorter timeout for a worker that also fails the leader's probes. */
-  const queryUnlessDoubted = async (leader: Leader, source: string, task: string, signal: AbortSignal): Promise<QueryStatusMessage> => {
+  const queryUnlessDoubted = async (
+    leader: Pick<Leader, "state" | "isDoubted">,
+    source: string,
+    task: string,
+    signal: AbortSignal,
+  ): Promise<QueryStatusMessage> => {
     const worker = workerOf(leader.state, source);
     if (worker === null) return queryOne(leader.state, source, task, signal);
     const givenUp = new AbortController();
@@ -127,7 +143,14 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
     if (addr === undefined) return true;
     const verdict = await poll(async () => {
       try {
-        const answer = (await workers.call(addr, "QueryStatus", { name: "" }, signal, pollDeadlineMs)) as unknown as QueryStatusMessage;
+        const answer = (await workers.call(
+          addr,
+          "QueryStatus",
+          { name: "" },
+          signal,
+          pollDeadlineMs,
+          source,
+        )) as unknown as QueryStatusMessage;
         return (answer.sourceStatus?.source === source) === isBound ? true : null;
       } catch (error) {
         if (isCodedError(error)) return null;
@@ -137,11 +160,11 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
     return verdict === true;
   };
 
-  return { ask, queryOne, queryUnlessDoubted, waitForStage, waitForSource };
+  return { ask, askWorker, poll, queryWorker, queryOne, queryUnlessDoubted, waitForStage, waitForSource };
 }
 
 /** 38032 with the errors in the standard format. */
-function workerErrorText(errors: readonly ProcessErrorMessage[]): string {
+export function workerErrorText(errors: readonly ProcessErrorMessage[]): string {
   const shown = errors.map((error) => {
     const parts = [`ErrCode:${error.ErrCode}`];
     for (const field of ["ErrClass", "ErrScope", "ErrLevel", "Message", "RawCause", "Workaround"] as const)

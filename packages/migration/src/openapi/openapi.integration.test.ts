@@ -172,7 +172,7 @@ describe("a master's HTTP", () => {
     });
     expect((await api("GET", "/sources/oa-1/schemas")).body).toContain("mysql");
     expect((await api("GET", "/sources/oa-1/schemas/nope")).body).toMatchObject({ error_code: 0 });
-    expect((await api("POST", "/sources/oa-1/relay/enable", {})).body).toMatchObject({ error_code: 38101 });
+    expect((await api("POST", "/sources/oa-1/relay/enable", { worker_name_list: ["none"] })).body).toMatchObject({ error_code: 46004 });
     expect((await api("POST", "/sources/nope/enable")).body).toMatchObject({ error_code: 46008 });
     expect((await api("PUT", "/sources/oa-1", { source: { ...source(), password: null, purge: { interval: 1800 } } })).status).toBe(200);
     expect((await api("GET", "/sources/oa-1")).body).toMatchObject({ purge: { interval: 1800 } });
@@ -260,7 +260,7 @@ describe("a master's HTTP", () => {
     expect((await dmctl("list-member", "-l")).stdout).toBe(
       `{\n    "result": true,\n    "msg": "",\n    "members": [\n        {\n            "leader": {\n                "msg": "",\n                "name": "m1",\n                "addr": "${address}"\n            }\n        }\n    ]\n}\n`,
     );
-    expect((await dmctl("start-relay", "-s", "x")).stdout).toContain("code=38101");
+    expect((await dmctl("start-relay", "-s", "x")).stdout).toContain("code=46008");
     expect((await dmctl("config", "master", "m1")).stdout).toContain('"result": true');
   });
 });

@@ -5,7 +5,7 @@ import { dbConfigOf } from "../config/source-config.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import type { QueryStatusListMessage } from "../wire/messages.ts";
+import type { QueryStatusListMessage, RelayStatusMessage } from "../wire/messages.ts";
 import { ApiError } from "./api-error.ts";
 import { type ApiContext, type ApiHandler, ask, list, param, textField } from "./ask-master.ts";
 import { withoutSecrets } from "./security-conversion.ts";
@@ -75,7 +75,10 @@ export const sourceHandlers: Readonly<Record<string, ApiHandler>> = {
     const source = param(request, "source-name");
     await knownSource(context, source, request.signal);
     const worker = request.body["worker_name_list"] ?? [];
-    await ask(context, "OperateRelay", { op: "StartRelayV2", source, worker }, request.signal);
+    const [binlogName, binlogGtid, relayDir] = ["relay_binlog_name", "relay_binlog_gtid", "relay_dir"].map((name) =>
+      textField(request.body, name),
+    );
+    await ask(context, "OperateRelay", { op: "StartRelayV2", source, worker, binlogName, binlogGtid, relayDir }, request.signal);
   },
   disableRelay: async (request, context) => {
     const source = param(request, "source-name");
@@ -125,9 +128,24 @@ async function sourceStatus(context: ApiContext, source: string, signal: AbortSi
     status: {
       source_name: source,
       worker_name: first?.sourceStatus?.worker ?? "",
+      ...shownRelay(first?.sourceStatus?.relayStatus ?? null),
       ...(first?.result === false ? { error_msg: first.msg } : {}),
     },
     tasks: (first?.subTaskStatus ?? []).map((each) => each.name).sort(),
+  };
+}
+
+function shownRelay(relay: RelayStatusMessage | null): object {
+  if (relay === null) return {};
+  return {
+    relay_status: {
+      master_binlog: relay.masterBinlog,
+      master_binlog_gtid: relay.masterBinlogGtid,
+      relay_dir: relay.relaySubDir,
+      relay_binlog_gtid: relay.relayBinlogGtid,
+      relay_catch_up_master: relay.relayCatchUpMaster,
+      stage: relay.stage,
+    },
   };
 }
 

@@ -2,17 +2,12 @@
  * Reads the binlog outside the main stream, to find the outcome of a transaction too large to buffer, or the rows of one that was
  * prepared long ago or before this run.
  */
+
 import type { World } from "@skein/base";
-import {
-  type BinlogEvent,
-  type Connection,
-  listBinlogs,
-  type MysqlEndpoint,
-  openBinlogStream,
-  type Position,
-  type RowsEvent,
-} from "@skein/mysql";
+import { type BinlogEvent, type Connection, listBinlogs, type MysqlEndpoint, type Position, type RowsEvent } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import type { Relay } from "../relay/relay.ts";
+import { openRelayedStream } from "../relay/relayed-stream.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
 
 export interface TransactionEnd {
@@ -27,8 +22,10 @@ export class LogHistory {
   readonly #world: World;
   readonly #endpoint: MysqlEndpoint;
   readonly #source: () => Promise<Connection>;
+  readonly #relay: (() => Relay | null) | undefined;
 
-  constructor(world: World, endpoint: MysqlEndpoint, source: () => Promise<Connection>) {
+  constructor(world: World, endpoint: MysqlEndpoint, source: () => Promise<Connection>, relay?: () => Relay | null) {
+    this.#relay = relay;
     this.#world = world;
     this.#endpoint = endpoint;
     this.#source = source;
@@ -86,8 +83,8 @@ export class LogHistory {
   }
 
   async *#read(start: Position, signal: AbortSignal): AsyncGenerator<BinlogEvent, void, void> {
-    const options = { serverId: readerServerId, start, by: "position", untilEnd: true, signal } as const;
-    for await (const events of openBinlogStream(this.#world, this.#endpoint, options)) yield* events;
+    const options = { serverId: readerServerId, start, by: "position", untilEnd: true, relay: this.#relay, signal } as const;
+    for await (const events of openRelayedStream(this.#world, this.#endpoint, options)) yield* events;
   }
 }
 

@@ -28,6 +28,7 @@ export class Progress {
   #masterAtMs: number | null = null;
   #hasEnded = false;
   // Counted by the reader.
+  binlogType: "remote" | "local" = "remote";
   events = 0;
   rows = 0;
   transactions = 0;
@@ -119,7 +120,7 @@ export class Progress {
       flushedBinlog: flushed === null ? "" : formatPosition(flushed),
       flushedBinlogGtid: flushed?.gtidSet?.toString() ?? "",
       synced: applied !== null && master !== null && lagMs === 0,
-      binlogType: "remote",
+      binlogType: this.binlogType,
       secondsBehindMaster: Math.ceil(lagMs / 1000),
       lagMs,
       blockingDdls: this.executingDdl === null ? [] : [this.executingDdl],

@@ -18,7 +18,6 @@ import {
   currentPosition,
   formatPosition,
   logOwner,
-  openBinlogStream,
   type Position,
   type SchemaTracker,
 } from "@skein/mysql";
@@ -28,6 +27,8 @@ import { createExpressionFilter } from "../expression/core/expression-filter.ts"
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import type { Relay } from "../relay/relay.ts";
+import { openRelayedStream } from "../relay/relayed-stream.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
@@ -62,6 +63,7 @@ export interface SyncUnitOptions {
   /** Replaces the task's tables and routes. */
   readonly selection?: TableSelection;
   readonly gate?: StreamGate;
+  readonly relay?: (() => Relay | null) | undefined;
   readonly worker: string;
   readonly signal: AbortSignal;
   /** Watermarks of the preceding full copy; null in incremental mode. */
@@ -232,7 +234,7 @@ class Syncer implements SyncUnit {
     });
     const { filter, router } = this.#selection();
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
-    const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal));
+    const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal), this.#options.relay);
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
     const tables = new Tables({
@@ -310,7 +312,7 @@ class Syncer implements SyncUnit {
     this.#reader = new LogReader({
       log,
       clock: world.clock,
-      open: (s) => gate(this.#openStream(start, s), start, s),
+      open: (s) => gate(this.#openStream(start, server, s), start, s),
       start,
       order,
       applier,
@@ -343,8 +345,13 @@ class Syncer implements SyncUnit {
     }
   }
 
-  #openStream(start: Position, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
-    return openBinlogStream(this.#world, endpointOf(this.#config.from), {
+  #openStream(start: Position, owner: string, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
+    return openRelayedStream(this.#world, endpointOf(this.#config.from), {
+      owner,
+      relay: this.#options.relay,
+      onSwitch: (type) => {
+        this.#progress.binlogType = type;
+      },
       serverId: this.#config.serverId,
       start,
       by: this.#order.by === "gtid" && start.gtidSet !== null ? "gtid" : "position",

@@ -92,7 +92,7 @@ export interface SourceStatusMessage {
   readonly source: string;
   readonly worker: string;
   readonly result?: ProcessResultMessage | null;
-  readonly relayStatus?: Readonly<Record<string, unknown>> | null;
+  readonly relayStatus?: RelayStatusMessage | null;
 }
 export interface QueryStatusMessage extends Answer {
   readonly sourceStatus: SourceStatusMessage | null;
@@ -101,4 +101,15 @@ export interface QueryStatusMessage extends Answer {
 }
 export interface QueryStatusListMessage extends Answer {
   readonly sources: readonly QueryStatusMessage[];
+}
+
+export interface RelayStatusMessage {
+  readonly masterBinlog: string;
+  readonly masterBinlogGtid: string;
+  readonly relaySubDir: string;
+  readonly relayBinlog: string;
+  readonly relayBinlogGtid: string;
+  readonly relayCatchUpMaster: boolean;
+  readonly stage: Stage;
+  readonly result: SubTaskStatusMessage["result"];
 }

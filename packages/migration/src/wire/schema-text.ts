@@ -178,7 +178,10 @@ message OperateWorkerRelayResponse { RelayOp op = 1; bool result = 2; string msg
 message PurgeWorkerRelayRequest { repeated string sources = 1; bool inactive = 2; int64 time = 3; string filename = 4; string subDir = 5; }
 message PurgeWorkerRelayResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; }
 message PurgeRelayRequest { bool inactive = 1; int64 time = 2; string filename = 3; string subDir = 4; }
-message OperateRelayRequest { RelayOpV2 op = 1; string source = 2; repeated string worker = 3; }
+message OperateRelayRequest {
+  RelayOpV2 op = 1; string source = 2; repeated string worker = 3;
+  string binlogName = 1000; string binlogGtid = 1001; string relayDir = 1002;
+}
 message OperateRelayResponse { bool result = 1; string msg = 2; repeated CommonWorkerResponse sources = 3; }
 
 message OperateSourceRequest {

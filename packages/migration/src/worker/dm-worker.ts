@@ -1,24 +1,29 @@
 /**
- * The worker process: registers, keeps its lease, and handles the source that it is bound to.
+ * The worker process: registers, keeps its lease, and handles the sources and relay logs assigned to it.
  *
- *   listen ─▶ register (again and again until a master answers) ─▶ ┌ lease + keepalive key ─▶ follow the bound key ┐ ─▶ …
+ *   listen ─▶ register (again and again until a master answers) ─▶ ┌ lease + keepalive key ─▶ follow assignments   ┐ ─▶ …
  *                                                                  └────────── lease lost: kill, wait 1 s ◀────────┘
  *
  * W1 Units run only under a lease that is held, as far as this worker can know. When it is lost (expired, revoked, or the keepalive key
  *    was deleted by a leader that got no answer), units are killed: nothing is committed, nothing is flushed. What a frozen worker
  *    cannot know, the fence in the target catches.
- * W2 A source is stopped before another one is started.
+ * W2 Sources that were taken away are stopped before new ones are started.
  */
+
 import { isAbort, type Logger, TaskGroup, type TlsFiles, unlessAborted, type World } from "@skein/base";
-import { follow, type Metastore, metastoreErrors, openMetastore, openSession, type Session, textOf } from "@skein/metastore";
+import { follow, type Metastore, openMetastore, openSession, textOf } from "@skein/metastore";
 import { createRpcClient, createServer, isRpcError, type RpcServer } from "@skein/rpc";
 import { createPasswordCipher, type PasswordCipher } from "../config/crypto.ts";
-import type { SourceConfig } from "../config/source-config.ts";
+import { dbConfigOf, type SourceConfig } from "../config/source-config.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { type BoundValue, type CliArgsValue, encode, keys } from "../wire/keys.ts";
+import { Relay } from "../relay/relay.ts";
+import { type CliArgsValue, encode, keys } from "../wire/keys.ts";
 import type { Answer } from "../wire/messages.ts";
 import { masterWire, workerWire } from "../wire/wire.ts";
+import { followAssignments } from "./assignments.ts";
+import { Duties, type DutyParts } from "./duties.ts";
 import { createWorkerMetrics } from "./metrics.ts";
 import { workerService } from "./service.ts";
 import { SourceWorker } from "./source-worker.ts";
@@ -34,6 +39,8 @@ export interface WorkerOptions {
   /** `host:port` of masters. */
   readonly join: readonly string[];
   readonly keepaliveTtlSeconds: number;
+  /** Overrides the sources' `relay-dir`. */
+  readonly relayDir?: string;
   readonly tls?: TlsFiles;
   /** Common names of the clients that are served; empty: any. */
   readonly certAllowedCn?: readonly string[];
@@ -78,7 +85,7 @@ class WorkerProcess implements Worker {
   #server: RpcServer | null = null;
   /** With the cluster's key once a master gave it. */
   #cipher: PasswordCipher;
-  #source: SourceWorker | null = null;
+  readonly #duties: Duties;
   #settle: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
   constructor(world: World, options: WorkerOptions, parts: WorkerReaders & Units) {
@@ -87,7 +94,8 @@ class WorkerProcess implements Worker {
     this.#parts = parts;
     this.#cipher = createPasswordCipher(null, (length) => world.random.bytes(length));
     this.#log = world.log.with({ component: "worker", worker: options.name });
-    this.#metrics = createWorkerMetrics(options.name, () => this.#source);
+    this.#duties = new Duties(this.#log);
+    this.#metrics = createWorkerMetrics(world, options.name, this.#duties);
     this.#store = openMetastore(world, {
       kind: "etcd",
       endpoints: options.join,
@@ -111,7 +119,7 @@ class WorkerProcess implements Worker {
       services: [
         {
           service: workerWire,
-          unary: workerService({ world: this.#world, name: options.name, configToml: options.configToml, source: () => this.#source }),
+          unary: workerService({ world: this.#world, name: options.name, configToml: options.configToml, duties: this.#duties }),
         },
       ],
       http: (request, response) => {
@@ -200,7 +208,7 @@ class WorkerProcess implements Worker {
     const group = new TaskGroup(AbortSignal.any([signal, session.lost]));
     // W1: kill immediately, even during a graceful stop.
     const onEnd = () => {
-      if (!signal.aborted) void this.#source?.kill(session.lost.reason ?? group.signal.reason);
+      if (!signal.aborted) void this.#duties.kill(session.lost.reason ?? group.signal.reason);
     };
     group.signal.addEventListener("abort", onEnd, { once: true });
     try {
@@ -211,12 +219,14 @@ class WorkerProcess implements Worker {
       group.spawn(async (each) => {
         await this.#watchOwnKey(store, key, revision, each);
       });
-      group.spawn((each) => this.#followBound(store, session, (error) => group.abort(error), each));
+      const parts = this.#dutyParts(store, (error) => group.abort(error));
+      const own = { world: this.#world, store, worker: name, lease: session.lease };
+      group.spawn((each) => followAssignments(own, (assignments) => this.#duties.apply(assignments, parts, each), each));
       await group.join();
     } finally {
       group.abort(session.lost.reason ?? new DOMException("the lease is lost", "AbortError"));
-      await this.#endSource(signal.aborted ? "stop" : "kill", session.lost.reason);
       await group[Symbol.asyncDispose]();
+      await this.#duties.end(signal.aborted ? "stop" : "kill", group.signal.reason);
       await session.close();
     }
   }
@@ -233,65 +243,41 @@ class WorkerProcess implements Worker {
     }
   }
 
-  async #followBound(store: Metastore, session: Session, onBroken: (error: unknown) => void, signal: AbortSignal): Promise<void> {
-    const key = keys.bound(this.#options.name);
-    for await (const step of follow(this.#world, store, { key }, { signal })) {
-      const texts = step.kind === "content" ? [step.items[0] === undefined ? null : textOf(step.items[0])] : [lastOf(step.events)];
-      for (const text of texts) {
-        const wanted = text === null ? null : (JSON.parse(text) as BoundValue).source;
-        if (this.#source !== null && this.#source.sourceId !== wanted) {
-          // A leader that took this worker for dead deleted the keepalive key in the same transaction: then nothing may be written.
-          const own = await unlessAborted(store.get(keys.keepalive(this.#options.name)), signal);
-          if (own === null || own.lease !== session.lease) throw metastoreErrors.leaseNotFound([session.lease]);
-          await this.#endSource("stop", undefined);
-        }
-        if (wanted !== null && this.#source === null) await this.#startSource(store, wanted, onBroken, signal);
-      }
-    }
+  #dutyParts(store: Metastore, onBroken: (error: unknown) => void): DutyParts {
+    const world = this.#world;
+    const { name: worker, relayDir = "" } = this.#options;
+    const { openUnit, firstStep, readSource, startOptions } = this.#parts;
+    const decrypt = (password: string) => this.#cipher.decrypt(password);
+    const readSubtask = (toml: string, source: SourceConfig) => this.#parts.readSubtask(toml, source, decrypt);
+    return {
+      readSource,
+      startSource: (source) =>
+        new SourceWorker({
+          world,
+          store,
+          source,
+          worker,
+          units: { openUnit, firstStep },
+          relay: () => this.#duties.relays.get(source.sourceId) ?? null,
+          readSubtask,
+          startOptions,
+          log: world.log,
+          onBroken,
+          onFailed: (task, unit, canResume) => this.#metrics.countFailure(task, source.sourceId, unit, canResume),
+        }),
+      openRelay: (source) =>
+        Relay.open({
+          world,
+          source,
+          endpoint: endpointOf(dbConfigOf(source.from, decrypt)),
+          path: `${relayDir || source.relayDir || "relay-dir"}/${worker}`,
+          tasks: async (signal) => {
+            const { items } = await unlessAborted(store.range({ prefix: keys.subtasksOf(source.sourceId) }), signal);
+            return items.map((item) => readSubtask(textOf(item), source));
+          },
+        }),
+    };
   }
-
-  async #startSource(store: Metastore, sourceId: string, onBroken: (error: unknown) => void, signal: AbortSignal): Promise<void> {
-    const item = await unlessAborted(store.get(keys.source(sourceId)), signal);
-    if (item === null) {
-      this.#log.error("the bound source has no configuration", { source: sourceId });
-      return;
-    }
-    const { openUnit, firstStep, readSource, readSubtask, startOptions } = this.#parts;
-    let source: SourceConfig;
-    try {
-      source = readSource(textOf(item));
-    } catch (error) {
-      this.#log.error("the bound source's configuration cannot be read", { source: sourceId, error });
-      return;
-    }
-    this.#log.info("source starts", { source: sourceId });
-    this.#source = new SourceWorker({
-      world: this.#world,
-      store,
-      source,
-      worker: this.#options.name,
-      units: { openUnit, firstStep },
-      readSubtask: (toml, config) => readSubtask(toml, config, (password) => this.#cipher.decrypt(password)),
-      startOptions,
-      log: this.#world.log,
-      onBroken,
-      onFailed: (task, unit, canResume) => this.#metrics.countFailure(task, sourceId, unit, canResume),
-    });
-  }
-
-  async #endSource(how: "stop" | "kill", reason: unknown): Promise<void> {
-    const source = this.#source;
-    if (source === null) return;
-    this.#log.info("source ends", { source: source.sourceId, how });
-    if (how === "stop") await source.stop();
-    else await source.kill(reason ?? new DOMException("the lease is lost", "AbortError"));
-    this.#source = null;
-  }
-}
-
-function lastOf(events: readonly { readonly kind: string; readonly item?: { readonly value: Uint8Array } }[]): string | null {
-  const last = events.at(-1);
-  return last?.item === undefined ? null : new TextDecoder().decode(last.item.value);
 }
 
 /** `2026-11-21T06:21:26.069Z` */

@@ -1,6 +1,10 @@
 /** Metrics of a worker, and its three HTTP pages: `/metrics`, `/status`, `/health`. */
+
+import type { World } from "@skein/base";
 import { Counter, Gauge, Registry } from "prom-client";
+import { registerRelayMetrics } from "../relay/metrics.ts";
 import { stageNumbers } from "../wire/messages.ts";
+import type { Duties } from "./duties.ts";
 import type { SourceWorker } from "./source-worker.ts";
 
 export interface WorkerMetrics {
@@ -8,9 +12,10 @@ export interface WorkerMetrics {
   answerHttp(url: string, versionText: string): Promise<{ readonly status: number; readonly type: string; readonly body: string }>;
 }
 
-export function createWorkerMetrics(worker: string, source: () => SourceWorker | null): WorkerMetrics {
+export function createWorkerMetrics(world: World, worker: string, duties: Duties): WorkerMetrics {
   const registry = new Registry();
   const registers = [registry];
+  const collectRelays = registerRelayMetrics(world, registry);
   const gauge = (name: string, help: string, labelNames: string[]) => new Gauge({ name, help, labelNames, registers });
   const taskState = gauge("dm_worker_task_state", "stage of a subtask: 1 New, 2 Running, 3 Paused, 4 Stopped, 5 Finished", [
     "task",
@@ -37,8 +42,9 @@ export function createWorkerMetrics(worker: string, source: () => SourceWorker |
 
   const collect = () => {
     for (const each of [taskState, lag, remaining, position, file, rows]) each.reset();
-    const present = source();
-    if (present === null) return;
+    for (const source of duties.sources.values()) collectSource(source);
+  };
+  const collectSource = (present: SourceWorker) => {
     for (const subtask of present.subtasks) {
       const labels = { task: subtask.name, source_id: present.sourceId };
       taskState.set({ ...labels, worker }, stageNumbers[subtask.state.stage]);
@@ -69,6 +75,7 @@ export function createWorkerMetrics(worker: string, source: () => SourceWorker |
     answerHttp: async (url, versionText) => {
       const path = url.split("?")[0];
       if (path === "/metrics") {
+        await collectRelays(duties.relays);
         collect();
         return { status: 200, type: registry.contentType, body: await registry.metrics() };
       }

@@ -42,7 +42,16 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
       throttle: supervisor.throttle,
       openMain: async (stream) => createSyncUnit({ ...context, ...stream, config, copy: await watermarks(context) }),
       openAdded: async (added, stream) =>
-        createSyncUnit({ world, worker, signal, start, ...stream, config: added, copy: await watermarks({ ...context, config: added }) }),
+        createSyncUnit({
+          world,
+          worker,
+          signal,
+          start,
+          relay: context.relay,
+          ...stream,
+          config: added,
+          copy: await watermarks({ ...context, config: added }),
+        }),
     },
     signal,
   );

@@ -1,8 +1,13 @@
 /** `pb.Worker`: what a master asks. Failures of a request are answers with `result: false`, as TiDB DM's masters expect. */
+
 import type { World } from "@skein/base";
 import type { Message, UnaryHandler } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
+import type { PurgeRule } from "../relay/core/purge.ts";
+import type { Relay } from "../relay/relay.ts";
 import type { CommonWorkerResponse, QueryStatusMessage } from "../wire/messages.ts";
+import { sourceHeader } from "../wire/wire.ts";
+import type { Duties } from "./duties.ts";
 import type { SourceWorker } from "./source-worker.ts";
 import type { Subtask } from "./subtask.ts";
 import type { SchemaRequest, SyncControl } from "./unit-context.ts";
@@ -11,10 +16,30 @@ export interface WorkerServiceOptions {
   readonly world: World;
   readonly name: string;
   readonly configToml: string;
-  readonly source: () => SourceWorker | null;
+  readonly duties: Duties;
 }
 
+interface SourceOptions extends WorkerServiceOptions {
+  readonly sourceId: string;
+  readonly source: () => SourceWorker | null;
+  readonly relay: Relay | null;
+}
+
+/** A call that names no source is about the worker's first. */
 export function workerService(options: WorkerServiceOptions): Readonly<Record<string, UnaryHandler>> {
+  const { sources, relays } = options.duties;
+  const about = (header: string | null) => {
+    const sourceId = header === null ? ([...sources.keys(), ...relays.keys()][0] ?? "") : decodeURIComponent(header);
+    return sourceService({ ...options, sourceId, source: () => sources.get(sourceId) ?? null, relay: relays.get(sourceId) ?? null });
+  };
+  const routed =
+    (method: string): UnaryHandler =>
+    (request, call) =>
+      (about(call.metadata(sourceHeader))[method] as UnaryHandler)(request, call);
+  return Object.fromEntries(Object.keys(about(null)).map((method) => [method, routed(method)]));
+}
+
+function sourceService(options: SourceOptions): Readonly<Record<string, UnaryHandler>> {
   const { name } = options;
   const bound = (): SourceWorker => {
     const source = options.source();
@@ -32,7 +57,7 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
   const notBuilt = (what: string) => async () => ({ result: false, msg: dmErrors.unitNotBuilt([what]).message });
 
   return {
-    QueryStatus: async (request) => queryStatus(name, options.source(), text(request, "name")) as never,
+    QueryStatus: async (request) => (await queryStatus(options, text(request, "name"))) as never,
     HandleError: async (request) =>
       (await common(async (source) => {
         const subtask = subtaskOf(source, text(request, "task"));
@@ -67,7 +92,14 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
         return { success: false, msg: asCodedError(error).message };
       }
     },
-    PurgeRelay: async () => (await common(async () => Promise.reject(dmErrors.unitNotBuilt(["the relay unit"])))) as never,
+    PurgeRelay: async (request) => {
+      const names = { source: options.sourceId, worker: name };
+      try {
+        return { result: true, msg: (await options.relay?.purge(purgeRule(request))) ?? "", ...names };
+      } catch (error) {
+        return { result: false, msg: asCodedError(error).message, ...names };
+      }
+    },
     GetWorkerValidatorStatus: notBuilt("the validator"),
     GetValidatorError: notBuilt("the validator"),
     OperateValidatorError: notBuilt("the validator"),
@@ -75,19 +107,28 @@ export function workerService(options: WorkerServiceOptions): Readonly<Record<st
   };
 }
 
-function queryStatus(worker: string, source: SourceWorker | null, task: string): QueryStatusMessage {
-  if (source === null)
+function purgeRule(request: Message): PurgeRule {
+  const modifiedBeforeMs = request["inactive"] === true ? Number.POSITIVE_INFINITY : Number(request["time"] ?? 0) * 1000;
+  if (modifiedBeforeMs > 0) return { kind: "limits", modifiedBeforeMs, missingBytes: 0 };
+  return { kind: "before", segment: text(request, "subDir"), name: text(request, "filename") };
+}
+
+async function queryStatus(options: SourceOptions, task: string): Promise<QueryStatusMessage> {
+  const worker = options.name;
+  const relayStatus = (await options.relay?.status()) ?? null;
+  const source = options.source();
+  if (source === null && relayStatus === null)
     return {
       result: false,
       msg: dmErrors.workerNoSource([]).message,
       sourceStatus: { source: "", worker, result: null, relayStatus: null },
       subTaskStatus: [],
     };
-  const subTaskStatus = source.status(task);
+  const subTaskStatus = source?.status(task) ?? [];
   return {
     result: true,
     msg: subTaskStatus.length === 0 ? "no sub task started" : "",
-    sourceStatus: { source: source.sourceId, worker, result: null, relayStatus: null },
+    sourceStatus: { source: options.sourceId, worker, result: null, relayStatus },
     subTaskStatus,
   };
 }

@@ -14,7 +14,7 @@ import { type Stage, type SubTaskStatusMessage, stageOf } from "../wire/messages
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
 import { createStreamIds, type StreamIds } from "./stream-ids.ts";
 import { Subtask } from "./subtask.ts";
-import type { Units } from "./unit-context.ts";
+import type { UnitContext, Units } from "./unit-context.ts";
 
 export interface SourceWorkerOptions {
   readonly world: World;
@@ -22,6 +22,7 @@ export interface SourceWorkerOptions {
   readonly source: SourceConfig;
   readonly worker: string;
   readonly units: Units;
+  readonly relay?: UnitContext["relay"];
   /** A subtask's configuration from its stored text, with the source's own fields from `source`. */
   readonly readSubtask: (toml: string, source: SourceConfig) => SubtaskConfig;
   readonly startOptions: (args: CliArgsValue | null) => StartOptions;
@@ -226,6 +227,7 @@ export class SourceWorker implements AsyncDisposable {
         await store.delete({ key: keys.cliArgs(task, source.sourceId) });
       },
       streamIds: this.#streamIds,
+      relay: this.#options.relay,
       ...(onFailed === undefined ? {} : { onFailed: (unit, canResume) => onFailed(task, unit, canResume) }),
     });
     const entry: Entry = {

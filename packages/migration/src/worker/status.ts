@@ -4,7 +4,7 @@ import type { Blocker, ProgressStatus, UnitKind, UnitStatus } from "../unit.ts";
 import type { ProcessErrorMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 import type { StepKind, SubtaskState } from "./core/subtask.ts";
 
-function processError(error: CodedError): ProcessErrorMessage {
+export function processError(error: CodedError): ProcessErrorMessage {
   return {
     ErrCode: error.code,
     ErrClass: error.class,

@@ -29,6 +29,7 @@ export interface SubtaskOptions {
   /** Forgets the flags of the command that started it. */
   readonly flagsUsed: () => Promise<void>;
   readonly streamIds: StreamIds;
+  readonly relay?: UnitContext["relay"];
   readonly log: Logger;
   readonly onFailed?: (unit: string, isResumable: boolean) => void;
 }
@@ -181,6 +182,7 @@ export class Subtask {
       worker,
       signal,
       flagsUsed: () => unlessAborted(flagsUsed(), signal),
+      relay: this.#options.relay,
       streamId: () => streamIds.take(config, signal),
     };
   }

@@ -1,6 +1,8 @@
 /** The interface between the worker and its units. */
+
 import type { World } from "@skein/base";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
+import type { Relay } from "../relay/relay.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 
@@ -8,6 +10,8 @@ export interface UnitContext {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+  /** The source's relay log on this worker, if one is running. */
+  readonly relay?: (() => Relay | null) | undefined;
   /** Name of the worker that runs the unit. */
   readonly worker: string;
   /** Aborts when the subtask is killed, also while the unit is being opened. */

@@ -28,6 +28,10 @@ export interface BinlogStreamOptions {
   readonly start: Position;
   /** Whether to start by GTID set or by file and offset. Default: by GTID if the start has a set. */
   readonly by?: "gtid" | "position";
+  /** The server that the start's file and offset belong to, as `logOwner` names it. Default: the one that answers first. */
+  readonly owner?: string | undefined;
+  /** Asks MariaDB for the statements that annotate rows, which it otherwise leaves out. */
+  readonly withAnnotations?: boolean;
   /** How often an idle source sends a heartbeat. Default 10 s. */
   readonly heartbeatMs?: number;
   /** Ends at the present end of the log instead of waiting for more. */
@@ -46,6 +50,7 @@ const comRegisterSlave = 0x15;
 const comBinlogDump = 0x12;
 const comBinlogDumpGtid = 0x1e;
 const dumpNonBlocking = 1;
+const dumpAnnotations = 2;
 const offset32Max = 0xffff_ffff;
 
 /** Server errors that are worth a reconnect: shutdown, kill, lost connection, too many connections. */
@@ -67,7 +72,7 @@ export async function* openBinlogStream(
   endpoint: MysqlEndpoint,
   options: BinlogStreamOptions,
 ): AsyncGenerator<readonly BinlogEvent[], void, void> {
-  const progress = new Progress(options.start);
+  const progress = new Progress(options);
   const byGtid = (options.by ?? (options.start.gtidSet === null ? "position" : "gtid")) === "gtid";
   const retryCountMax = options.retryCountMax ?? 20;
   const backoff = new Backoff({ minMs: 100, maxMs: 5000 }, () => world.random.float());
@@ -110,7 +115,7 @@ class Progress {
   /** The end of the last fully delivered transaction. */
   restart: Position;
   /** The server that the positions belong to; null before the first connection. */
-  owner: string | null = null;
+  owner: string | null;
   /** Events delivered since then. */
   #since = 0;
   /** Events to skip because an earlier connection delivered them. */
@@ -119,7 +124,8 @@ class Progress {
   #isReconnected = false;
   #file: string;
 
-  constructor(start: Position) {
+  constructor({ start, owner }: BinlogStreamOptions) {
+    this.owner = owner ?? null;
     this.restart = start;
     this.#file = start.file;
   }
@@ -180,7 +186,7 @@ class Progress {
 }
 
 /** Framing events belong to no transaction, and their number can differ between connections. */
-function isFrame(event: BinlogEvent): boolean {
+export function isFrame(event: BinlogEvent): boolean {
   return (
     event.kind === "rotate" || event.kind === "format" || event.kind === "previousGtids" || event.kind === "stop" || event.kind === "other"
   );
@@ -193,6 +199,32 @@ async function* streamOnce(
   progress: Progress,
   byGtid: boolean,
 ): AsyncGenerator<readonly BinlogEvent[], void, void> {
+  const { restart } = progress;
+  for await (const { packets, decoder, isFar } of openRawStream(world, endpoint, options, progress, byGtid)) {
+    let batch: BinlogEvent[] = [];
+    for (const packet of packets) {
+      const event = decoder.decode(packet);
+      if (isFar && decoder.position.file === restart.file && decoder.position.offset <= restart.offset) continue;
+      if (event.kind !== "payload") {
+        batch.push(event);
+        continue;
+      }
+      if (batch.length > 0) yield batch;
+      batch = [];
+      yield* unpackPayload(decoder, event, options.eventBytesMax ?? eventBytesMaxDefault);
+    }
+    if (batch.length > 0) yield batch;
+  }
+}
+
+/** One connection's events as bytes, and a decoder that is set up for them. */
+export async function* openRawStream(
+  world: World,
+  endpoint: MysqlEndpoint,
+  options: BinlogStreamOptions,
+  progress = new Progress(options),
+  byGtid = false,
+): AsyncGenerator<{ readonly packets: readonly Buffer[]; readonly decoder: BinlogDecoder; readonly isFar: boolean }, void, void> {
   const { restart } = progress;
   const eventBytesMax = options.eventBytesMax ?? eventBytesMaxDefault;
   const heartbeatMs = options.heartbeatMs ?? 10_000;
@@ -220,20 +252,8 @@ async function* streamOnce(
     connection.socket.send(framePacket(dumpPacket(connection, from, options, byGtid), 0), answer);
     watch = watchSilence(world, connection, answer, heartbeatMs);
     for await (const { packets } of channel) {
-      let batch: BinlogEvent[] = [];
-      for (const packet of packets) {
-        const event = decoder.decode(packet);
-        if (isFar && decoder.position.file === restart.file && decoder.position.offset <= restart.offset) continue;
-        if (event.kind !== "payload") {
-          batch.push(event);
-          continue;
-        }
-        if (batch.length > 0) yield batch;
-        batch = [];
-        yield* unpackPayload(decoder, event, eventBytesMax);
-      }
       answer.resumeWhenDrained();
-      if (batch.length > 0) yield batch;
+      yield { packets, decoder, isFar };
     }
   } finally {
     watch?.cancel();
@@ -329,7 +349,8 @@ function registerPacket(serverId: number, port: number): Uint8Array {
 }
 
 function dumpPacket(connection: SocketConnection, from: Position, options: BinlogStreamOptions, byGtid: boolean): Uint8Array {
-  const flags = options.untilEnd === true ? dumpNonBlocking : 0;
+  const annotations = options.withAnnotations === true && connection.flavor === "mariadb" ? dumpAnnotations : 0;
+  const flags = (options.untilEnd === true ? dumpNonBlocking : 0) | annotations;
   const writer = new ByteWriter(256, 1024 * 1024 * 256);
   if (byGtid && connection.flavor === "mysql") {
     const set = (from.gtidSet instanceof MysqlGtidSet ? from.gtidSet : new MysqlGtidSet()).encode();

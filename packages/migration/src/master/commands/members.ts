@@ -1,9 +1,9 @@
 /** `list-member`, `offline-member`, `operate-leader`, and the registration of workers. */
-import { electionLeader, textOf } from "@skein/metastore";
+import { electionLeader, type KeyValue, textOf } from "@skein/metastore";
 import type { Message } from "@skein/rpc";
 import { dmErrors } from "../../errors.ts";
 import { type LeaderValue, prefixes } from "../../wire/keys.ts";
-import { workerStage } from "../core/scheduler.ts";
+import { type SchedulerState, sourcesOfWorker, workerStage } from "../core/scheduler.ts";
 import { listMasters } from "../list-masters.ts";
 import { answering, list, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
@@ -45,32 +45,41 @@ export function memberCommands(
     ListMember: answering(
       async (request) => {
         const leader = await context.leader();
-        const names = list(request, "names");
-        const isNamed = (name: string) => names.length === 0 || names.includes(name);
-        const isAll = request["leader"] !== true && request["master"] !== true && request["worker"] !== true;
-        const members: Message[] = [];
-        if (isAll || request["leader"] === true) {
-          const item = await electionLeader(context.store, prefixes.leader);
-          const value = item === null ? { id: "", addr: "" } : (JSON.parse(textOf(item)) as LeaderValue);
-          members.push({ leader: isNamed(value.id) ? { msg: "", name: value.id, addr: value.addr } : { msg: "", name: "", addr: "" } });
-        }
-        if (isAll || request["master"] === true)
-          members.push({ master: { msg: "", masters: (await listMasters(context)).filter((each) => isNamed(each.name)) } });
-        if (isAll || request["worker"] === true) {
-          const listed = [...leader.state.workers.values()]
-            .filter((worker) => isNamed(worker.name))
-            .map((worker) => ({
-              name: worker.name,
-              addr: worker.addr,
-              stage: workerStage(leader.state, worker.name),
-              source: leader.state.bounds.get(worker.name) ?? "",
-            }))
-            .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-          members.push({ worker: { msg: "", workers: listed } });
-        }
-        return { result: true, msg: "", members };
+        return listMembers(context, leader.state, await electionLeader(context.store, prefixes.leader), request);
       },
       { members: [] },
     ),
   };
+}
+
+/** `item` is the leader's key in the election. */
+export async function listMembers(
+  context: ServiceContext,
+  state: SchedulerState,
+  item: KeyValue | null,
+  request: Message,
+): Promise<Message> {
+  const names = list(request, "names");
+  const isNamed = (name: string) => names.length === 0 || names.includes(name);
+  const isAll = request["leader"] !== true && request["master"] !== true && request["worker"] !== true;
+  const members: Message[] = [];
+  if (isAll || request["leader"] === true) {
+    const value = item === null ? { id: "", addr: "" } : (JSON.parse(textOf(item)) as LeaderValue);
+    members.push({ leader: isNamed(value.id) ? { msg: "", name: value.id, addr: value.addr } : { msg: "", name: "", addr: "" } });
+  }
+  if (isAll || request["master"] === true)
+    members.push({ master: { msg: "", masters: (await listMasters(context)).filter((each) => isNamed(each.name)) } });
+  if (isAll || request["worker"] === true) {
+    const listed = [...state.workers.values()]
+      .filter((worker) => isNamed(worker.name))
+      .map((worker) => ({
+        name: worker.name,
+        addr: worker.addr,
+        stage: workerStage(state, worker.name),
+        source: state.relays.get(worker.name) ?? sourcesOfWorker(state, worker.name).join(","),
+      }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+    members.push({ worker: { msg: "", workers: listed } });
+  }
+  return { result: true, msg: "", members };
 }

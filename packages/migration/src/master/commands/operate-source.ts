@@ -27,7 +27,6 @@ export function operateSourceCommands(context: ServiceContext, questions: Worker
     try {
       for (const config of configs) {
         if (leader.state.sources.has(config.sourceId)) throw dmErrors.sourceExists([config.sourceId]);
-        if (config.enableRelay) throw dmErrors.unitNotBuilt(["the relay unit (`enable-relay`)"]);
         const complete = await probeSource(world, config, decrypt, signal);
         await leader.apply({ kind: "addSource", source: config.sourceId, toml: sourceToToml(complete), worker: workerName });
         added.push(config.sourceId);

@@ -20,10 +20,10 @@ describe("liveness", () => {
     expect(run([1000, "refused"], [3000, "silent"], [3500, "refused"])).toBe(false);
   });
 
-  test("silence is tolerated briefly, so that a take-over completes within 10 s", () => {
-    expect(run([3000, "silent"], [5400, "silent"])).toBe(false);
-    expect(run([3000, "silent"], [5500, "silent"])).toBe(true);
-    expect(run([3000, "silent"], [5400, "alive"], [9000, "silent"], [10_000, "silent"])).toBe(false);
+  test("silence is tolerated briefly, so that a take-over completes within 5 s", () => {
+    expect(run([3000, "silent"], [3900, "silent"])).toBe(false);
+    expect(run([3000, "silent"], [4000, "silent"])).toBe(true);
+    expect(run([3000, "silent"], [3900, "alive"], [6000, "silent"], [7800, "silent"])).toBe(false);
   });
 
   test("a master that was paused itself asks once more", () => {
@@ -32,8 +32,9 @@ describe("liveness", () => {
     expect(run([60_000, "silent"], [63_000, "silent"])).toBe(true);
   });
 
-  test("the limits add up to less than 10 s", () => {
-    const worstMs = livenessLimits.silentMsMax + livenessLimits.probePauseMs + livenessLimits.probeTimeoutMs;
-    expect(worstMs).toBeLessThan(9000);
+  test("the limits add up to less than 5 s", () => {
+    const roundMs = livenessLimits.probePauseMs + livenessLimits.probeTimeoutMs;
+    expect(run([roundMs, "silent"], [2 * roundMs, "silent"])).toBe(true);
+    expect(2 * roundMs).toBeLessThan(4500);
   });
 });

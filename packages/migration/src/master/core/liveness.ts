@@ -7,11 +7,11 @@
  * itself paused also sees its probe time out.
  */
 export const livenessLimits = {
-  probePauseMs: 1000,
-  probeTimeoutMs: 2000,
+  probePauseMs: 500,
+  probeTimeoutMs: 1700,
   refusedCountMax: 2,
   silentCountMax: 2,
-  silentMsMax: 5500,
+  silentMsMax: 4000,
 } as const;
 
 export interface Liveness {

@@ -1,41 +1,37 @@
 /**
  * Who handles which source, as a function: (state, event) → (state, operations on the metadata store).
  *
- *   worker:  offline ⇄ free ⇄ bound          source:  unbound ⇄ bound (by one worker; a worker handles one source)
+ *   worker:  offline ⇄ free or relay ⇄ bound          source:  waiting ⇄ bound
  *
- * S1 A source is bound by at most one worker, a worker binds at most one source, and both are known.
+ * S1 A source is bound by at most one worker, a worker binds at most `sourcesPerWorkerMax`, and both are known.
  * S2 Only a worker that is online is bound.
  * S3 No source stays unbound while a worker is free.
  * S4 The operations of one step are one transaction: state in memory and in the store change together or not at all.
  *
  * A request that cannot be carried out throws its coded error, and changes nothing.
  */
-import { decodeHexKey, type Operation } from "@skein/metastore";
+
 import { dmErrors } from "../../errors.ts";
-import { type BoundValue, type CliArgsValue, encode, keys, prefixes, type StageValue } from "../../wire/keys.ts";
-import { type Stage, stageNumbers, stageOf } from "../../wire/messages.ts";
+import { type CliArgsValue, encode, keys } from "../../wire/keys.ts";
+import { type Stage, stageNumbers } from "../../wire/messages.ts";
+import { type Decision, Work } from "./bindings.ts";
+import { type RelaySwitch, switchRelay } from "./relay-workers.ts";
+import { deleteNested, relayWorkersOf, type SchedulerState, setNested, sourcesOfTask, workerOf, workerStage } from "./scheduler-state.ts";
+import { settle } from "./sharing.ts";
 
-export interface WorkerFacts {
-  readonly name: string;
-  readonly addr: string;
-  readonly isOnline: boolean;
-}
-
-export interface SchedulerState {
-  readonly workers: ReadonlyMap<string, WorkerFacts>;
-  /** Source id → its configuration as TOML. */
-  readonly sources: ReadonlyMap<string, string>;
-  /** Worker → source. */
-  readonly bounds: ReadonlyMap<string, string>;
-  /** Worker → the source that it handled last. */
-  readonly lastBounds: ReadonlyMap<string, string>;
-  /** Source → task → configuration as TOML. */
-  readonly subtasks: ReadonlyMap<string, ReadonlyMap<string, string>>;
-  /** Source → task → expected stage. */
-  readonly stages: ReadonlyMap<string, ReadonlyMap<string, Stage>>;
-  /** Source → task → the worker that holds its dump files: that copy cannot continue elsewhere. */
-  readonly loadTasks: ReadonlyMap<string, ReadonlyMap<string, string>>;
-}
+export type { Decision } from "./bindings.ts";
+export {
+  emptyState,
+  relayWorkersOf,
+  type SchedulerState,
+  sourcesOfTask,
+  sourcesOfWorker,
+  stateFrom,
+  statePrefixes,
+  taskNames,
+  workerOf,
+  workerStage,
+} from "./scheduler-state.ts";
 
 export interface NewSubtask {
   readonly source: string;
@@ -61,84 +57,10 @@ export type SchedulerEvent =
   | { readonly kind: "updateSubtasks"; readonly subtasks: readonly NewSubtask[] }
   | { readonly kind: "setStage"; readonly task: string; readonly sources: readonly string[]; readonly stage: Stage }
   | { readonly kind: "removeSubtasks"; readonly task: string; readonly sources: readonly string[] }
+  | ({ readonly kind: "switchRelay" } & RelaySwitch)
+  | { readonly kind: "relayStage"; readonly source: string; readonly stage: Stage }
   | { readonly kind: "transfer"; readonly source: string; readonly worker: string }
   | { readonly kind: "loadTask"; readonly source: string; readonly task: string; readonly worker: string | null };
-
-export interface SchedulerNote {
-  readonly kind: "bound" | "unbound";
-  readonly source: string;
-  readonly worker: string;
-  readonly reason: string;
-}
-
-export interface Decision {
-  readonly state: SchedulerState;
-  readonly operations: readonly Operation[];
-  readonly notes: readonly SchedulerNote[];
-}
-
-export const emptyState: SchedulerState = {
-  workers: new Map(),
-  sources: new Map(),
-  bounds: new Map(),
-  lastBounds: new Map(),
-  subtasks: new Map(),
-  stages: new Map(),
-  loadTasks: new Map(),
-};
-
-/** Prefixes whose keys make up the state. */
-export const statePrefixes = [
-  prefixes.registration,
-  prefixes.keepalive,
-  prefixes.source,
-  prefixes.bound,
-  prefixes.lastBound,
-  prefixes.subtask,
-  prefixes.stage,
-  prefixes.loadTask,
-] as const;
-
-/**
- * Loads the stored state. A keepalive key does not prove that a worker is online, so the caller probes first. Bindings of unknown workers
- * and sources are omitted; `repair` deletes their keys. Unreadable values are reported and skipped, because losing one task is better
- * than having no leader.
- */
-export function stateFrom(
-  items: readonly { readonly key: string; readonly text: string }[],
-  onUnreadable: (key: string, error: unknown) => void,
-): SchedulerState {
-  const draft = draftOf(emptyState);
-  for (const { key, text } of items) {
-    try {
-      readItem(draft, key, text);
-    } catch (error) {
-      onUnreadable(key, error);
-    }
-  }
-  return draft;
-}
-
-function readItem(draft: Draft, key: string, text: string): void {
-  const registration = decodeHexKey(prefixes.registration, key)?.[0];
-  if (registration !== undefined) {
-    const { addr } = JSON.parse(text) as { addr: string };
-    draft.workers.set(registration, { name: registration, addr, isOnline: false });
-  }
-  const source = decodeHexKey(prefixes.source, key)?.[0];
-  if (source !== undefined) draft.sources.set(source, text);
-  const bound = decodeHexKey(prefixes.bound, key)?.[0];
-  if (bound !== undefined) draft.bounds.set(bound, (JSON.parse(text) as BoundValue).source);
-  const last = decodeHexKey(prefixes.lastBound, key)?.[0];
-  if (last !== undefined) draft.lastBounds.set(last, (JSON.parse(text) as BoundValue).source);
-  const subtask = decodeHexKey(prefixes.subtask, key);
-  if (subtask?.length === 2) setNested(draft.subtasks, subtask[0] as string, subtask[1] as string, text);
-  const stage = decodeHexKey(prefixes.stage, key);
-  if (stage?.length === 2)
-    setNested(draft.stages, stage[0] as string, stage[1] as string, stageOf((JSON.parse(text) as StageValue).expect));
-  const load = decodeHexKey(prefixes.loadTask, key);
-  if (load?.length === 2) setNested(draft.loadTasks, load[1] as string, load[0] as string, JSON.parse(text) as string);
-}
 
 /**
  * Runs once on a new leader, with the workers that answered. Deletes invalid bindings, rewrites valid ones in case a worker missed them,
@@ -157,7 +79,9 @@ export function repair(state: SchedulerState, online: ReadonlySet<string>): Deci
       work.operations.push({ op: "put", key: keys.bound(worker), value: encode.bound({ source, worker }) });
     }
   }
+  for (const source of taken) if (work.draft.extraBounds.has(source)) work.release(source, "another worker has it");
   work.fill();
+  settle(work);
   return work.decision();
 }
 
@@ -202,7 +126,9 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       if (worker.isOnline) throw dmErrors.workerOnline([event.worker]);
       draft.workers.delete(event.worker);
       draft.bounds.delete(event.worker);
-      for (const key of [keys.registration(event.worker), keys.bound(event.worker)]) operations.push({ op: "delete", select: { key } });
+      draft.relays.delete(event.worker);
+      for (const key of [keys.registration(event.worker), keys.bound(event.worker), keys.relayWorker(event.worker)])
+        operations.push({ op: "delete", select: { key } });
       break;
     }
     case "addSource": {
@@ -228,11 +154,14 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       if (!draft.sources.has(event.source)) throw dmErrors.sourceMissing([event.source]);
       const tasks = [...(draft.subtasks.get(event.source)?.keys() ?? [])].toSorted();
       if (tasks.length > 0) throw dmErrors.sourceHasTasks([event.source, tasks]);
+      const relays = relayWorkersOf(draft, event.source);
+      if (relays.length > 0) throw dmErrors.sourceHasRelay([event.source, `[${relays.join(" ")}]`]);
       draft.sources.delete(event.source);
+      operations.push({ op: "delete", select: { key: keys.relayStage(event.source) } });
       operations.push({ op: "delete", select: { key: keys.source(event.source) } });
       const worker = workerOf(draft, event.source);
       if (worker !== null) {
-        work.unbind(worker, "the source is removed");
+        work.release(event.source, "the source is removed");
         work.bindSomethingTo(worker);
       }
       break;
@@ -288,10 +217,18 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       }
       break;
     }
+    case "switchRelay":
+      switchRelay(work, event);
+      break;
+    case "relayStage": {
+      const value = JSON.stringify({ expect: stageNumbers[event.stage], source: event.source });
+      operations.push({ op: "put", key: keys.relayStage(event.source), value });
+      break;
+    }
     case "transfer": {
       const from = checkTransfer(draft, event.source, event.worker);
       if (from === event.worker) break;
-      if (from !== null) work.unbind(from, "transferred");
+      work.release(event.source, "transferred");
       work.bind(event.worker, event.source, "transferred");
       if (from !== null) work.bindSomethingTo(from);
       break;
@@ -304,6 +241,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       break;
     }
   }
+  settle(work);
   return work.decision();
 }
 
@@ -314,177 +252,16 @@ export function checkTransfer(state: SchedulerState, source: string, worker: str
   const from = workerOf(state, source);
   if (from === worker) return from;
   const stage = workerStage(state, worker);
-  if (stage !== "free") throw dmErrors.workerTransformation([worker, stage, "bound"]);
+  const relayed = state.relays.get(worker) ?? source;
+  if (stage === "relay" && relayed !== source) throw dmErrors.transferRelay([worker, relayed]);
+  if (stage !== "free" && stage !== "relay") throw dmErrors.workerTransformation([worker, stage, "bound"]);
   return from;
-}
-
-export type WorkerStage = "offline" | "free" | "bound";
-
-export function workerStage(state: SchedulerState, worker: string): WorkerStage {
-  if (state.workers.get(worker)?.isOnline !== true) return "offline";
-  return state.bounds.has(worker) ? "bound" : "free";
-}
-
-/** The worker that handles a source, or null. */
-export function workerOf(state: SchedulerState, source: string): string | null {
-  for (const [worker, bound] of state.bounds) if (bound === source) return worker;
-  return null;
-}
-
-/** Sources of a task, sorted. */
-export function sourcesOfTask(state: SchedulerState, task: string): string[] {
-  return [...state.subtasks]
-    .filter(([, tasks]) => tasks.has(task))
-    .map(([source]) => source)
-    .toSorted();
-}
-
-/** Task names, sorted. */
-export function taskNames(state: SchedulerState): string[] {
-  return [...new Set([...state.subtasks.values()].flatMap((tasks) => [...tasks.keys()]))].toSorted();
 }
 
 function requireSubtasks(state: SchedulerState, task: string, sources: readonly string[]): void {
   if (sourcesOfTask(state, task).length === 0) throw dmErrors.subtasksMissing([task]);
   const missing = sources.filter((source) => state.subtasks.get(source)?.has(task) !== true);
   if (missing.length > 0) throw dmErrors.sourcesMissing([missing]);
-}
-
-interface Draft extends SchedulerState {
-  readonly workers: Map<string, WorkerFacts>;
-  readonly sources: Map<string, string>;
-  readonly bounds: Map<string, string>;
-  readonly lastBounds: Map<string, string>;
-  readonly subtasks: Map<string, ReadonlyMap<string, string>>;
-  readonly stages: Map<string, ReadonlyMap<string, Stage>>;
-  readonly loadTasks: Map<string, ReadonlyMap<string, string>>;
-}
-
-function draftOf(state: SchedulerState): Draft {
-  return {
-    workers: new Map(state.workers),
-    sources: new Map(state.sources),
-    bounds: new Map(state.bounds),
-    lastBounds: new Map(state.lastBounds),
-    subtasks: new Map(state.subtasks),
-    stages: new Map(state.stages),
-    loadTasks: new Map(state.loadTasks),
-  };
-}
-
-/** Collects the changes of one step and applies the assignment rules. */
-class Work {
-  readonly draft: Draft;
-  readonly operations: Operation[] = [];
-  readonly #notes: SchedulerNote[] = [];
-
-  constructor(state: SchedulerState) {
-    this.draft = draftOf(state);
-  }
-
-  decision(): Decision {
-    return { state: this.draft, operations: lastPerKey(this.operations), notes: this.#notes };
-  }
-
-  putStage(source: string, task: string, stage: Stage): void {
-    this.operations.push({
-      op: "put",
-      key: keys.stage(source, task),
-      value: encode.stage({ expect: stageNumbers[stage], source, task }),
-    });
-  }
-
-  bind(worker: string, source: string, reason: string): void {
-    this.draft.bounds.set(worker, source);
-    this.draft.lastBounds.set(worker, source);
-    const value = encode.bound({ source, worker });
-    this.operations.push({ op: "put", key: keys.bound(worker), value }, { op: "put", key: keys.lastBound(worker), value });
-    this.#notes.push({ kind: "bound", source, worker, reason });
-  }
-
-  unbind(worker: string, reason: string): void {
-    const source = this.draft.bounds.get(worker);
-    this.draft.bounds.delete(worker);
-    this.operations.push({ op: "delete", select: { key: keys.bound(worker) } });
-    if (source !== undefined) this.#notes.push({ kind: "unbound", source, worker, reason });
-  }
-
-  /** A worker for an unbound source: the holder of its dump files, the one that had it last, or any that is free. */
-  bindSource(source: string): void {
-    const holders = new Set(this.draft.loadTasks.get(source)?.values() ?? []);
-    for (const holder of [...holders].toSorted()) {
-      if (workerStage(this.draft, holder) === "free") return this.bind(holder, source, "it holds the dump files");
-      if (workerStage(this.draft, holder) === "bound") {
-        const other = this.draft.bounds.get(holder) as string;
-        if (other === source || this.#holdsFilesOf(holder, other)) continue;
-        this.unbind(holder, "its worker holds another source's dump files");
-        this.bind(holder, source, "it holds the dump files");
-        return this.bindSource(other);
-      }
-    }
-    const free = this.#freeWorkers();
-    const last = free.find((worker) => this.draft.lastBounds.get(worker) === source);
-    if (last !== undefined) return this.bind(last, source, "it had the source last");
-    if (free[0] !== undefined) this.bind(free[0], source, "it was free");
-  }
-
-  /** A source for a free worker: one whose dump files it holds, the one it had last, or any that is unbound. */
-  bindSomethingTo(worker: string): void {
-    if (workerStage(this.draft, worker) !== "free") return;
-    for (const source of [...this.draft.loadTasks.keys()].toSorted()) {
-      if (!this.#holdsFilesOf(worker, source) || !this.draft.sources.has(source)) continue;
-      const present = workerOf(this.draft, source);
-      if (present !== null && this.#holdsFilesOf(present, source)) continue;
-      if (present !== null) this.unbind(present, "another worker holds its dump files");
-      this.bind(worker, source, "it holds the dump files");
-      if (present !== null) this.bindSomethingTo(present);
-      return;
-    }
-    const unbound = this.#unboundSources();
-    const last = this.draft.lastBounds.get(worker);
-    if (last !== undefined && unbound.includes(last)) return this.bind(worker, last, "it had the source last");
-    if (unbound[0] !== undefined) this.bind(worker, unbound[0], "the source was unbound");
-  }
-
-  fill(): void {
-    for (const source of this.#unboundSources()) this.bindSource(source);
-  }
-
-  #holdsFilesOf(worker: string, source: string): boolean {
-    return [...(this.draft.loadTasks.get(source)?.values() ?? [])].includes(worker);
-  }
-
-  #freeWorkers(): string[] {
-    return [...this.draft.workers.keys()].filter((worker) => workerStage(this.draft, worker) === "free").toSorted();
-  }
-
-  #unboundSources(): string[] {
-    const bound = new Set(this.draft.bounds.values());
-    return [...this.draft.sources.keys()].filter((source) => !bound.has(source)).toSorted();
-  }
-}
-
-/** A transaction may write a key only once: the last write wins, at the position of the first. */
-function lastPerKey(operations: readonly Operation[]): readonly Operation[] {
-  const byKey = new Map<string, Operation>();
-  for (const operation of operations) byKey.set(keyOf(operation), operation);
-  return [...byKey.values()];
-}
-
-function keyOf(operation: Operation): string {
-  if (operation.op === "put") return operation.key;
-  return "key" in operation.select ? operation.select.key : JSON.stringify(operation.select);
-}
-
-function setNested<T>(nested: Map<string, ReadonlyMap<string, T>>, first: string, second: string, value: T): void {
-  nested.set(first, new Map(nested.get(first)).set(second, value));
-}
-
-function deleteNested<T>(nested: Map<string, ReadonlyMap<string, T>>, first: string, second: string): void {
-  const copy = new Map(nested.get(first));
-  copy.delete(second);
-  if (copy.size === 0) nested.delete(first);
-  else nested.set(first, copy);
 }
 
 function sorted<T>(items: Iterable<T>, name: (item: T) => string): T[] {

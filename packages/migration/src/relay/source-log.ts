@@ -1,0 +1,74 @@
+/** Compares a relay log with the binlog that the source has now. */
+import type { World } from "@skein/base";
+import {
+  type BinlogFileFacts,
+  compareBinlogFiles,
+  firstOffset,
+  gtidSetAt,
+  gtidSetContains,
+  listBinlogs,
+  logOwner,
+  type MysqlEndpoint,
+  openBinlogStream,
+  openConnection,
+  parseGtidSet,
+} from "@skein/mysql";
+import type { SourceConfig } from "../config/source-config.ts";
+import { dmErrors } from "../errors.ts";
+import type { Segment } from "./segment.ts";
+
+export interface SourceLog {
+  readonly endpoint: MysqlEndpoint;
+  readonly flavor: "mysql" | "mariadb";
+  readonly owner: string;
+  /** The server's part of a segment's name. */
+  readonly server: string;
+  readonly files: readonly BinlogFileFacts[];
+}
+
+export async function readSourceLog(world: World, endpoint: MysqlEndpoint, signal: AbortSignal): Promise<SourceLog> {
+  await using connection = await openConnection(world, endpoint, { mode: "text", signal });
+  const { flavor } = connection;
+  const owner = await logOwner(connection, signal);
+  const domain = flavor === "mariadb" ? `${(await connection.query("SELECT @@GLOBAL.gtid_domain_id", signal)).rows[0]?.[0]}-` : "";
+  return { endpoint, flavor, owner, server: domain + owner, files: await listBinlogs(connection, signal) };
+}
+
+/** False after a failover or a reset of the binlog, and when either side has lost the place where the segment ended. */
+export async function continues(
+  world: World,
+  log: SourceLog,
+  segment: Segment,
+  end: Segment["end"],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const sizeBytes = log.files.find(({ file }) => file === end.file)?.sizeBytes ?? 0;
+  if (log.owner !== segment.owner || sizeBytes < end.offset) return false;
+  if (end.offset === firstOffset) return true;
+  if (((await world.disk.stat(segment.pathOf(end.file)))?.sizeBytes ?? 0) < end.offset) return false;
+  // A reset reuses file names. The time of a file's first event tells them apart.
+  await using copy = await world.disk.open(segment.pathOf(end.file), { readOnly: true });
+  const createdSeconds = Buffer.from(await copy.read(firstOffset, 4)).readUInt32LE();
+  const start = { file: end.file, offset: firstOffset, gtidSet: null };
+  for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal })) {
+    const format = events.find(({ kind }) => kind === "format");
+    if (format !== undefined) return format.timestamp === createdSeconds;
+  }
+  return false;
+}
+
+/** The file named by the source's settings; null if they name none. */
+export async function configuredStart(world: World, log: SourceLog, source: SourceConfig, signal: AbortSignal): Promise<string | null> {
+  const { relayBinlogName: name, relayBinlogGtid: gtids } = source;
+  if (source.enableGtid && gtids !== "") {
+    const { endpoint, flavor } = log;
+    for (const { file } of log.files.toReversed()) {
+      const before = await gtidSetAt(world, endpoint, { file, offset: firstOffset, gtidSet: null }, { serverId: 0, flavor, signal });
+      if (gtidSetContains(parseGtidSet(gtids, flavor), before)) return file;
+    }
+    throw dmErrors.relayStartGone([gtids]);
+  }
+  if (name === "") return null;
+  if (!log.files.some(({ file }) => compareBinlogFiles(file, name) === 0)) throw dmErrors.relayStartGone([name]);
+  return name;
+}
