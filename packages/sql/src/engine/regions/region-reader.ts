@@ -3,25 +3,19 @@ import { keyText } from "@skein/base";
 import { isIndexKey, type KeyRange, type Pair, prefixRange, recordSpaceOfKey, type Value } from "@skein/expression";
 import type { KvClient } from "@skein/kvclient";
 import type { ByteString } from "@skein/mysql";
-import { limitPairs, recordKeyOfEntry, scanPairs } from "../scan-pairs.ts";
-import type { PairOptions, Reader, Savepoint, ScanRequest } from "../storage.ts";
+import { type Overlay, overlaid, unlessHidden } from "../overlay.ts";
+import { limitPairs, scanPairs } from "../scan-pairs.ts";
+import type { PairOptions, Reader, ScanRequest } from "../storage.ts";
 import { bytesOf, textOrNull } from "./bytes.ts";
 import { throwAsSqlError } from "./client-errors.ts";
-import { openRanges, type PairPage, type StoredScan, storedPairs, storedRows } from "./stored-scans.ts";
-import type { Write, WriteBuffer } from "./write-buffer.ts";
+import { openRanges, type StoredScan, storedPairs, storedRows } from "./stored-scans.ts";
 
-export interface View {
+export interface View extends Overlay {
   readonly client: KvClient;
   /** Called at each read, because a snapshot is taken at its first one. */
   readonly timestamp: (isOneKey: boolean) => Promise<bigint> | bigint;
-  readonly writes: WriteBuffer;
-  readonly savepoint: Savepoint;
-  /** See `Transaction.keep`. */
-  readonly hidesOldEntries: boolean;
   readonly signal: AbortSignal | undefined;
 }
-
-const batchPairsMax = 1024;
 
 export class RegionReader implements Reader {
   readonly #view: View;
@@ -35,7 +29,7 @@ export class RegionReader implements Reader {
     const snapshot = client.readAt(await timestamp(true), signal);
     const own = writes.get(key, savepoint);
     if (own !== undefined) return own.value;
-    return this.#unlessHidden(key, textOrNull(await snapshot.get(bytesOf(key)).catch(throwAsSqlError)));
+    return unlessHidden(this.#view, key, textOrNull(await snapshot.get(bytesOf(key)).catch(throwAsSqlError)));
   }
 
   async getMany(keys: readonly ByteString[]): Promise<(ByteString | null)[]> {
@@ -47,13 +41,14 @@ export class RegionReader implements Reader {
     const unwritten = keys.filter((key) => writes.get(key, savepoint) === undefined);
     const found = await snapshot.batchGet(unwritten.map(bytesOf)).catch(throwAsSqlError);
     const stored = new Map(found.map(({ key, value }) => [keyText(key), keyText(value)]));
-    return keys.map((key) => writes.get(key, savepoint)?.value ?? this.#unlessHidden(key, stored.get(key) ?? null));
+    return keys.map((key) => writes.get(key, savepoint)?.value ?? unlessHidden(this.#view, key, stored.get(key) ?? null));
   }
 
   async *pairs(range: KeyRange, { reverse = false, limit = Infinity }: PairOptions = {}): AsyncGenerator<readonly Pair[]> {
     if (limit <= 0) return;
     const scan = await this.#startScan(reverse);
-    for await (const [, first] of openRanges(scan, [range], limit)) yield* limitPairs(this.#merged(scan, range, first), limit);
+    for await (const [, first] of openRanges(scan, [range], limit))
+      yield* limitPairs(overlaid(this.#view, storedPairs(scan, first), range, scan.reverse), limit);
   }
 
   async *scan(request: ScanRequest): AsyncGenerator<Value[][]> {
@@ -62,7 +57,7 @@ export class RegionReader implements Reader {
     const scan = await this.#startScan(request.reverse ?? false);
     for await (const [range, first] of openRanges(scan, request.ranges, request.program.filter === undefined ? left : Infinity)) {
       const batches = this.#isChanged(range)
-        ? scanPairs(this.#merged(scan, range, first), { ...request, limit: left })
+        ? scanPairs(overlaid(this.#view, storedPairs(scan, first), range, scan.reverse), { ...request, limit: left })
         : storedRows(scan, first, request, left);
       for await (const rows of batches) {
         left -= rows.length;
@@ -81,39 +76,5 @@ export class RegionReader implements Reader {
     const { writes, savepoint, hidesOldEntries } = this.#view;
     if (writes.touches(range, savepoint)) return true;
     return hidesOldEntries && isIndexKey(range.start) && writes.touches(prefixRange(recordSpaceOfKey(range.start)), savepoint);
-  }
-
-  #unlessHidden(key: ByteString, value: ByteString | null): ByteString | null {
-    const { writes, savepoint, hidesOldEntries } = this.#view;
-    if (value === null || !hidesOldEntries || !isIndexKey(key)) return value;
-    return writes.get(recordKeyOfEntry(key, value), savepoint) === undefined ? value : null;
-  }
-
-  /** Batches may be empty. */
-  async *#merged(scan: StoredScan, range: KeyRange, first: PairPage): AsyncGenerator<readonly Pair[]> {
-    const ownWrites = this.#view.writes.scan(range, scan.reverse, this.#view.savepoint);
-    const precedes = (a: ByteString, b: ByteString) => (scan.reverse ? a > b : a < b);
-    let own = ownWrites.next().value;
-    const batch: Pair[] = [];
-    const addOwn = ({ key, value }: Write) => {
-      if (value !== null) batch.push({ key, value });
-      return ownWrites.next().value;
-    };
-    for await (const pairs of storedPairs(scan, first)) {
-      for (const pair of pairs) {
-        while (own !== undefined && precedes(own.key, pair.key)) {
-          own = addOwn(own);
-          if (batch.length >= batchPairsMax) yield batch.splice(0);
-        }
-        if (own?.key === pair.key) own = addOwn(own);
-        else if (this.#unlessHidden(pair.key, pair.value) !== null) batch.push(pair);
-      }
-      yield batch.splice(0);
-    }
-    while (own !== undefined) {
-      own = addOwn(own);
-      if (batch.length >= batchPairsMax) yield batch.splice(0);
-    }
-    yield batch;
   }
 }

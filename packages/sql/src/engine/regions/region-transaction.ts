@@ -14,11 +14,11 @@ import {
   type Transaction,
   type TransactionOptions,
 } from "../storage.ts";
+import { firstWrite, type Write, WriteBuffer } from "../write-buffer.ts";
 import { bytesOf, scanRangeOf, textOrNull } from "./bytes.ts";
 import { throwAsSqlError } from "./client-errors.ts";
 import { holdMsMax } from "./garbage-collector.ts";
 import { RegionReader, type View } from "./region-reader.ts";
-import { firstWrite, type Write, WriteBuffer } from "./write-buffer.ts";
 
 export interface TransactionTools {
   readonly world: World;

@@ -1,8 +1,8 @@
 import type { KeyRange } from "@skein/expression";
 import type { ByteString } from "@skein/mysql";
-import { engineErrors } from "../errors.ts";
-import { SortedKeys } from "../sorted-keys.ts";
-import type { DuplicateError, Savepoint } from "../storage.ts";
+import { engineErrors } from "./errors.ts";
+import { SortedKeys } from "./sorted-keys.ts";
+import type { DuplicateError, Savepoint } from "./storage.ts";
 
 export interface Write {
   readonly key: ByteString;

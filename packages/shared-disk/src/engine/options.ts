@@ -1,0 +1,46 @@
+import type { World } from "@skein/base";
+import type { Cluster, Storage } from "@skein/sql";
+import type { Address } from "../config/address.ts";
+import type { View } from "../dcr/core/view.ts";
+import type { DataFile, LogFile } from "../pages/files.ts";
+
+export interface EngineOptions {
+  readonly world: World;
+  readonly seqno: number;
+  /** The MAL address of a node, this one included. */
+  readonly addressOf: (seqno: number) => Address;
+  readonly data: DataFile;
+  /** The redo files of all nodes, by seqno. Asked at the start and for each recovery. The engine closes no files. */
+  readonly logs: () => Promise<ReadonlyMap<number, readonly LogFile[]>>;
+  readonly cacheBytes: number;
+  /** Gets redo in order before its space is reused, also that of lost nodes. After a crash, a position may come again. */
+  readonly archive?: (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
+  /** Answers `askPeers`. A view change may repeat a request. */
+  readonly answer?: (request: unknown) => unknown;
+  /** The node cannot continue, for example because its redo cannot be written. */
+  readonly halt: (error: unknown) => void;
+}
+
+/** Calls wait until the first view is in force, and during recoveries. Disposing of the engine writes nothing. */
+export interface SharedEngine extends AsyncDisposable {
+  readonly storage: Storage;
+  readonly cluster: Cluster;
+  /** When it resolves, the logs of lost nodes are no longer needed. */
+  changeView(view: View, signal: AbortSignal): Promise<void>;
+  /** Writes this node's changes to the data file and archives its redo. */
+  checkpoint(): Promise<void>;
+  /** The answers of all other members. */
+  askPeers(request: unknown): Promise<unknown[]>;
+  /** The members that have been silent for so long. */
+  unreachable(silenceMs: number): number[];
+  status(): EngineStatus;
+}
+
+export interface EngineStatus {
+  readonly lsn: number;
+  readonly log: { readonly checkpoint: number; readonly durable: number; readonly capacityBytes: number };
+  readonly latches: readonly { readonly page: number; readonly isExclusive: boolean; readonly lsn: number; readonly isDirty: boolean }[];
+  /** This node's transactions that hold or await row locks. */
+  readonly transactions: readonly { readonly id: number; readonly lockCount: number; readonly waitsFor: number | null }[];
+  readonly requests: Readonly<Record<"latch" | "remoteRead" | "diskRead", { readonly count: number; readonly totalMs: number }>>;
+}
