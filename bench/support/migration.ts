@@ -7,6 +7,8 @@ export interface Migration extends AsyncDisposable {
   readonly worker: ClusterProcess;
   /** Starts the task: it replicates from the position if one is given, and otherwise copies the schemas. */
   startTask(schemas: readonly string[], from: { readonly file: string; readonly offset: number } | null): Promise<void>;
+  /** Starts the relay log unless it runs, and waits until it has caught up. */
+  relay(): Promise<void>;
   /** The task's state in words, `Running` or `Finished`; throws when it is paused by an error or its worker has ended. */
   stage(): Promise<string>;
 }
@@ -52,6 +54,14 @@ export async function startMigration(context: BenchContext, source: DatabaseServ
         ];
         await world.disk.writeFileAtomic(taskFile, `${lines.join("\n")}\n`);
         await cluster.dmctl(["start-task", taskFile], signal);
+      },
+      relay: async () => {
+        await cluster.ask(["start-relay", "-s", sourceId], signal);
+        const limitMs = world.clock.monotonicMs() + readyTimeoutMs;
+        while (!JSON.stringify(await cluster.ask(["query-status", "-s", sourceId], signal)).includes('"relayCatchUpMaster":true')) {
+          if (world.clock.monotonicMs() > limitMs) throw await failed("the relay has not caught up");
+          await world.clock.sleep(50, signal);
+        }
       },
       stage: async () => {
         if (!worker.isRunning) throw await failed("the worker has exited");

@@ -18,11 +18,11 @@ test("a task switches to the relay log under load, and reads from it what the so
   await must("pause-task", "shop");
   await from.query("INSERT shop.bag VALUES (1); ALTER TABLE shop.t ADD n INT; UPDATE shop.t SET n = id");
   const last = await relay.purgeSource();
-  expect(await must("purge-relay", "-s", "src", "-f", last)).toContain("a task still needs them");
+  expect(await must("purge-relay", "-s", "src", "--sub-dir", "1", "-f", last)).toContain("a task still needs them");
   await must("resume-task", "shop");
   await relay.converged("shop");
 
   await must("pause-task", "shop");
-  expect(await must("purge-relay", "-s", "src", "-f", last)).toBe("");
+  expect(await must("purge-relay", "-s", "src", "--sub-dir", "1", "-f", last)).toBe("");
   expect(await relay.files()).toEqual([last]);
 }, 240_000);

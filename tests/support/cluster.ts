@@ -41,7 +41,6 @@ export class MigrationCluster implements AsyncDisposable {
   static async start(options: {
     readonly workers: number;
     readonly masters?: number;
-    readonly masterFlags?: readonly string[];
     readonly workerFlags?: readonly string[];
   }): Promise<MigrationCluster> {
     const cluster = new MigrationCluster(await mkdtemp(join(tmpdir(), "skein-cluster-")));
@@ -52,7 +51,6 @@ export class MigrationCluster implements AsyncDisposable {
       const name = `master-${i + 1}`;
       const flags = ["--name", name, "--master-addr", `127.0.0.1:${ports[i]}`, "--data-dir", join(cluster.folder, name), "--openapi"];
       if (count > 1) flags.push("--peer-urls", `http://127.0.0.1:${ports[count + i]}`, "--initial-cluster", peers);
-      flags.push(...(options.masterFlags ?? []));
       cluster.masters.push(cluster.#start("dm-master", name, `127.0.0.1:${ports[i]}`, flags));
     }
     for (let i = 0; i < options.workers; i++) await cluster.addWorker(`worker-${i + 1}`, options.workerFlags);

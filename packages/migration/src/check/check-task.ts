@@ -103,10 +103,28 @@ async function runChecks(world: World, subtasks: readonly SubtaskConfig[], start
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, startTime, signal)),
     ...structureItems(sources, target, signal),
+    ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
   for (const [id, item] of items.entries()) results.push(await runItem(id, item, signal));
   return results;
+}
+
+function importModeItems(subtasks: readonly SubtaskConfig[]): Item[] {
+  const mode = subtasks.filter(doesLoad).find(({ loader }) => loader.importMode !== "logical")?.loader.importMode;
+  if (mode === undefined) return [];
+  return [
+    {
+      item: "import_mode",
+      name: "import_mode",
+      desc: "check how rows get into the target",
+      instruction: "No change is needed. Set `import-mode: logical` to remove this warning.",
+      run: () =>
+        warn(
+          `import-mode ${mode} runs as the usual copy over SQL: on-duplicate-logical applies, and checksum-physical and the other physical settings have no effect`,
+        ),
+    },
+  ];
 }
 
 async function runItem(id: number, item: Item, signal: AbortSignal): Promise<CheckResult> {

@@ -134,7 +134,7 @@ describe("task.yaml", () => {
       20003,
     ],
     ["extra-args", edit("mydumper-thread: 8", "mydumper: {extra-args: '--consistency sometimes'}"), 20003],
-    ["object store", edit("loader-thread: 3", "loader: {dir: 's3://bucket/x'}"), 38101],
+    ["unknown object store", edit("loader-thread: 3", "loader: {dir: 'ftp://bucket/x'}"), 38171],
     ["a pattern that cannot be carried out", edit('do-dbs: ["shop*"]', 'do-dbs: ["~(a)\\\\1"]'), 20003],
     ["validation", edit("syncer-thread: 5", "validator-config-name: v") + "validators: {v: {mode: full}}\n", 38101],
     [

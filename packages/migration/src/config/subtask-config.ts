@@ -78,9 +78,9 @@ export interface LoaderConfig {
   readonly poolSize: number;
   /** With the task's suffix. */
   readonly dir: string;
-  readonly importMode: "logical";
+  readonly importMode: "logical" | "physical" | "import-into";
   readonly onDuplicateLogical: "replace" | "error" | "ignore";
-  /** Kept for the file's sake; only physical import reads them. */
+  /** Kept for the file's sake; every import mode runs as the same copy. */
   readonly physical: {
     readonly onDuplicate: "none" | "manual";
     readonly sortingDir: string;

@@ -2,10 +2,12 @@
  * task.yaml: read and checked, joined with its sources into subtasks, one per source; and put together again from them, because
  * only subtasks are stored.
  */
+
 import { stringify } from "yaml";
 import { dmErrors } from "../errors.ts";
 import { checkTaskFile, checkTaskRules, taskWarnings } from "./check-task-file.ts";
 import { endpointToShape, type PrintOptions } from "./endpoint.ts";
+import { maskUrlSecrets } from "./object-url.ts";
 import { inFile } from "./place.ts";
 import { readShape } from "./read-shape.ts";
 import {
@@ -132,7 +134,9 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
     mydumperConfigName: dumps.nameOf(dumperToShape(part.dumper)),
     mydumper: undefined,
     mydumperThread: 0,
-    loaderConfigName: loads.nameOf(loaderToShape(part.loader, part.name, part.mode)),
+    loaderConfigName: loads.nameOf(
+      loaderToShape(options.mask === true ? { ...part.loader, dir: maskUrlSecrets(part.loader.dir) } : part.loader, part.name, part.mode),
+    ),
     loader: undefined,
     loaderThread: 0,
     syncerConfigName: syncs.nameOf(syncerToShape(part.syncer)),

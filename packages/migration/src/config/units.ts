@@ -1,7 +1,9 @@
 /** The blocks of a task's units: as files have them, and as the units take them. */
+
 import { formatDuration, takeDuration, ValueRefusal } from "@skein/base";
 import { parseSize } from "../copy/core/extra-args.ts";
 import { dmErrors } from "../errors.ts";
+import { isUrl, parseObjectUrl } from "./object-url.ts";
 import { at } from "./place.ts";
 import type { DumperConfig, LoaderConfig, SyncerConfig, TaskMode, ValidatorConfig } from "./subtask-config.ts";
 import {
@@ -31,11 +33,9 @@ export const dumperToShape = (dumper: DumperConfig): DumperShape => dumperKeys.w
 /** The task's name is appended to the folder, unless an existing folder is named. */
 export function loaderOf(shape: LoaderShape, task: string, mode: TaskMode, where: string): LoaderConfig {
   const { poolSize, dir: written, importMode, onDuplicateLogical, ...physical } = loaderKeys.read(shape, where);
-  if (importMode !== "logical") throw dmErrors.unitNotBuilt([`\`import-mode: ${importMode}\``]);
-  if (/^[a-z][a-z0-9+.-]*:\/\//i.test(written))
-    throw dmErrors.unitNotBuilt([`dump files in an object store (\`loaders\`: \`dir: ${written}\`)`]);
-  const dir = keepsFolder(mode) || written.endsWith(`.${task}`) ? written : `${written}.${task}`;
-  const sortingDir = physical.sortingDir || `${dir}.sorting`;
+  if (isUrl(written)) parseObjectUrl(written);
+  const dir = isUrl(written) || keepsFolder(mode) || written.endsWith(`.${task}`) ? written : `${written}.${task}`;
+  const sortingDir = physical.sortingDir || (isUrl(dir) ? `./sorting.${task}` : `${dir}.sorting`);
   return { poolSize, dir, importMode, onDuplicateLogical, physical: { ...physical, sortingDir } };
 }
 
@@ -44,7 +44,7 @@ const keepsFolder = (mode: TaskMode) => mode === "load" || mode === "load&sync";
 /** With `task`, the folder as the user wrote it; without, as it is used. */
 export function loaderToShape(loader: LoaderConfig, task?: string, mode?: TaskMode): LoaderShape {
   const { physical, dir, ...rest } = loader;
-  const isAdded = task !== undefined && mode !== undefined && !keepsFolder(mode) && dir.endsWith(`.${task}`);
+  const isAdded = task !== undefined && mode !== undefined && !keepsFolder(mode) && !isUrl(dir) && dir.endsWith(`.${task}`);
   return loaderKeys.write({ ...rest, ...physical, dir: isAdded ? dir.slice(0, -task.length - 1) : dir });
 }
 

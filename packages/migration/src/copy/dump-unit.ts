@@ -14,6 +14,7 @@ import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
+import { type DumpFolder, type DumpWriter, openDumpFolder } from "./dump-folder.ts";
 import { openSnapshot } from "./snapshot.ts";
 import {
   endOfLog,
@@ -97,16 +98,15 @@ class DumpUnit implements Unit {
   }
 
   async #dump(signal: AbortSignal): Promise<void> {
-    const { disk, clock } = this.#world;
-    const folder = this.#config.loader.dir;
+    const { clock } = this.#world;
+    using folder = await openDumpFolder(this.#world, this.#config, signal);
     let asked: DumperArguments;
     try {
       asked = parseExtraArguments(this.#config.dumper.extraArgs);
     } catch (error) {
       throw dmErrors.dumpRun([(error as Error).message], error);
     }
-    await disk.remove(folder, { recursive: true });
-    await disk.makeFolder(folder);
+    await folder.remove();
     const started = timeText(clock.nowMs());
     const filter = createTableFilter(this.#config.blockAllowList, { caseSensitive: this.#config.caseSensitive });
     await using control = await openSource(this.#world, this.#config.from, signal);
@@ -132,7 +132,7 @@ class DumpUnit implements Unit {
       );
       const [charset, collation] = rows[0] ?? [];
       const text = `${fileHead}CREATE DATABASE ${quoteIdentifier(schema)} DEFAULT CHARACTER SET ${charset ?? "utf8mb4"} COLLATE ${collation ?? "utf8mb4_general_ci"};\n`;
-      await disk.writeFileAtomic(`${folder}/${dumpFileName({ kind: "schema", schema })}`, text);
+      await folder.write(dumpFileName({ kind: "schema", schema }), text);
     }
     const waiting = [...this.#tables];
     await using group = new TaskGroup(signal);
@@ -148,27 +148,21 @@ class DumpUnit implements Unit {
     await group.join();
     const after = snapshot.isExact ? null : await endOfLog(control, signal);
     // Last: a folder with metadata is a whole dump.
-    await disk.writeFileAtomic(
-      `${folder}/metadata`,
-      formatMetadata(started, timeText(clock.nowMs()), { position: snapshot.position, after }),
-    );
+    await folder.write("metadata", formatMetadata(started, timeText(clock.nowMs()), { position: snapshot.position, after }));
   }
 
   async #dumpTable(
     connection: Connection,
-    folder: string,
+    folder: DumpFolder,
     { schema, table, kind }: SourceTable,
     asked: DumperArguments,
     signal: AbortSignal,
   ): Promise<void> {
-    const { disk, clock } = this.#world;
+    const { clock } = this.#world;
     const source = await readDefinition(connection, schema, table, signal);
     if (source === null) return; // dropped since it was listed
     const create = withReferenceSystems(source.create, await referenceSystems(connection, source, signal));
-    await disk.writeFileAtomic(
-      `${folder}/${dumpFileName({ kind: "table", schema, table })}`,
-      `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`,
-    );
+    await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));
     if ("missing" in columns) return;
@@ -185,24 +179,24 @@ class DumpUnit implements Unit {
     const fileBytesMax = asked.fileBytes ?? this.#config.dumper.chunkFilesizeBytes;
     const rowsMax = asked.rows ?? (this.#config.dumper.rows || Number.POSITIVE_INFINITY);
     let chunk = 0;
-    let file: Awaited<ReturnType<typeof disk.open>> | null = null;
+    let file = null as DumpWriter | null;
     let offset = 0;
     let rowsInFile = 0;
     const close = async () => {
-      await file?.sync();
-      await file?.close();
+      await file?.finish();
+      await file?.[Symbol.asyncDispose]();
       file = null;
     };
     const write = async (piece: Buffer) => {
       if (file !== null && (offset >= fileBytesMax || rowsInFile >= rowsMax)) await close();
       if (file === null) {
         const number = `${String(chunk++).padStart(9, "0")}0000`;
-        file = await disk.open(`${folder}/${dumpFileName({ kind: "data", schema, table, number })}`, { create: true });
-        await file.write(0, Buffer.from(fileHead));
+        file = await folder.create(dumpFileName({ kind: "data", schema, table, number }));
+        await file.append(Buffer.from(fileHead));
         offset = fileHead.length;
         rowsInFile = 0;
       }
-      await file.write(offset, piece);
+      await file.append(piece);
       offset += piece.length;
     };
     try {
@@ -222,8 +216,9 @@ class DumpUnit implements Unit {
       }
       const last = encoder.take();
       if (last !== null) await write(last);
-    } finally {
       await close();
+    } finally {
+      await file?.[Symbol.asyncDispose]();
     }
   }
 }

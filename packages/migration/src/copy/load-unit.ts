@@ -5,6 +5,7 @@
 
 import { TaskGroup, type World } from "@skein/base";
 import { formatPosition, type Position, parseCreateTable, quoteByteString, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -20,11 +21,11 @@ import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
+import { type DumpFolder, listDump, openDumpFolder, readWhole } from "./dump-folder.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
 import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
 
-const blockBytes = 256 * 1024;
 const transactionBytes = 8 * 1024 * 1024;
 const statementBytesMax = 256 * 1024 * 1024;
 const metadataBytesMax = 16 * 1024 * 1024;
@@ -124,7 +125,7 @@ class LoadUnit implements Unit {
         totalRows: done === 0 ? 0 : Math.round((this.#rows * total) / done),
         metaBinlog: this.#position === null ? "" : formatPosition(this.#position),
         metaBinlogGtid: this.#position?.gtidSet?.toString() ?? "",
-        movable: false,
+        movable: isUrl(this.#config.loader.dir),
         tables: [...tables].map(([source, sum]) => ({
           source,
           target: source,
@@ -144,10 +145,9 @@ class LoadUnit implements Unit {
   }
 
   async #load(signal: AbortSignal): Promise<void> {
-    const { disk } = this.#world;
     const config = this.#config;
-    const folder = config.loader.dir;
-    if ((await disk.stat(folder)) === null) throw dmErrors.loadRun([], new Error(`the folder ${folder} of the dump doesn't exist`));
+    using folder = await openDumpFolder(this.#world, config, signal);
+    const sizes = await listDump(folder);
     const flavor = config.flavor === "mysql" ? "mysql" : "mariadb";
     const metadata = await this.#metadata(folder, flavor);
     this.#position = metadata?.position ?? null;
@@ -172,12 +172,11 @@ class LoadUnit implements Unit {
     await target.ensure([...createCopyTables(config), createCheckpointTable(checkpoint)], signal);
     const done = await readOffsets(target, checkpoint, sourceId, signal);
 
-    const tables = await this.#structures(folder, target, flavor, signal);
+    const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
     this.#files = [];
-    for (const fileName of await disk.list(folder)) {
+    for (const [fileName, sizeBytes] of sizes) {
       const file = parseDumpFileName(fileName);
       if (file?.kind !== "data" || !tables.has(`${file.schema}\0${file.table}`)) continue;
-      const sizeBytes = (await disk.stat(`${folder}/${fileName}`))?.sizeBytes ?? 0;
       this.#files.push({
         name: fileName,
         schema: file.schema,
@@ -202,36 +201,37 @@ class LoadUnit implements Unit {
       await linkForeignKeys(target, definition, route, signal);
     }
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
-    if (config.mode === "load&sync" && config.cleanDumpFile) await disk.remove(folder, { recursive: true });
+    if (config.mode === "load&sync" && config.cleanDumpFile) await folder.remove();
   }
 
-  async #metadata(folder: string, flavor: "mysql" | "mariadb"): Promise<DumpMetadata | null> {
-    const path = `${folder}/metadata`;
-    if ((await this.#world.disk.stat(path)) === null)
-      throw dmErrors.loadRun([], new Error(`${path} doesn't exist: the dump is incomplete`));
-    const text = Buffer.from(await this.#world.disk.readFile(path, { limitBytes: metadataBytesMax })).toString("utf8");
+  async #metadata(folder: DumpFolder, flavor: "mysql" | "mariadb"): Promise<DumpMetadata | null> {
+    const text = (await readWhole(folder, "metadata", metadataBytesMax)).toString("utf8");
     let metadata: DumpMetadata | null;
     try {
       metadata = parseMetadata(text, flavor);
     } catch (error) {
       throw dmErrors.dumpMetadata([(error as Error).message, text.slice(0, 500)], error);
     }
-    if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([path]);
+    if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([`${folder.path}/metadata`]);
     return metadata;
   }
 
-  async #structures(folder: string, target: Target, flavor: "mysql" | "mariadb", signal: AbortSignal): Promise<Map<string, LoadedTable>> {
-    const { disk } = this.#world;
+  async #structures(
+    folder: DumpFolder,
+    names: readonly string[],
+    target: Target,
+    flavor: "mysql" | "mariadb",
+    signal: AbortSignal,
+  ): Promise<Map<string, LoadedTable>> {
     const config = this.#config;
     const router = createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId });
     const filter = createTableFilter(config.blockAllowList, { caseSensitive: config.caseSensitive });
-    const names = await disk.list(folder);
     const filled = new Set(names.map(parseDumpFileName).flatMap((file) => (file?.kind === "table" ? [file.schema] : [])));
     const defaults = new Map<string, SourceSchema>();
     for (const name of names) {
       const file = parseDumpFileName(name);
       if (file?.kind !== "schema") continue;
-      const text = Buffer.from(await disk.readFile(`${folder}/${name}`, { limitBytes: schemaBytesMax })).toString("utf8");
+      const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
       const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
       const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
       if (charset !== undefined && collation !== undefined) defaults.set(file.schema, { charset, collation, create: "" });
@@ -243,7 +243,7 @@ class LoadUnit implements Unit {
     for (const name of names) {
       const file = parseDumpFileName(name);
       if (file?.kind !== "table" || !filter.tableAllowed(file.schema, file.table)) continue;
-      const bytes = await disk.readFile(`${folder}/${name}`, { limitBytes: schemaBytesMax });
+      const bytes = await readWhole(folder, name, schemaBytesMax);
       const create = statementsOf(bytes).find((statement) => /^CREATE\s+TABLE/i.test(statement));
       if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
       const { schema, table } = file;
@@ -265,15 +265,14 @@ class LoadUnit implements Unit {
   }
 
   async #loadFile(
-    folder: string,
+    folder: DumpFolder,
     file: DataFile,
     table: LoadedTable,
     target: Target,
     checkpoint: string,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, disk } = this.#world;
-    await using handle = await disk.open(`${folder}/${file.name}`, { readOnly: true });
+    const { clock } = this.#world;
     const begin = file.doneBytes;
     const splitter = new SqlSplitter({ statementBytesMax });
     const rewrite = {
@@ -329,13 +328,13 @@ class LoadUnit implements Unit {
       }
     };
     try {
-      for (let offset = begin; offset < file.sizeBytes; ) {
-        const block = await handle.read(offset, blockBytes);
-        if (block.length === 0) break;
+      let offset = begin;
+      for await (const block of folder.read(file.name, begin)) {
         offset += block.length;
         await take(splitter.feed(block));
         if (this.#stopping && size === 0) return;
       }
+      if (offset !== file.sizeBytes) throw new RangeError("the file changed while it was loaded");
       await take(splitter.end());
     } catch (error) {
       if (error instanceof RangeError) throw dmErrors.loadRun([], new Error(`${file.name}: ${error.message}`));

@@ -120,6 +120,18 @@ export const masterErrors = {
   dmctlConfig: dmctl(48003, (problem: string) => `invalid dmctl config: ${problem}`, "Please see `dmctl --help`."),
   openapiCommon: openapi(49001, (problem: string) => `the request failed: ${problem}`),
   openapiTaskSource: openapi(49002, (source: string) => `data source '${source}' of the task does not exist`, "Please create it first."),
+  objectUrl: master(
+    38171,
+    (problem: string) => `the URL in the loader's \`dir\` is invalid: ${problem}`,
+    "Please write it as s3://bucket/prefix?endpoint=https://host&access-key=KEY&secret-access-key=SECRET.",
+    { class: "config" },
+  ),
+  objectStore: master(
+    38172,
+    (verb: string, path: string) => `cannot ${verb} ${path}`,
+    "Please check the endpoint, bucket and credentials in the loader's `dir`, and that the worker can reach the store.",
+    { class: "functional" },
+  ),
   noQuorum: master(
     38170,
     (name: string) => `master ${name} cannot reach a majority of the masters; this answer uses its last known assignments`,

@@ -5,6 +5,7 @@
 
 import { checkShape } from "@skein/base";
 import type { Keys } from "../config/keys.ts";
+import { maskUrlSecrets } from "../config/object-url.ts";
 import { readShape } from "../config/read-shape.ts";
 import { type DatabaseShape, databaseKeys, type FilterShape } from "../config/rule-keys.ts";
 import { type InstanceShape, instanceKeys, metaKeys, type TaskShape, taskKeys } from "../config/task-keys.ts";
@@ -131,4 +132,7 @@ function newInstance(source: string, first: InstanceShape | undefined): Instance
 }
 
 /** The form returned to clients. */
-export const shownTask = (task: ApiTask): ApiTask => ({ ...task, target_config: withoutSecrets(task.target_config) });
+export const shownTask = (task: ApiTask): ApiTask => ({
+  ...(JSON.parse(maskUrlSecrets(JSON.stringify(task))) as ApiTask),
+  target_config: withoutSecrets(task.target_config),
+});

@@ -52,14 +52,14 @@ export function createProcessCluster(world: World) {
     return each;
   }
 
-  async function startMasters(count: number): Promise<Process[]> {
+  async function startMasters(count: number, more: readonly string[] = []): Promise<Process[]> {
     await makeFolder();
     const ports = await Promise.all(Array.from({ length: count * 2 }, () => freePort(world)));
     const cluster = Array.from({ length: count }, (_each, at) => `m${at + 1}=http://127.0.0.1:${ports[count + at]}`).join(",");
     const masters = [];
     for (let at = 0; at < count; at++) {
       const name = `m${at + 1}`;
-      const flags = ["-master-addr", `127.0.0.1:${ports[at]}`, "-data-dir", join(folder, name)];
+      const flags = ["-master-addr", `127.0.0.1:${ports[at]}`, "-data-dir", join(folder, name), ...more];
       if (count > 1) flags.push("-peer-urls", `http://127.0.0.1:${ports[count + at]}`, "-initial-cluster", cluster);
       masters.push(await start("dm-master", name, ports[at] as number, flags));
     }

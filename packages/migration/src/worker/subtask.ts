@@ -2,8 +2,10 @@
  * Runs a subtask's units in order, as `core/subtask.ts` allows, with at most one run active. The caller serialises commands; only `kill`
  * may arrive at any time.
  */
+
 import { isAbort, type Logger, unlessAborted, type World } from "@skein/base";
 import { MysqlConnectionError } from "@skein/mysql";
+import { isUrl } from "../config/object-url.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
@@ -149,7 +151,7 @@ export class Subtask {
       for (;;) {
         signal.throwIfAborted();
         const step = this.#steps[this.#step] as StepKind;
-        if (step === "load") await unlessAborted(this.#options.loadFiles.take(), signal);
+        if (step === "load" && !isUrl(config.loader.dir)) await unlessAborted(this.#options.loadFiles.take(), signal);
         await this.#runUnit(step, config, start, signal);
         if (run.isStopAsked) break;
         if (!hasEnd(step) && config.until === undefined)

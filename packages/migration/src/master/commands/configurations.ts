@@ -1,7 +1,9 @@
 /** `config`: configurations of tasks, sources, masters and workers, and their export; `encrypt`. */
+
 import { Secret } from "@skein/base";
 import { textOf } from "@skein/metastore";
 import type { PasswordCipher } from "../../config/crypto.ts";
+import { maskUrlSecrets } from "../../config/object-url.ts";
 import type { SourceConfig } from "../../config/source-config.ts";
 import { sourceToYaml } from "../../config/source-yaml.ts";
 import { sourceFromToml } from "../../config/stored.ts";
@@ -115,7 +117,7 @@ export function configurationCommands(
 }
 
 function maskToml(toml: string): string {
-  return toml.replace(/^(\s*password = )".*"$/gm, '$1"******"');
+  return maskUrlSecrets(toml).replace(/^(\s*password = )".*"$/gm, '$1"******"');
 }
 
 function clearPassword(source: SourceConfig, decrypt: (text: string) => string): SourceConfig {

@@ -1,0 +1,98 @@
+/** Where a task's dump files are: on the worker's disk or in an object store. */
+import type { World } from "@skein/base";
+import { isUrl, parseObjectUrl } from "../config/object-url.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
+
+export interface DumpFolder extends Disposable {
+  /** For messages; has no secrets. */
+  readonly path: string;
+  /** File sizes by name, in order. Null if the folder does not exist. */
+  list(): Promise<ReadonlyMap<string, number> | null>;
+  /** From an offset inside the file to its end. */
+  read(name: string, offset: number): AsyncIterable<Uint8Array>;
+  /** Writes a small file whole or not at all. */
+  write(name: string, data: Uint8Array | string): Promise<void>;
+  create(name: string): Promise<DumpWriter>;
+  remove(): Promise<void>;
+}
+
+/** Disposing of it before `finish` abandons the file. */
+export interface DumpWriter extends AsyncDisposable {
+  append(data: Uint8Array): Promise<void>;
+  finish(): Promise<void>;
+}
+
+const blockBytes = 256 * 1024;
+
+export async function openDumpFolder(world: World, config: SubtaskConfig, signal: AbortSignal): Promise<DumpFolder> {
+  const { dir } = config.loader;
+  if (!isUrl(dir)) return diskFolder(world, dir);
+  const url = parseObjectUrl(dir);
+  const prefix = config.mode === "dump" ? `${url.prefix}${config.name}.${config.sourceId}/` : url.prefix;
+  // Loaded on demand: the library is large, and most workers never need it.
+  const { ObjectFolder } = await import("./object-folder.ts");
+  return new ObjectFolder(world, { ...url, prefix }, signal);
+}
+
+/** The files of a dump. Throws unless it is complete and all its rows can be loaded. */
+export async function listDump(folder: DumpFolder): Promise<ReadonlyMap<string, number>> {
+  const refusal = (why: string) => dmErrors.loadRun([], new Error(why));
+  const sizes = await folder.list();
+  if (sizes === null) throw refusal(`the folder ${folder.path} of the dump doesn't exist`);
+  if (!sizes.has("metadata")) throw refusal(`${folder.path}/metadata doesn't exist: the dump is incomplete`);
+  const other = sizes.keys().find((name) => /\.(?:csv|parquet|(?:sql|csv)\.(?:gz|gzip|zst|zstd|snappy))$/.test(name));
+  if (other !== undefined) throw refusal(`${folder.path}/${other} cannot be loaded: dump files must be uncompressed SQL`);
+  return sizes;
+}
+
+export async function readWhole(folder: DumpFolder, name: string, bytesMax: number): Promise<Buffer> {
+  const blocks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const block of folder.read(name, 0)) {
+    sizeBytes += block.length;
+    if (sizeBytes > bytesMax) throw dmErrors.loadRun([], new Error(`${folder.path}/${name} is larger than ${bytesMax} bytes`));
+    blocks.push(block);
+  }
+  return Buffer.concat(blocks);
+}
+
+function diskFolder({ disk }: World, path: string): DumpFolder {
+  return {
+    path,
+    async list() {
+      if ((await disk.stat(path)) === null) return null;
+      const sizes = new Map<string, number>();
+      for (const name of await disk.list(path)) sizes.set(name, (await disk.stat(`${path}/${name}`))?.sizeBytes ?? 0);
+      return sizes;
+    },
+    async *read(name, from) {
+      await using file = await disk.open(`${path}/${name}`, { readOnly: true });
+      for (let offset = from; ; ) {
+        const block = await file.read(offset, blockBytes);
+        if (block.length === 0) return;
+        offset += block.length;
+        yield block;
+      }
+    },
+    async write(name, data) {
+      await disk.makeFolder(path);
+      await disk.writeFileAtomic(`${path}/${name}`, data);
+    },
+    async create(name) {
+      await disk.makeFolder(path);
+      const file = await disk.open(`${path}/${name}`, { create: true });
+      let offset = 0;
+      return {
+        async append(data) {
+          await file.write(offset, data);
+          offset += data.length;
+        },
+        finish: () => file.sync(),
+        [Symbol.asyncDispose]: () => file.close(),
+      };
+    },
+    remove: () => disk.remove(path, { recursive: true }),
+    [Symbol.dispose]: () => {},
+  };
+}
