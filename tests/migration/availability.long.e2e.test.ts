@@ -75,6 +75,28 @@ test("the leader is cut off, frozen and killed; the last master still answers", 
   await until("a status without a leader", async () => String((await ask(last, "QueryStatus"))["msg"]).includes("code=38170"));
 });
 
+test("a worker leaves a frozen master, and its source is still shown without a quorum", async () => {
+  onTestFinished(() => cluster.end());
+  await using source = await startMariadb(world);
+  const masters = await cluster.startMasters(3);
+  const name = await until("a leader", () => leaderSeenBy(masters[0] as Process));
+  const [first, last] = masters.filter((master) => master.name !== name) as [Process, Process];
+  await cluster.startWorkers([first, last], "w1");
+  await cluster.freeWorkers(last, 1);
+  first.child.kill("SIGSTOP");
+  const { host, port, user, password } = source;
+  const config = [JSON.stringify({ "source-id": "s", from: { host, port, user, password } })];
+  await timed("a worker leaves a frozen master", async () =>
+    expect(await ask(last, "OperateSource", { op: "StartSource", config })).toMatchObject({ sources: [{ result: true }] }),
+  );
+  for (const master of masters) if (master !== last) master.child.kill("SIGKILL");
+  const status = await until("a status without a quorum", async () => {
+    const answer = await ask(last, "QueryStatus");
+    return String(answer["msg"]).includes("code=38170") && answer;
+  });
+  expect(status).toMatchObject({ sources: [{ result: true, sourceStatus: { source: "s", worker: "w1" } }] });
+});
+
 test.each([3, 20])("%i sources have one writer each while their workers freeze, die and return", async (count) => {
   onTestFinished(() => cluster.end());
   const settings = { "max-connections": "1000", "innodb-flush-log-at-trx-commit": "0", "sync-binlog": "0" };

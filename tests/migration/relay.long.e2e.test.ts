@@ -78,3 +78,32 @@ test("a second relay worker takes over with files that the source has purged; an
   await next.sql("INSERT a.bag VALUES (5)");
   await expect.poll(() => relay.ids("a.bag"), patience).toEqual([1, 1, 2, 3, 4, 5]);
 });
+
+test("the source restarts, crashes and resets its binlog", async () => {
+  await using relay = await startRelayFixture({ gtid: false });
+  const { source, must } = relay;
+  await must("start-relay", "-s", "src");
+  await relay.startTask("a");
+  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+    await must("pause-task", "a");
+    await source.sql("INSERT a.bag VALUES (1)");
+    await source.kill(signal);
+    await source.restart();
+    await source.sql("USE a; INSERT bag VALUES (2); REPLACE t SELECT seq, REPEAT(UUID(), 30) FROM seq_1_to_9000");
+    await relay.caughtUp();
+    await must("resume-task", "a");
+    await relay.converged("a");
+    await relay.reads("a", "local");
+  }
+  expect(await relay.folder()).toMatch(/\.000001$/);
+  await must("stop-task", "a");
+  await must("pause-relay", "-s", "src");
+  await source.sql("RESET MASTER; CREATE DATABASE b; CREATE TABLE b.bag (id INT)");
+  await must("start-task", await relay.file("b", ["bag"]));
+  await relay.reads("b", "remote");
+  await source.sql("INSERT b.bag VALUES (1)");
+  await relay.converged("b");
+  await must("resume-relay", "-s", "src");
+  await relay.reads("b", "local");
+  expect(await relay.folder()).toMatch(/\.000002$/);
+});

@@ -18,6 +18,8 @@ export interface RpcClientOptions {
   readonly messageBytesMax?: number;
   /** The name sent to servers. Default `skein`. */
   readonly userAgent?: string;
+  /** While calls are open, pings the server this often and drops a connection that stays silent. Default: 10 s and 5 s. */
+  readonly ping?: { readonly pauseMs: number; readonly timeoutMs: number } | undefined;
 }
 
 export interface CallOptions {
@@ -82,8 +84,8 @@ export function createRpcClient(world: World, endpoint: string, options: RpcClie
     "grpc.max_send_message_length": messageBytesMax,
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 2000,
-    "grpc.keepalive_time_ms": 10_000,
-    "grpc.keepalive_timeout_ms": 5_000,
+    "grpc.keepalive_time_ms": options.ping?.pauseMs ?? 10_000,
+    "grpc.keepalive_timeout_ms": options.ping?.timeoutMs ?? 5_000,
     // Two clients of one address must not share a connection: closing one would cut the other's streams.
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,

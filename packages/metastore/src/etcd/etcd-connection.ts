@@ -9,6 +9,7 @@ import {
   type Message,
   neverReached,
   type RpcClient,
+  type RpcClientOptions,
   type RpcError,
   type RpcStatus,
   type RpcStream,
@@ -20,6 +21,7 @@ export interface EtcdConnectionOptions {
   /** `host:port`, or URLs. */
   readonly endpoints: readonly string[];
   readonly tls?: TlsFiles;
+  readonly ping?: RpcClientOptions["ping"];
   /** The timeout of one request, including retries. Default 10 000. */
   readonly deadlineMs?: number;
 }
@@ -46,7 +48,7 @@ export class EtcdConnection {
     this.#world = world;
     this.#deadlineMs = options.deadlineMs ?? 10_000;
     this.#clients = options.endpoints.map((endpoint) =>
-      createRpcClient(world, endpoint, options.tls === undefined ? {} : { tls: options.tls }),
+      createRpcClient(world, endpoint, { ping: options.ping, ...(options.tls === undefined ? {} : { tls: options.tls }) }),
     );
   }
 

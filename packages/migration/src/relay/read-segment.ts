@@ -25,7 +25,7 @@ export async function* readSegment(world: World, segment: Segment, start: Positi
         last = events.at(-1);
         yield events;
       }
-      if (last?.kind !== "rotate" && last?.kind !== "stop") {
+      if (last === undefined || !closesFile(last)) {
         if (!waits()) return;
         // Either the source crashed here or the copy was cut short. Only the source can tell.
         throw new MalformedBinlogError("the file has no closing event");
@@ -63,6 +63,8 @@ function rotationTo(end: Position): BinlogEvent {
   const facts = { timestamp: 0, serverId: 0, sizeBytes: 0, startOffset: end.offset, end, endsTransaction: false };
   return { kind: "rotate", nextFile: end.file, nextOffset: end.offset, isArtificial: true, ...facts };
 }
+
+const closesFile = (event: BinlogEvent) => event.kind === "stop" || (event.kind === "rotate" && !event.isArtificial);
 
 function fileAfter(file: string): string {
   return file.replace(/\d+$/, (digits) => String(Number(digits) + 1).padStart(digits.length, "0"));

@@ -1,14 +1,6 @@
 /** Pulls one source's binlog to the worker's disk and purges it. A failure shows in the status and is retried. */
 import { Backoff, type CodedError, isCodedError, TaskGroup, type World } from "@skein/base";
-import {
-  comparePositions,
-  copyBinlog,
-  currentPosition,
-  formatPosition,
-  type MysqlEndpoint,
-  openConnection,
-  type Position,
-} from "@skein/mysql";
+import { comparePositions, copyBinlog, formatPosition, type MysqlEndpoint, openConnection, type Position } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
@@ -18,7 +10,7 @@ import { processError } from "../worker/status.ts";
 import { filesToPurge, type PurgeRule } from "./core/purge.ts";
 import { RelayFolder } from "./relay-folder.ts";
 import type { Segment } from "./segment.ts";
-import { configuredStart, continues, readSourceLog } from "./source-log.ts";
+import { configuredStart, continues, endOfLog, readSourceLog } from "./source-log.ts";
 import { readTaskNeeds } from "./task-needs.ts";
 
 export interface RelayOptions {
@@ -107,7 +99,7 @@ export class Relay implements AsyncDisposable {
     const timer = world.clock.timer(statusMsMax, () => limit.abort());
     try {
       await using connection = await openConnection(world, endpoint, { mode: "text", signal: limit.signal });
-      return await currentPosition(connection, limit.signal);
+      return await endOfLog(connection, limit.signal);
     } catch {
       return null; // the pulling side reports what is wrong with the source
     } finally {

@@ -2,15 +2,18 @@
 import type { World } from "@skein/base";
 import {
   type BinlogFileFacts,
+  type Connection,
   compareBinlogFiles,
   firstOffset,
   gtidSetAt,
   gtidSetContains,
   listBinlogs,
   logOwner,
+  logStatus,
   type MysqlEndpoint,
   openBinlogStream,
   openConnection,
+  type Position,
   parseGtidSet,
 } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
@@ -34,14 +37,15 @@ export async function readSourceLog(world: World, endpoint: MysqlEndpoint, signa
   return { endpoint, flavor, owner, server: domain + owner, files: await listBinlogs(connection, signal) };
 }
 
+/** For display. The GTIDs may be a little newer than the offset, because an exact set can make a busy MariaDB read a whole file. */
+export async function endOfLog(connection: Connection, signal: AbortSignal): Promise<Position> {
+  const row = await logStatus(connection, signal);
+  const gtids = row?.Executed_Gtid_Set ?? (await connection.query("SELECT @@GLOBAL.gtid_binlog_pos", signal)).rows[0]?.[0];
+  return { file: row?.File ?? "", offset: Number(row?.Position ?? 0), gtidSet: parseGtidSet(gtids ?? "", connection.flavor) };
+}
+
 /** False after a failover or a reset of the binlog, and when either side has lost the place where the segment ended. */
-export async function continues(
-  world: World,
-  log: SourceLog,
-  segment: Segment,
-  end: Segment["end"],
-  signal: AbortSignal,
-): Promise<boolean> {
+export async function continues(world: World, log: SourceLog, segment: Segment, end: Position, signal: AbortSignal): Promise<boolean> {
   const sizeBytes = log.files.find(({ file }) => file === end.file)?.sizeBytes ?? 0;
   if (log.owner !== segment.owner || sizeBytes < end.offset) return false;
   if (end.offset === firstOffset) return true;

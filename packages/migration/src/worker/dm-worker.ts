@@ -99,6 +99,8 @@ class WorkerProcess implements Worker {
     this.#store = openMetastore(world, {
       kind: "etcd",
       endpoints: options.join,
+      // Watches on a frozen master stay silent, so it must be noticed and left for another.
+      ping: options.join.length > 1 ? { pauseMs: 1000, timeoutMs: 3000 } : undefined,
       ...(options.tls === undefined ? {} : { tls: options.tls }),
     });
     const { promise, resolve, reject } = Promise.withResolvers<void>();
