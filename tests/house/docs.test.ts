@@ -64,7 +64,10 @@ describe("sources are portable and complete", () => {
   const sources = readSources(/\.(ts|md|ya?ml|json|toml|txt|html|css)$|^skein$|^bin\/|^\.ci\//);
 
   test("no file names a path, a host or a person's folder of the machine it was written on", () => {
-    const paths = new RegExp(["/wo", "rk/(main|shared|inputs)|/var/tm", "p/sid|/ro", "ot/(?!password)|(?<![.\\w])/home/\\w"].join(""));
+    // /home/data is where DM's manual keeps a node's configuration.
+    const paths = new RegExp(
+      ["/wo", "rk/(main|shared|inputs)|/var/tm", "p/sid|/ro", "ot/(?!password)|(?<![.\\w])/home/(?!data\\b)\\w"].join(""),
+    );
     const found: string[] = [];
     for (const [path, text] of sources) {
       if (path === "package-lock.json") {

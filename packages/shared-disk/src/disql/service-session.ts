@@ -20,7 +20,7 @@ export class ServiceSession {
   readonly #addresses: readonly Address[];
   #server: ConnectedServer | null = null;
   #checkedAtMs = 0;
-  #database: string | null = null;
+  #database: string | null = "test";
   #autocommit = "1";
   /** The session may hold variables or locks, so it does not move of its own accord. */
   #isPinned = false;
@@ -109,9 +109,10 @@ export class ServiceSession {
     }
   }
 
-  /** As in DM, a user starts in the schema of the same name, if there is one. */
+  /** A database that is gone or forbidden leaves the session without one. */
   async #chooseDatabase(connection: Connection): Promise<void> {
-    await connection.execute(`USE ${quoteIdentifier(this.#database ?? this.#login.user)}`, this.#signal).catch((error: unknown) => {
+    if (this.#database === null) return;
+    await connection.execute(`USE ${quoteIdentifier(this.#database)}`, this.#signal).catch((error: unknown) => {
       if (!(error instanceof MysqlServerError)) throw error;
     });
   }

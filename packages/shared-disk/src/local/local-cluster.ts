@@ -55,6 +55,11 @@ export class LocalCluster implements AsyncDisposable {
     return this.#seqnos.map((seqno) => this.node(seqno));
   }
 
+  /** The first node whose dmserver runs, or else the first node. */
+  get servingNode(): LocalNode {
+    return this.nodes.find(({ servers }) => servers.DB?.state === "running") ?? this.node(Math.min(...this.#seqnos));
+  }
+
   /** Any of the eight hosts, in the cluster or not. */
   node(seqno: number): LocalNode {
     const node = this.#hosts[seqno];
@@ -63,7 +68,7 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   async formatDisks(): Promise<void> {
-    const first = this.#first;
+    const first = this.servingNode;
     await this.#world.disk.makeFolder(first.realPath("/dev/raw"));
     for (const [index, sizeMb] of files.diskSizesMb(this.layout).entries()) {
       await using disk = await this.#world.disk.open(first.realPath(`/dev/raw/raw${index + 1}`), { create: true });
@@ -80,7 +85,7 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   async createDatabase(): Promise<void> {
-    const first = this.#first;
+    const first = this.servingNode;
     await first.run(`dmasmtool${this.#suffix} DCR_INI=${files.example.dcrIni}`, files.diskGroupScript(this.layout));
     await first.write("/home/data/dminit.ini", files.initIni(this.layout));
     await first.run("dminit control=/home/data/dminit.ini");
@@ -89,12 +94,12 @@ export class LocalCluster implements AsyncDisposable {
 
   /** Runs one dmcssm command and returns what was printed. */
   monitor(command: string): Promise<string> {
-    return this.#first.run(monitorLine, `${command}\nexit\n`);
+    return this.servingNode.run(monitorLine, `${command}\nexit\n`);
   }
 
   /** Does everything that precedes `extend node`. */
   async prepareNode(): Promise<LocalNode> {
-    const first = this.#first;
+    const first = this.servingNode;
     const added = this.node(this.#hosts.findIndex(({ seqno }) => !this.#seqnos.includes(seqno)));
     const seqnos = [...this.#seqnos, added.seqno].toSorted((a, b) => a - b);
     const logs = files.logPaths(added.seqno).map((path) => `'${path}' size ${this.layout.logSizeMb}`);
@@ -128,22 +133,18 @@ export class LocalCluster implements AsyncDisposable {
     await Promise.all(this.#hosts.map((host) => host[Symbol.asyncDispose]()));
   }
 
-  get #first(): LocalNode {
-    return this.node(Math.min(...this.#seqnos));
-  }
-
   async #command(command: string): Promise<void> {
     const output = await this.monitor(command);
     if (/[[:]-\d+/.test(output)) throw localErrors.programFailed(command, output);
   }
 
   async #execute(statement: string): Promise<void> {
-    await using connection = await this.#first.connect();
+    await using connection = await this.servingNode.connect();
     await connection.execute(statement);
   }
 
   async #writeClusterFiles(seqnos: readonly number[]): Promise<void> {
-    await this.#first.write("/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, seqnos));
+    await this.servingNode.write("/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, seqnos));
     for (const seqno of seqnos) {
       await this.node(seqno).write("/home/data/dmasvrmal.ini", files.malIni("ASM", seqnos));
       await this.node(seqno).write(monitorIni, files.monitorIni(seqnos));

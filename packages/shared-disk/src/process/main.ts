@@ -1,7 +1,7 @@
 /** The edge of every program's process: its World, log file, signals and exit code. */
 import { hostname } from "node:os";
 import { dirname, join } from "node:path";
-import { causeText, isAbort, type LogSink, logFile, nodeWorld, terminalOf } from "@skein/base";
+import { builtFrom, causeText, isAbort, type LogSink, logFile, nodeWorld, terminalOf } from "@skein/base";
 import { mappedWorld, pathMapper } from "../config/mapped-world.ts";
 import type { Program, Tool } from "../config/tool.ts";
 import { errors, failureOf } from "../errors.ts";
@@ -14,7 +14,7 @@ export async function runProgram(name: string, program: Program): Promise<never>
   let tool: Tool | undefined;
   try {
     tool = processTool(name);
-    process.exitCode = await program(tool);
+    process.exitCode = /^(-V|--version)$/.test(tool.argv.join(" ")) ? printVersion(tool) : await program(tool);
   } catch (error) {
     process.exitCode = 1;
     if (tool?.signal.aborted !== true || !isAbort(error, tool.signal)) {
@@ -25,6 +25,12 @@ export async function runProgram(name: string, program: Program): Promise<never>
   }
   if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write("", resolve));
   process.exit();
+}
+
+function printVersion({ say }: Tool): number {
+  const { commit, time } = builtFrom();
+  say(`Release Version: v8.1.4\nEdition: Skein\nGit Commit Hash: ${commit}\nUTC Build Time: ${time}`);
+  return 0;
 }
 
 function processTool(program: string): Tool {

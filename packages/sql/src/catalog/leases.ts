@@ -75,7 +75,7 @@ export class Lease {
 export const readLeases = (reader: Reader): Promise<LeaseRecord[]> => readFolder(reader, leaseFolder);
 
 /** Deletes the leases of servers that provably cannot commit any more, so that no schema change waits for their expiry. */
-export function evictFenced(engine: Engine, isFenced: (lease: LeaseRecord) => boolean): Promise<void> {
+export function evictFenced(engine: Pick<Engine, "storage">, isFenced: (lease: LeaseRecord) => boolean): Promise<void> {
   return transact(engine.storage, async (transaction) => {
     for (const { id } of (await readLeases(transaction.snapshot())).filter(isFenced)) transaction.delete(recordKey(leaseFolder, id));
   });
