@@ -1,6 +1,8 @@
 /** Launcher of skein in an installation, which has no tests, benchmarks or packaging. */
+
+import { compareCommand } from "../packages/cli/src/compare/compare-command.ts";
 import { demoCommand } from "../packages/cli/src/demo/demo-command.ts";
 import { playgroundCommand } from "../packages/cli/src/playground/playground-command.ts";
 import { runSkein } from "../packages/cli/src/run-skein.ts";
 
-await runSkein([demoCommand, playgroundCommand]);
+await runSkein([demoCommand, compareCommand, playgroundCommand]);

@@ -1,9 +1,10 @@
 /** `./skein` hands over to this launcher. */
 import { benchCommand } from "./bench/bench-command.ts";
 import { testCommand } from "./check/test-command.ts";
+import { compareCommand } from "./compare/compare-command.ts";
 import { demoCommand } from "./demo/demo-command.ts";
 import { packageCommand } from "./package/package-command.ts";
 import { playgroundCommand } from "./playground/playground-command.ts";
 import { runSkein } from "./run-skein.ts";
 
-await runSkein([demoCommand, playgroundCommand, testCommand, benchCommand, packageCommand]);
+await runSkein([demoCommand, compareCommand, playgroundCommand, testCommand, benchCommand, packageCommand]);

@@ -6,6 +6,7 @@
 import { type CodedError, isCodedError } from "@skein/base";
 import { MysqlConnectionError } from "@skein/mysql";
 import { commonErrors } from "./errors/common.ts";
+import { comparisonErrors } from "./errors/comparison.ts";
 import { configErrors } from "./errors/config.ts";
 import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
@@ -16,6 +17,7 @@ import { workerErrors } from "./errors/worker.ts";
 
 export const dmErrors = {
   ...commonErrors,
+  ...comparisonErrors,
   ...configErrors,
   ...unitErrors,
   ...relayErrors,

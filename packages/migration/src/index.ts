@@ -1,5 +1,6 @@
 export { type CheckOptions, checkTask } from "./check/check-task.ts";
 export type { CheckProblem, CheckReport, CheckResult } from "./check/core/report.ts";
+export { compareServers } from "./compare/compare-servers.ts";
 export { createPasswordCipher, type PasswordCipher, parseSecretKey } from "./config/crypto.ts";
 export {
   type Launch,

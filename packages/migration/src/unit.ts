@@ -91,6 +91,8 @@ export interface SyncStatus extends ProgressStatus {
   /** The applied position, which may be ahead of the flushed one. */
   readonly syncerBinlog: string;
   readonly syncerBinlogGtid: string;
+  /** Where this run began. */
+  readonly firstBinlog?: string;
   readonly flushedBinlog: string;
   readonly flushedBinlogGtid: string;
   readonly synced: boolean;

@@ -65,7 +65,7 @@ export { exactJsonSql, hasJsonMarks, jsonTypesSql, markJson, withoutJsonMarks } 
 export { framePacket, PacketFramer, partBytesMax } from "./core/packet-framer.ts";
 export { parametersMax, type RowSpan } from "./core/prepared-rows.ts";
 export { quoteByteString, quoteIdentifier, quoteTable, quoteText } from "./core/quote.ts";
-export type { ResultColumn } from "./core/result-packets.ts";
+export { parseTextRow, type ResultColumn } from "./core/result-packets.ts";
 export { sqlModeNames } from "./core/sql-mode.ts";
 export type {
   CheckDefinition,

@@ -136,7 +136,11 @@ describe("task.yaml", () => {
     ["extra-args", edit("mydumper-thread: 8", "mydumper: {extra-args: '--consistency sometimes'}"), 20003],
     ["unknown object store", edit("loader-thread: 3", "loader: {dir: 'ftp://bucket/x'}"), 38171],
     ["a pattern that cannot be carried out", edit('do-dbs: ["shop*"]', 'do-dbs: ["~(a)\\\\1"]'), 20003],
-    ["validation", edit("syncer-thread: 5", "validator-config-name: v") + "validators: {v: {mode: full}}\n", 38101],
+    [
+      "validation",
+      edit("syncer-thread: 5", "validator-config-name: v") + "validators: {v: {mode: full, max-pending-row-size: much}}\n",
+      43112,
+    ],
     [
       "incremental without a start",
       edit("task-mode: all", "task-mode: incremental").replace("syncer-thread: 5", 'meta: {binlog-name: ""}'),

@@ -69,7 +69,14 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
   const filters = own.filters.filter((rule) => !ofSource.has(JSON.stringify(rule)));
   return toToml({
     "is-sharding": subtask.shardMode !== "",
-    ...subtaskKeys.write({ ...subtask, ...own, filters, throttle: subtask.throttle ?? null, until: subtask.until }),
+    ...subtaskKeys.write({
+      ...subtask,
+      ...own,
+      reverse: subtask.reverse,
+      filters,
+      throttle: subtask.throttle ?? null,
+      until: subtask.until,
+    }),
     ...dumperToShape(subtask.dumper),
     ...loaderToShape(subtask.loader),
     ...syncerToShape(subtask.syncer),

@@ -153,6 +153,8 @@ export interface SubtaskConfig {
   readonly onlineDdl: boolean;
   readonly shadowTableRules: readonly string[];
   readonly trashTableRules: readonly string[];
+  /** A cutover starts replication in the opposite direction. */
+  readonly reverse?: boolean | undefined;
   readonly cleanDumpFile: boolean;
   readonly collationCompatible: "loose" | "strict";
   readonly asyncCheckpointFlush: boolean;

@@ -87,6 +87,7 @@ export const commonKeys = {
   ),
   shadowTableRules: texts("shadow-table-rules", "regular expressions for their new tables; one group is the real name"),
   trashTableRules: texts("trash-table-rules", "the same for the tables that they leave behind"),
+  reverse: maybe("reverse", Type.Boolean(), "after `cutover`, replicate from the target to the source"),
   cleanDumpFile: flag("clean-dump-file", true, "dump files are removed once they are loaded"),
 } as const;
 
@@ -133,6 +134,7 @@ export const taskKeys = block({
   syncers: byName("syncers", syncerKeys, "how changes are replicated"),
   validators: byName("validators", validatorKeys, "how rows are compared"),
   throttle: throttleKey,
+  reverse: commonKeys.reverse,
   cleanDumpFile: commonKeys.cleanDumpFile,
   ansiQuotes: idle("ansi-quotes", false),
   removeMeta: flag("remove-meta", false, "old form of `start-task --remove-meta`"),

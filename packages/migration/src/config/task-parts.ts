@@ -29,6 +29,7 @@ export function taskParts(shape: TaskShape, readFile?: FileReader): TaskPart[] {
     onlineDdl: task.onlineDdl || task.onlineDdlScheme !== "",
     shadowTableRules: task.shadowTableRules.length > 0 ? task.shadowTableRules : defaultShadowRules,
     trashTableRules: task.trashTableRules.length > 0 ? task.trashTableRules : defaultTrashRules,
+    reverse: task.reverse,
     cleanDumpFile: task.cleanDumpFile,
     collationCompatible: task.collationCompatible,
     asyncCheckpointFlush: task.experimental.asyncCheckpointFlush,

@@ -146,6 +146,7 @@ export function taskToShape(subtasks: readonly (TaskPart & Pick<SubtaskConfig, "
   }));
   return taskKeys.write({
     ...first,
+    reverse: first.reverse,
     isSharding: undefined,
     throttle: first.throttle ?? null,
     target: endpointToShape(first.to, options),

@@ -77,7 +77,8 @@ export function syncerToShape(syncer: SyncerConfig): SyncerShape {
 
 export function validatorOf(shape: ValidatorShape, where: string): ValidatorConfig {
   const validator = validatorKeys.read(shape, where);
-  if (validator.mode !== "none") throw dmErrors.unitNotBuilt([`continuous data validation (\`validators\`: \`mode: ${validator.mode}\`)`]);
+  if (validator.mode !== "none" && parseSize(validator.maxPendingRowSize, 1) === null)
+    throw dmErrors.pendingSize([validator.maxPendingRowSize]);
   return validator;
 }
 

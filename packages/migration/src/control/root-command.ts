@@ -1,6 +1,7 @@
 import { type Command, ShowHelp } from "./command.ts";
 import { binlog, binlogSchema, handleErrorCommand, operateSchemaCommand } from "./commands/binlog-commands.ts";
 import { config, encrypt, getConfigCommand } from "./commands/config-commands.ts";
+import { cutover } from "./commands/cutover-command.ts";
 import { listMember, offlineMember, operateLeader } from "./commands/member-commands.ts";
 import { shardDdlLock, showDdlLocks, unlockDdlLock } from "./commands/shard-commands.ts";
 import { operateRelay, operateRelayStage, operateSource, purgeRelay, transferSource } from "./commands/source-commands.ts";
@@ -29,6 +30,7 @@ export const rootCommand: Command = {
     binlogSchema,
     checkTask,
     config,
+    cutover,
     encrypt,
     getConfigCommand,
     handleErrorCommand,

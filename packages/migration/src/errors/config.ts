@@ -175,7 +175,7 @@ export const configErrors = {
   validatorMode: config(
     20055,
     (text: string) => `invalid validation mode '${text}'`,
-    `${taskFile("validators")} This build supports only \`none\`.`,
+    `${taskFile("validators")} The modes are \`none\`, \`fast\` and \`full\`.`,
     { level: "high" },
   ),
   validatorMissing: config(

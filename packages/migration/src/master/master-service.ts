@@ -2,7 +2,10 @@
  * Implements `pb.Master` for dmctl, the JSON gateway, the OpenAPI and workers. Valid requests get `result` and `msg` even if they fail;
  * only a cluster without a leader throws.
  */
+
+import { withCutoverGuard } from "../cutover/guard.ts";
 import { configurationCommands } from "./commands/configurations.ts";
+import { cutoverCommands } from "./commands/cutover.ts";
 import { memberCommands } from "./commands/members.ts";
 import { operateSourceCommands } from "./commands/operate-source.ts";
 import { operateTaskCommands } from "./commands/operate-task.ts";
@@ -19,7 +22,7 @@ import { createWorkerQuestions } from "./worker-questions.ts";
 /** The methods as the leader carries them out; `forwarding` puts followers before it. */
 export function createMasterService(context: ServiceContext): MasterService {
   const questions = createWorkerQuestions(context);
-  return {
+  return withCutoverGuard(context, {
     ...taskFileCommands(context, questions),
     ...operateTaskCommands(context, questions),
     ...queryStatusCommands(context, questions),
@@ -30,6 +33,7 @@ export function createMasterService(context: ServiceContext): MasterService {
     ...syncControlCommands(context, questions),
     ...shardLockCommands(context),
     ...relayCommands(context, questions),
-    ...validationCommands(),
-  };
+    ...validationCommands(context, questions),
+    ...cutoverCommands(context, questions),
+  });
 }

@@ -35,6 +35,8 @@ export type MasterMethod =
   | "GetValidationError"
   | "OperateValidationError"
   | "UpdateValidation"
+  | "RepairValidation"
+  | "Cutover"
   | "Encrypt"
   | "ListTaskConfigs"
   | "ListSourceConfigs";

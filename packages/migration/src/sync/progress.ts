@@ -26,6 +26,7 @@ export class Progress {
   #master: Position | null = null;
   /** When the source said so, by the local clock; null when it did not answer since. */
   #masterAtMs: number | null = null;
+  #firstBinlog = "";
   #hasEnded = false;
   // Counted by the reader.
   binlogType: "remote" | "local" = "remote";
@@ -49,6 +50,7 @@ export class Progress {
   begin(master: Position, target: Target, applier: Applier): void {
     this.#master = master;
     this.#target = target;
+    this.#firstBinlog = formatPosition(applier.applied);
     this.#applier = applier;
   }
 
@@ -117,6 +119,7 @@ export class Progress {
       masterBinlogGtid: master?.gtidSet?.toString() ?? "",
       syncerBinlog: applied === null ? "" : formatPosition(applied),
       syncerBinlogGtid: applied?.gtidSet?.toString() ?? "",
+      firstBinlog: this.#firstBinlog,
       flushedBinlog: flushed === null ? "" : formatPosition(flushed),
       flushedBinlogGtid: flushed?.gtidSet?.toString() ?? "",
       synced: applied !== null && master !== null && lagMs === 0,

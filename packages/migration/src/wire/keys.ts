@@ -17,6 +17,8 @@ export const prefixes = {
   loadTask: "/dm-master/load-task/",
   subtask: "/dm-master/upstream/subtask/",
   stage: "/dm-master/stage/subtask/",
+  validatorStage: "/dm-master/stage/validator/",
+  cutover: "/dm-master/cutover/",
   cliArgs: "/dm-master/task-cli-args/",
   streamId: "/dm-worker/stream-id/",
   taskTemplate: "/dm-master/openapi-task-template/",
@@ -39,11 +41,14 @@ export const keys = {
   loadTask: (task: string, source: string) => hexKey(prefixes.loadTask, task, source),
   subtask: (source: string, task: string) => hexKey(prefixes.subtask, source, task),
   stage: (source: string, task: string) => hexKey(prefixes.stage, source, task),
+  validatorStage: (source: string, task: string) => hexKey(prefixes.validatorStage, source, task),
+  cutover: (task: string) => hexKey(prefixes.cutover, task),
   cliArgs: (task: string, source: string) => hexKey(prefixes.cliArgs, task, source),
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
   /** All subtasks, stages, or server ids of streams, of one source. */
   subtasksOf: (source: string) => hexPrefix(prefixes.subtask, source),
   stagesOf: (source: string) => hexPrefix(prefixes.stage, source),
+  validatorStagesOf: (source: string) => hexPrefix(prefixes.validatorStage, source),
   streamIdsOf: (source: string) => hexPrefix(prefixes.streamId, source),
 };
 

@@ -66,6 +66,7 @@ export interface SubTaskStatusMessage {
   readonly dump?: Readonly<Record<string, unknown>>;
   readonly load?: Readonly<Record<string, unknown>>;
   readonly sync?: Readonly<Record<string, unknown>>;
+  readonly validation?: { readonly stage: Stage } | null;
   readonly detail?: {
     readonly lagMs: number | string;
     readonly backlogBytes?: number | string;

@@ -38,6 +38,8 @@ service Master {
   rpc GetValidationError (GetValidationErrorRequest) returns (GetValidationErrorResponse);
   rpc OperateValidationError (OperateValidationErrorRequest) returns (OperateValidationErrorResponse);
   rpc UpdateValidation (UpdateValidationRequest) returns (UpdateValidationResponse);
+  rpc RepairValidation (RepairValidationRequest) returns (RepairValidationResponse);
+  rpc Cutover (CutoverRequest) returns (CutoverResponse);
   rpc Encrypt (EncryptRequest) returns (EncryptResponse);
   rpc ListTaskConfigs (Empty) returns (ListTaskConfigsResponse);
   rpc ListSourceConfigs (Empty) returns (ListSourceConfigsResponse);
@@ -241,6 +243,20 @@ message CheckSubtasksCanUpdateResponse { bool success = 1; string msg = 2; }
 message V1SubTaskMeta { TaskOp op = 1; Stage stage = 2; string name = 3; bytes task = 4; }
 message OperateV1MetaRequest { V1MetaOp op = 1; }
 message OperateV1MetaResponse { bool result = 1; string msg = 2; map<string, V1SubTaskMeta> meta = 3; }
+
+// Ours: repair and cutover.
+message RepairValidationRequest { string taskName = 1; bool allRows = 2; string apply = 3; }
+message RepairValidationResponse {
+  bool result = 1; string msg = 2; string plan = 3; repeated string lines = 4; uint32 repaired = 5; repeated string remaining = 6;
+}
+message CutoverRequest {
+  string task = 1; string op = 2; string run = 3; bool takesOver = 4; bool back = 5; string reverse = 6; string compare = 7;
+  bool waitReadOnly = 8; bool allowSkipped = 9; bool hasHook = 10; double timeoutMs = 11;
+}
+message CutoverResponse {
+  bool result = 1; string msg = 2; string phase = 3; bool running = 4; bool back = 5; string verdict = 6; repeated string lines = 7;
+  string error = 8; double rowsCompared = 9; double readOnlyMs = 10; string host = 11; uint32 port = 12;
+}
 
 message StartValidationRequest {
   oneof mode { string mode_value = 1; } oneof startTime { string start_time_value = 2; } repeated string sources = 3; string taskName = 4;

@@ -3,6 +3,7 @@
 import type { World } from "@skein/base";
 import { Counter, Gauge, Registry } from "prom-client";
 import { registerRelayMetrics } from "../relay/metrics.ts";
+import { registerValidatorMetrics } from "../validation/metrics.ts";
 import { stageNumbers } from "../wire/messages.ts";
 import type { Duties } from "./duties.ts";
 import type { SourceWorker } from "./source-worker.ts";
@@ -15,6 +16,7 @@ export interface WorkerMetrics {
 export function createWorkerMetrics(world: World, worker: string, duties: Duties): WorkerMetrics {
   const registry = new Registry();
   const registers = [registry];
+  registerValidatorMetrics(registry, () => [...duties.sources.values()].flatMap(({ validations }) => validations.all));
   const collectRelays = registerRelayMetrics(world, registry);
   const gauge = (name: string, help: string, labelNames: string[]) => new Gauge({ name, help, labelNames, registers });
   const taskState = gauge("dm_worker_task_state", "stage of a subtask: 1 New, 2 Running, 3 Paused, 4 Stopped, 5 Finished", [

@@ -5,6 +5,7 @@ import type { Message, UnaryHandler } from "@skein/rpc";
 import { asCodedError, dmErrors } from "../errors.ts";
 import type { PurgeRule } from "../relay/core/purge.ts";
 import type { Relay } from "../relay/relay.ts";
+import { validatorMethods } from "../validation/worker-methods.ts";
 import type { CommonWorkerResponse, QueryStatusMessage } from "../wire/messages.ts";
 import { sourceHeader } from "../wire/wire.ts";
 import type { Duties } from "./duties.ts";
@@ -54,7 +55,6 @@ function sourceService(options: SourceOptions): Readonly<Record<string, UnaryHan
       return { result: false, msg: asCodedError(error).message, source: options.source()?.sourceId ?? "", worker: name };
     }
   };
-  const notBuilt = (what: string) => async () => ({ result: false, msg: dmErrors.unitNotBuilt([what]).message });
 
   return {
     QueryStatus: async (request) => (await queryStatus(options, text(request, "name"))) as never,
@@ -100,10 +100,7 @@ function sourceService(options: SourceOptions): Readonly<Record<string, UnaryHan
         return { result: false, msg: asCodedError(error).message, ...names };
       }
     },
-    GetWorkerValidatorStatus: notBuilt("the validator"),
-    GetValidatorError: notBuilt("the validator"),
-    OperateValidatorError: notBuilt("the validator"),
-    UpdateValidator: async () => (await common(async () => Promise.reject(dmErrors.unitNotBuilt(["the validator"])))) as never,
+    ...validatorMethods(options.world, () => bound().validations),
   };
 }
 

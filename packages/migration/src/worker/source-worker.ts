@@ -9,6 +9,7 @@ import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml } from "../config/stored.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import { SourceValidations } from "../validation/source-validations.ts";
 import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../wire/keys.ts";
 import { type Stage, type SubTaskStatusMessage, stageOf } from "../wire/messages.ts";
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
@@ -53,6 +54,7 @@ const knownConfigMs = 2000;
 const savePauseMs = 3000;
 
 export class SourceWorker implements AsyncDisposable {
+  readonly validations: SourceValidations;
   readonly #options: SourceWorkerOptions;
   readonly #log: Logger;
   readonly #entries = new Map<string, Entry>();
@@ -65,6 +67,8 @@ export class SourceWorker implements AsyncDisposable {
     this.#streamIds = createStreamIds(options.world, (task, id) => this.#saveStreamId(task, id));
     this.#log = options.log.with({ component: "source worker", source: options.source.sourceId });
     this.#group.spawn((signal) => this.#followStages(signal));
+    this.validations = new SourceValidations({ ...options, sourceId: this.sourceId, subtasks: () => this.subtasks });
+    this.#group.spawn((signal) => this.validations.run(signal));
     this.#group.spawn((signal) => this.#checkPaused(signal));
     void this.#group.join().catch((error: unknown) => {
       if (!this.#isStopping) options.onBroken(error);
@@ -85,9 +89,10 @@ export class SourceWorker implements AsyncDisposable {
 
   /** One entry per subtask, or only the named one. An unknown name yields an error entry. */
   status(name: string): readonly SubTaskStatusMessage[] {
-    if (name === "") return this.subtasks.map((subtask) => subtask.status());
+    const statusOf = (subtask: Subtask) => ({ ...subtask.status(), validation: this.validations.find(subtask.name)?.status() ?? null });
+    if (name === "") return this.subtasks.map(statusOf);
     const subtask = this.subtask(name);
-    if (subtask !== null) return [subtask.status()];
+    if (subtask !== null) return [statusOf(subtask)];
     return [
       {
         name,

@@ -1,4 +1,6 @@
-import { type Command, type CommandContext, SoftFailure, wrongUse } from "../command.ts";
+import type { RepairOutcome } from "../../validation/repair.ts";
+import type { Answer } from "../../wire/messages.ts";
+import { type Command, type CommandContext, ControlError, SoftFailure, wrongUse } from "../command.ts";
 import { taskName } from "../files.ts";
 
 function refuse(context: CommandContext, text: string): never {
@@ -18,6 +20,18 @@ async function oneTask(context: CommandContext): Promise<string> {
   const [argument] = context.args;
   if (argument === undefined || context.args.length !== 1) refuse(context, "`task-name` should be set");
   return taskName(context.world, argument);
+}
+
+async function repair(context: CommandContext): Promise<void> {
+  if (context.list("source").length > 0) throw new ControlError("a repair covers all sources of a task; remove --source");
+  const request = { taskName: await oneTask(context), allRows: context.flag("all-rows") === "true", apply: context.flag("apply") };
+  const { result, msg, plan, lines, repaired, remaining } = (await context.call("RepairValidation", request)) as unknown as Answer &
+    RepairOutcome;
+  if (!result) throw new ControlError(msg);
+  for (const line of [...lines, ...remaining]) context.print(`${line}\n`);
+  if (request.apply !== "") context.print(`Wrote ${repaired} rows and compared them again.\n`);
+  else if (plan !== "") context.print(`Nothing has been changed. To do this, repeat the command with --apply ${plan}\n`);
+  else context.print(request.allRows ? "No rows to repair.\n" : "No unprocessed error needs repair. --all-rows compares every row.\n");
 }
 
 const errorStates: Readonly<Record<string, string>> = { all: "InvalidErr", ignored: "IgnoredErr", unprocessed: "NewErr" };
@@ -101,6 +115,15 @@ export const validation: Command = {
         },
       }),
     ),
+    {
+      usage: "repair [--all-rows] [--apply plan] <task-name>",
+      about: "show a plan that gives the target the source's rows, or apply it",
+      flags: [
+        { name: "all-rows", kind: "bool", about: "compare every row, not only the unprocessed errors" },
+        { name: "apply", kind: "string", about: "the id of the plan that was shown" },
+      ],
+      run: repair,
+    },
     {
       usage: "update [task-name]",
       about: "set the validator's cutover position",

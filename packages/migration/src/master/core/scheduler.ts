@@ -211,6 +211,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
           keys.stage(source, event.task),
           keys.cliArgs(event.task, source),
           keys.loadTask(event.task, source),
+          keys.validatorStage(source, event.task),
           keys.streamId(source, event.task),
         ])
           operations.push({ op: "delete", select: { key } });

@@ -1,0 +1,45 @@
+import { nodeWorld } from "@skein/base";
+import { startMariadb, startMysql } from "@skein/servers";
+import { expect, test } from "vitest";
+import { testSubtask } from "../testing/subtask.ts";
+import { compareServers } from "./compare-servers.ts";
+
+const world = nodeWorld();
+
+/** A column's type in the source and in the target, and two values that are easily mistaken for each other. */
+const cases = [
+  ["FLOAT", "FLOAT", "1.0000001", "1.0000002"],
+  ["BIGINT UNSIGNED", "DECIMAL(30,2)", "18446744073709551610", "18446744073709551611"],
+  ["BIT(64)", "BIT(64)", "18446744073709551615", "18446744073709551614"],
+  ["VARCHAR(9)", "VARCHAR(9)", "'a'", "'a '"],
+  ["TEXT CHARSET latin1", "TEXT", "'ä€'", "'a€'"],
+  ["TEXT CHARSET gbk", "TEXT", "'中'", "'?'"],
+  ["BLOB", "BLOB", "NULL", "''"],
+  ["DATETIME", "DATETIME(6)", "'2024-01-10'", "'2024-01-10 00:00:00.000001'"],
+  ["JSON", "JSON", `'{"b":1.50,"a":9007199254740993}'`, `'{"b":1.50,"a":9007199254740992}'`],
+  ["POINT", "POINT", "POINT(1,2)", "POINT(2,1)"],
+] as const;
+
+test("the smallest differences are found between families, also in tables that exceed the memory limit", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMysql(world);
+  const rows = Array.from({ length: 40 }, (_, at) => `(${at % 3}, ${at}, ${cases.map((each) => each[2]).join()})`);
+  for (const [side, server] of [source, target].entries())
+    await server.sql(`CREATE DATABASE d CHARSET utf8mb4;
+      CREATE TABLE d.t (part INT, id INT, ${cases.map((each, at) => `c${at} ${each[side]}`).join()}, PRIMARY KEY (part, id));
+      INSERT INTO d.t VALUES ${rows.join()}; CREATE TABLE d.u (n INT); INSERT INTO d.u SELECT a.id * 40 + b.id FROM d.t a, d.t b`);
+  const { from, to } = testSubtask(source, target);
+  const request = { source: from, target: to, schemas: ["d"], limits: { rangeRowsMax: 7, heldBytesMax: 12_000 } };
+  const compare = () => Array.fromAsync(compareServers(world, request, new AbortController().signal));
+  expect(await compare()).toEqual([
+    { table: "`d`.`t`", rows: 40, differences: [] },
+    { table: "`d`.`u`", rows: 1600, differences: [] },
+  ]);
+
+  for (const [at, each] of cases.entries()) await target.sql(`UPDATE d.t SET c${at} = ${each[3]} WHERE id = ${at * 4}`);
+  await target.sql("INSERT INTO d.u VALUES (5), (5); CREATE TABLE d.v (n INT)");
+  const [keyed, keyless, extra] = await compare();
+  expect(keyed?.differences.map((line) => /different: (c\d)/.exec(line)?.[1] ?? line).toSorted()).toEqual(cases.map((_, at) => `c${at}`));
+  expect(keyless?.differences).toEqual(['n="5": only in the target (2 copies)']);
+  expect(extra?.differences).toEqual(["the source does not have this table"]);
+});

@@ -1,0 +1,117 @@
+/**
+ * Reads one column of several tables so that equal values give equal bytes, and different values never do. Sessions are in
+ * "bytes" mode and in UTC.
+ */
+import { type ByteString, type ColumnType, decodeText, quoteByteString, typeFacts, type Value } from "@skein/mysql";
+import { bytesOf } from "../../target/core/meta-tables.ts";
+import { canonicalJson } from "./canonical-json.ts";
+
+export interface ColumnForm {
+  readonly select: (sql: ByteString, type: ColumnType) => ByteString;
+  /** Null if the servers print equal values alike. */
+  readonly normalize: ((text: ByteString) => ByteString) | null;
+  /** A selected value as SQL. */
+  readonly literal: (text: ByteString) => ByteString;
+  /** A binlog value as `select` prints it. Null if rows cannot be found reliably by this column. */
+  readonly fromLog: ((value: Value, type: ColumnType) => ByteString) | null;
+  /** All tables sort the values alike, so they can be cut into ranges. */
+  readonly isOrdered: boolean;
+  /** The charset of selected text; null for bytes. */
+  readonly charset: string | null;
+}
+
+export function columnForm(types: readonly ColumnType[]): ColumnForm {
+  const are = (...families: string[]) => types.every(({ name }) => families.includes(typeFacts[name].family));
+  const share = (fact: (type: ColumnType) => unknown) => new Set(types.map(fact)).size === 1;
+  const isSameType = share(({ name, decimals = 0 }) => `${name} ${decimals}`);
+  if (are("integer", "bit")) return exactNumber;
+  if (are("integer", "bit", "decimal")) return { ...exactNumber, normalize: isSameType ? null : withoutTrailingZeros };
+  if (are("float")) return floatNumber;
+  if (are("temporal")) return { ...printed, normalize: isSameType ? null : shortestTime, fromLog: String };
+  // An empty member prints like the invalid value, or like the empty set.
+  if (isSameType && types.every(({ members }) => members?.includes("")) && share(({ members }) => JSON.stringify(members)))
+    return { ...exactNumber, fromLog: null, isOrdered: false };
+  if (are("json")) return printed;
+  if (types.some(({ name }) => name === "json")) return { ...printed, normalize: canonicalJson };
+  if (types.every((type) => charsetOf(type) === "binary")) return are("bytes", "fixedBytes") ? bytes : opaque;
+  if (types.some((type) => charsetOf(type) === "binary")) return opaque;
+  const [charset = "utf8mb4"] = types.map(charsetOf);
+  if (are("text") && share(charsetOf)) return { ...text(charset), isOrdered: share(({ collation }) => collation) };
+  return types.every(hasKnownText) ? { ...printed, fromLog: loggedText } : printed;
+}
+
+const plainNumber = /^-?\d+(?:\.\d+)?(?:e[-+]?\d+)?$/;
+
+const bytes: ColumnForm = {
+  select: (sql) => sql,
+  normalize: null,
+  literal: (value) => `_binary${quoteByteString(value)}`,
+  fromLog: String,
+  isOrdered: true,
+  charset: null,
+};
+
+const opaque: ColumnForm = { ...bytes, fromLog: null, isOrdered: false };
+
+function text(charset: string): ColumnForm {
+  // In multi-byte charsets, a backslash can be the second byte of a character.
+  return { ...bytes, charset, literal: (value) => `_${charset} x'${Buffer.from(value, "latin1").toString("hex")}'` };
+}
+
+const exactNumber: ColumnForm = {
+  ...bytes,
+  select: (sql, { name, zerofill }) => (zerofill !== true && /int$|decimal/.test(name) ? sql : `${sql}+0`),
+  literal: (value) => (plainNumber.test(value) ? value : quoteByteString(value)),
+  charset: "ascii",
+};
+
+const floatNumber: ColumnForm = {
+  ...opaque,
+  select: (sql) => `${sql}+0e0`, // a FLOAT alone prints six digits
+  normalize: (value) => String(Number(value)),
+  literal: quoteByteString,
+  charset: "ascii",
+};
+
+/** Any type, as UTF-8 text. */
+const printed: ColumnForm = {
+  ...opaque,
+  select: (sql, type) => {
+    const charset = charsetOf(type);
+    if (type.name === "float") return `${sql}+0e0`;
+    if (type.name === "bit") return `${sql}+0`;
+    if (charset === "binary" || charset.startsWith("utf8")) return sql;
+    const converted = `CONVERT(${sql} USING utf8mb4)`;
+    if (charset === "latin1") return converted;
+    // Bytes that Unicode has no character for would all become question marks. No UTF-8 text starts with 0xff.
+    const own = `CONVERT(${sql} USING binary)`;
+    const isExact = `CONVERT(CONVERT(${converted} USING ${charset}) USING binary) = ${own}`;
+    return `IF(${isExact}, CONVERT(${converted} USING binary), CONCAT(x'ff', ${own}))`;
+  },
+  literal: (value) => `_utf8mb4${quoteByteString(value)}`,
+  charset: "utf8mb4",
+};
+
+function charsetOf({ name, charset }: ColumnType): string {
+  const { family, textForm } = typeFacts[name];
+  if (family === "text" || family === "members") return charset === "utf8" ? "utf8mb3" : (charset ?? "binary");
+  return textForm === undefined && ["bytes", "fixedBytes", "geometry", "vector"].includes(family) ? "binary" : "utf8mb4";
+}
+
+function hasKnownText(type: ColumnType): boolean {
+  return type.name === "uuid" || (typeFacts[type.name].family === "text" && /^(?:utf8|latin1)/.test(charsetOf(type)));
+}
+
+function loggedText(value: Value, type: ColumnType): ByteString {
+  const logged = Buffer.from(String(value), "latin1");
+  if (type.name === "uuid") return logged.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  return type.charset === "latin1" ? bytesOf(decodeText(logged, "latin1")) : String(value);
+}
+
+function withoutTrailingZeros(value: ByteString): ByteString {
+  return value.includes(".") ? value.replace(/\.?0*$/, "") : value;
+}
+
+function shortestTime(value: ByteString): ByteString {
+  return withoutTrailingZeros(value).replace(/ 00:00:00$/, "");
+}

@@ -1,0 +1,165 @@
+/** The plan for comparing one target table with the source tables that are routed to it. */
+import {
+  type ByteString,
+  type ColumnDefinition,
+  type ColumnType,
+  isRowEnd,
+  isRowStart,
+  jsonTypesSql,
+  quoteTable,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+import { bytesOf, nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
+import { type ColumnForm, columnForm } from "./compared-column.ts";
+
+export interface TableFacts {
+  /** Its index among the comparison's servers. */
+  readonly server: number;
+  readonly definition: TableDefinition;
+  /** Values that a route adds to each row. */
+  readonly extracted: readonly { readonly column: string; readonly value: string }[];
+  /** The server can list the SQL types inside a JSON document. */
+  readonly hasJsonTypes: boolean;
+}
+
+export interface SideColumn {
+  readonly sql: ByteString;
+  readonly select: ByteString;
+  readonly type: ColumnType;
+  /** Its index in the table's definition; -1 for a route's value. */
+  readonly index: number;
+  readonly constant: ByteString | null;
+}
+
+export interface Side extends TableFacts {
+  readonly sql: ByteString;
+  readonly columns: readonly SideColumn[];
+  readonly select: ByteString;
+}
+
+export interface ComparedColumn extends ColumnForm {
+  readonly name: string;
+}
+
+export interface ComparedTable {
+  readonly sources: readonly Side[];
+  readonly target: Side;
+  readonly columns: readonly ComparedColumn[];
+  /** JSON columns whose inner types are selected too, after all columns. */
+  readonly typedJson: readonly number[];
+  /** The columns that rows are found by. Several rows may share their values; with no columns, all rows do. */
+  readonly key: readonly number[];
+  readonly isKeyUnique: boolean;
+  readonly isKeyIndexed: boolean;
+  /** The columns that cut the table into ranges. */
+  readonly order: readonly number[];
+  /** Stored columns that only the target has. */
+  readonly targetOnly: readonly string[];
+}
+
+/** Returns the reason as text if the tables cannot be equal. With `keysOnly`, only a unique key is compared, if there is one. */
+export function planComparison(sources: readonly TableFacts[], target: TableFacts, keysOnly: boolean): ComparedTable | string {
+  const names = [...new Set(sources.flatMap((source) => comparedNames(source, target.definition)))];
+  for (const table of [...sources, target]) {
+    const missing = names.find((name) => findColumn(table.definition, name) === undefined && constantOf(table, name) === undefined);
+    if (missing !== undefined)
+      return `${nameOf(table.definition)} has no column ${missing} in the ${table === target ? "target" : "source"}`;
+  }
+  const whole = planColumns(sources, target, names);
+  const keyNames = names.filter((_, at) => whole.key.includes(at));
+  return keysOnly && whole.isKeyUnique ? planColumns(sources, target, keyNames) : whole;
+}
+
+export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
+
+function comparedNames({ definition, extracted }: TableFacts, target: TableDefinition): string[] {
+  const own = definition.columns.filter((column) => holdsData(column, findColumn(target, column.name.toLowerCase())));
+  return [...own.map(({ name }) => name), ...extracted.map(({ column }) => column)].map((name) => name.toLowerCase());
+}
+
+/** Each server keeps its own row history, and a virtual column with the same expression follows from the others. */
+function holdsData(column: ColumnDefinition, there: ColumnDefinition | undefined): boolean {
+  if (isRowStart(column) || isRowEnd(column)) return false;
+  if (column.generated === undefined) return true;
+  if (there === undefined) return false;
+  return column.generated.stored || there.generated?.stored !== false || there.generated.expression !== column.generated.expression;
+}
+
+function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts, names: readonly string[]): ComparedTable {
+  const all = [...sourceFacts, targetFacts];
+  const definitionsOf = (name: string) => all.flatMap(({ definition }) => findColumn(definition, name) ?? []);
+  const where = (test: (column: ColumnDefinition) => boolean) => names.flatMap((name, at) => (definitionsOf(name).every(test) ? [at] : []));
+  const columns = names.map((name) => ({ name, ...columnForm(definitionsOf(name).map(({ type }) => type)) }));
+  const typedJson = all.every(({ hasJsonTypes }) => hasJsonTypes) ? where(({ type }) => type.name === "json") : [];
+  const sources = sourceFacts.map((facts) => sideOf(facts, columns, typedJson));
+  const target = sideOf(targetFacts, columns, typedJson);
+  const sides = [...sources, target];
+
+  const findable = where(isShortAndLogged).filter((at) => columns[at]?.fromLog !== null);
+  const notNull = where(({ nullable }) => !nullable);
+  const unique = uniqueKey(sources[0] ?? target, notNull);
+  // A sequence logs only its new state, so nothing would name the row that it replaces.
+  const isSequence = target.definition.options?.includes("SEQUENCE=1") === true;
+  const key = isSequence ? [] : (unique ?? findable).filter((at) => findable.includes(at));
+  const sortable = (at: number, place: number) =>
+    columns[at]?.isOrdered === true && sides.every((side) => indexesOf(side).some(({ parts }) => parts[place] === at));
+  const unsorted = (unique ?? []).findIndex((at, place) => !sortable(at, place));
+  return {
+    sources,
+    target,
+    columns,
+    typedJson,
+    key,
+    isKeyUnique: key.length === unique?.length,
+    isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
+    order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
+    targetOnly: target.definition.columns
+      .filter((column) => holdsData(column, undefined) && !names.includes(column.name.toLowerCase()))
+      .map(({ name }) => name),
+  };
+}
+
+function isShortAndLogged({ generated, type }: ColumnDefinition): boolean {
+  return generated === undefined && typeFacts[type.name].bytesMax === undefined;
+}
+
+/** With the route's values, which tell the rows of merged tables apart. */
+function uniqueKey(side: Side, notNull: readonly number[]): number[] | null {
+  const index = indexesOf(side).find(({ kind, parts }) => kind !== "index" && parts.every((at) => notNull.includes(at)));
+  return index === undefined ? null : [...index.parts, ...side.columns.flatMap(({ constant }, at) => (constant === null ? [] : [at]))];
+}
+
+/** Parts are indexes of compared columns, or -1. */
+function indexesOf({ definition, columns }: Side) {
+  const placeOf = (name: string | null) => columns.findIndex(({ index }) => definition.columns[index]?.name === name);
+  return definition.indexes
+    .filter(({ kind }) => kind === "primary" || kind === "unique" || kind === "index")
+    .map(({ kind, parts }) => ({ kind, parts: parts.map(({ column }) => placeOf(column)) }));
+}
+
+const constantType: ColumnType = { name: "varchar", charset: "utf8mb4" };
+
+function sideOf(facts: TableFacts, compared: readonly ComparedColumn[], typedJson: readonly number[]): Side {
+  const columns = compared.map(({ name, select }): SideColumn => {
+    const column = findColumn(facts.definition, name);
+    if (column !== undefined) {
+      const sql = nameLiteral(column.name);
+      return { sql, select: select(sql, column.type), type: column.type, index: facts.definition.columns.indexOf(column), constant: null };
+    }
+    const value = constantOf(facts, name) ?? "";
+    const sql = textLiteral(value);
+    return { sql, select: select(sql, constantType), type: constantType, index: -1, constant: bytesOf(value) };
+  });
+  const types = columns.filter((_, at) => typedJson.includes(at)).map(({ sql }) => jsonTypesSql(sql));
+  const select = [...columns.map((column) => column.select), ...types].join(",");
+  return { ...facts, sql: bytesOf(nameOf(facts.definition)), columns, select };
+}
+
+function findColumn({ columns }: TableDefinition, lowerName: string): ColumnDefinition | undefined {
+  return columns.find(({ name }) => name.toLowerCase() === lowerName);
+}
+
+function constantOf({ extracted }: TableFacts, lowerName: string): string | undefined {
+  return extracted.find(({ column }) => column.toLowerCase() === lowerName)?.value;
+}

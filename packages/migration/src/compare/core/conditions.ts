@@ -1,0 +1,49 @@
+/** WHERE clauses that select the same rows from each table of a comparison. */
+import type { ByteString } from "@skein/mysql";
+import type { ComparedTable, Side } from "./compared-table.ts";
+import type { RowKey, TextRow } from "./rows.ts";
+
+export type Condition = (side: Side) => ByteString;
+
+export function hasKey(table: ComparedTable, keys: readonly RowKey[]): Condition {
+  const literals = keys.map((key) => literalsOf(table, table.key, JSON.parse(key) as TextRow));
+  return (side) => {
+    const names = table.key.map((at) => side.columns[at]?.sql);
+    if (names.length === 0) return "TRUE";
+    if (names.length === 1 && literals.every(([value]) => value !== "NULL")) return `${names[0]} IN (${literals.join(",")})`;
+    return literals.map((values) => `(${values.map((value, at) => `${names[at]}<=>${value}`).join(" AND ")})`).join(" OR ");
+  };
+}
+
+/** Null is the table's end. Consecutive ranges cover every row, however a server orders their bounds. */
+export function inRange(table: ComparedTable, after: TextRow | null, upTo: TextRow | null): Condition {
+  return (side) => {
+    const lower = after === null ? "TRUE" : beyond(table, side, after, ">");
+    return upTo === null ? lower : `${lower} AND ${beyond(table, side, upTo, "<=")}`;
+  };
+}
+
+/** Selects the bound that lies this many of the target's rows further on. */
+export function nextBoundSql(table: ComparedTable, after: TextRow | null, rows: number): ByteString {
+  const { target, order } = table;
+  const list = (part: "sql" | "select") => order.map((at) => target.columns[at]?.[part]).join(",");
+  const where = inRange(table, after, null)(target);
+  return `SELECT ${list("select")} FROM ${target.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
+}
+
+/** Spelled out, because servers use no index for `(a, b) > (1, 2)`. */
+function beyond(table: ComparedTable, side: Side, bound: TextRow, operator: ">" | "<="): ByteString {
+  const names = table.order.map((at) => side.columns[at]?.sql);
+  return literalsOf(table, table.order, bound).reduceRight(
+    (rest, value, at) =>
+      rest === "" ? `${names[at]}${operator}${value}` : `(${names[at]}${operator[0]}${value} OR ${names[at]}=${value} AND ${rest})`,
+    "",
+  );
+}
+
+function literalsOf({ columns }: ComparedTable, places: readonly number[], values: TextRow): ByteString[] {
+  return places.map((at, part) => {
+    const value = values[part] ?? null;
+    return value === null ? "NULL" : (columns[at]?.literal(value) ?? "NULL");
+  });
+}

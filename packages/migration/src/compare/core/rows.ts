@@ -1,0 +1,86 @@
+/** Selected rows, their keys, and how both are shown. */
+import { type ByteString, decodeText, parseTextRow } from "@skein/mysql";
+import type { ComparedColumn, ComparedTable } from "./compared-table.ts";
+
+export type TextRow = readonly (ByteString | null)[];
+
+/** The normalised values of a table's key columns, as a JSON array. */
+export type RowKey = string;
+
+export const targetSide = -1;
+
+export interface CountedRow {
+  readonly row: TextRow;
+  readonly copies: number;
+  /** The index of the source table that has it, or `targetSide`. */
+  readonly side: number;
+}
+
+/** The rows with one key that each side has and the other lacks. */
+export interface Difference {
+  readonly key: RowKey;
+  readonly source: readonly CountedRow[];
+  readonly target: readonly CountedRow[];
+}
+
+export type DifferenceKind = "only in the target" | "missing in the target" | "different";
+
+export function kindOf({ source, target }: Difference): DifferenceKind {
+  if (source.length === 0) return "only in the target";
+  return target.length === 0 ? "missing in the target" : "different";
+}
+
+const valueBytes = 24;
+
+/** Its approximate size in memory. */
+export function sizeOf({ source, target }: Difference): number {
+  return [...source, ...target].flatMap(({ row }) => row).reduce((sum, value) => sum + valueBytes + (value?.length ?? 0), 0);
+}
+
+/** `packet` is a row as the server sent it. */
+export function parseRow({ columns, typedJson }: ComparedTable, packet: ByteString): TextRow {
+  return parseTextRow(Buffer.from(packet, "latin1"), 0, packet.length, columns.length + typedJson.length, "latin1");
+}
+
+export function normalized({ columns }: ComparedTable, at: number, value: ByteString | null): ByteString | null {
+  return value === null ? null : (columns[at]?.normalize?.(value) ?? value);
+}
+
+export function rowKey(table: ComparedTable, row: TextRow): RowKey {
+  return JSON.stringify(table.key.map((at) => normalized(table, at, row[at] ?? null)));
+}
+
+/** Keys stay valid as long as this does not change. */
+export function keyShape({ key, columns }: ComparedTable): string {
+  return JSON.stringify(key.map((at) => [columns[at]?.name, columns[at]?.charset]));
+}
+
+const storedLengthMax = 1024;
+const shownLengthMax = 60;
+
+export function readableRow(table: ComparedTable, row: TextRow | undefined): (string | null)[] {
+  return row === undefined ? [] : table.columns.map((column, at) => readable(column, row[at] ?? null, storedLengthMax));
+}
+
+/** One line, such as `id="7": different: price is "2.50" in the source and "2.00" in the target`. */
+export function describeDifference(table: ComparedTable, difference: Difference): string {
+  const [source] = difference.source;
+  const [target] = difference.target;
+  const { row, copies } = (source ?? target) as CountedRow;
+  const shown = (of: TextRow, at: number) => JSON.stringify(readable(table.columns[at] as ComparedColumn, of[at] ?? null, shownLengthMax));
+  const naming = table.isKeyUnique ? table.key : [...table.columns.keys()];
+  const head = `${naming.map((at) => `${table.columns[at]?.name}=${shown(row, at)}`).join(", ")}: ${kindOf(difference)}`;
+  if (source === undefined || target === undefined) return copies === 1 ? head : `${head} (${copies} copies)`;
+  const changes = table.columns.flatMap(({ name }, at) =>
+    normalized(table, at, row[at] ?? null) === normalized(table, at, target.row[at] ?? null)
+      ? []
+      : [`${name} is ${shown(row, at)} in the source and ${shown(target.row, at)} in the target`],
+  );
+  return `${head}: ${changes.join("; ") || "values inside a JSON document have different types"}`;
+}
+
+function readable({ charset }: ComparedColumn, value: ByteString | null, lengthMax: number): string | null {
+  if (value === null) return null;
+  const bytes = Buffer.from(value.slice(0, lengthMax), "latin1");
+  return (charset === null ? `0x${bytes.toString("hex")}` : decodeText(bytes, charset)) + (value.length > lengthMax ? "…" : "");
+}

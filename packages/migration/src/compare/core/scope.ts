@@ -1,0 +1,43 @@
+/** Which of a source's tables are compared, and with what. */
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { parseExtraArguments } from "../../copy/core/extra-args.ts";
+import { createEventFilter } from "../../filter/core/event-filter.ts";
+import { createOnlineTables } from "../../filter/core/online-ddl.ts";
+import { createRouter, type Route } from "../../filter/core/router.ts";
+import { createTableFilter } from "../../filter/core/table-filter.ts";
+
+export interface Scope {
+  includes(schema: string, table: string): boolean;
+  route(schema: string, table: string): Route;
+  /** The task omits some of its rows or changes, so it is meant to differ. */
+  isFiltered(schema: string, table: string): boolean;
+  /** Named like a table of gh-ost or pt-online-schema-change. */
+  isToolName(table: string): boolean;
+}
+
+export function scopeOfTask(config: SubtaskConfig): Scope {
+  const tables = createTableFilter(config.blockAllowList, config);
+  const events = createEventFilter(config.filters, config);
+  const router = createRouter(config.routes, config);
+  const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
+  const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
+  const copiesSome = config.dumper.where !== "" || parseExtraArguments(config.dumper.extraArgs).where !== "";
+  return {
+    includes: (schema, table) => schema !== config.metaSchema && tables.tableAllowed(schema, table),
+    route: (schema, table) => router.route(schema, table),
+    isFiltered: (schema, table) =>
+      copiesSome ||
+      config.expressionFilters.some((rule) => isSame(rule.schema, schema) && isSame(rule.table, table)) ||
+      ["insert", "update", "delete"].some((eventType) => events.decide({ schema, table, eventType }) === "ignore"),
+    isToolName: (table) => config.onlineDdl && online.classify(table).kind !== "real",
+  };
+}
+
+export function scopeOfSchemas(schemas: readonly string[]): Scope {
+  return {
+    includes: (schema) => schemas.includes(schema),
+    route: (schema, table) => ({ schema, table, extracted: [] }),
+    isFiltered: () => false,
+    isToolName: () => false,
+  };
+}

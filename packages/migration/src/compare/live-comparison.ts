@@ -1,0 +1,226 @@
+/**
+ * Compares tables while they are written and replicated. Validation, repair and cutover all alternate its two steps:
+ *
+ *   read    the logs, a source's no further than replication has applied it ──▶ rows in the tables' ledgers
+ *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
+ */
+import { TaskGroup, type World } from "@skein/base";
+import { MysqlServerError } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
+import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
+import { ChangeReader, Changes } from "./core/changes.ts";
+import type { ComparedTable } from "./core/compared-table.ts";
+import { Ledger, type Look } from "./core/ledger.ts";
+import type { Difference, RowKey } from "./core/rows.ts";
+import { RowComparer } from "./row-comparer.ts";
+
+export interface LiveOptions extends CatalogOptions {
+  readonly world: World;
+  /** Where each source's log is read from, then the target's if it is followed too. */
+  readonly starts: readonly LogMark[];
+  readonly lookupKeysMax: number;
+  readonly lanes: number;
+  /** Other sources write to the same target tables, so unknown rows there prove nothing. */
+  readonly sharesTarget: boolean;
+  /** After a scan, a table rests for this multiple of the time that it took. */
+  readonly scanRestFactor: number;
+}
+
+export interface WatchedTable {
+  readonly pairing: Pairing;
+  readonly ledger: Ledger;
+  restsUntilMs: number;
+}
+
+export interface Confirmed {
+  readonly pairing: Pairing;
+  readonly table: ComparedTable;
+  readonly difference: Difference;
+  readonly sinceMs: number;
+}
+
+const roundKeysMax = 100_000;
+const roundsWaitingMax = 100;
+/** A value that the other table's charset or type cannot hold. */
+const unfitKeyErrors = [1267, 1270, 1271, 1292, 1300, 1525, 3854, 3988];
+
+export async function openLiveComparison(options: LiveOptions, signal: AbortSignal): Promise<LiveComparison> {
+  return new LiveComparison(options, await readCatalog(options, new Map(), signal));
+}
+
+export class LiveComparison {
+  readonly #options: LiveOptions;
+  readonly #comparer: RowComparer;
+  readonly #logs: readonly ChangeLog[];
+  readonly #stale = new Set<string>();
+  /** Where the logs ended after each round that they have not passed yet. */
+  #waiting: { readonly round: number; readonly ends: readonly LogMark[] }[] = [];
+  #readers: readonly ChangeReader[] = [];
+  #tables = new Map<string, WatchedTable>();
+  #round = 0;
+  #passed = 0;
+
+  constructor(options: LiveOptions, pairings: readonly Pairing[]) {
+    this.#options = options;
+    this.#comparer = new RowComparer(options.servers);
+    this.#logs = options.starts.map((start, at) => new ChangeLog(options.world, options.servers.at(at), start));
+    this.#adopt(pairings, false);
+  }
+
+  get tables(): ReadonlyMap<string, WatchedTable> {
+    return this.#tables;
+  }
+
+  get pairings(): Pairing[] {
+    return [...this.#tables.values()].map(({ pairing }) => pairing);
+  }
+
+  get marks(): LogMark[] {
+    return this.#logs.map(({ mark }) => mark);
+  }
+
+  get rowsCompared(): number {
+    return this.#comparer.rows;
+  }
+
+  /** The tables that should be equal, and are not known to be so up to `marks`. */
+  get open(): WatchedTable[] {
+    return [...this.#tables.values()].filter(({ pairing, ledger }) => !pairing.isSkipped && (pairing.table === null || !ledger.isEmpty));
+  }
+
+  get confirmed(): Confirmed[] {
+    return this.open.flatMap(({ pairing, pairing: { table }, ledger }) =>
+      table === null ? [] : ledger.confirmed(this.#passed).map((row) => ({ ...row, pairing, table })),
+    );
+  }
+
+  /** Forgets what is known about a table. The next `read` plans it again. */
+  distrust(id: string): void {
+    this.#tables.get(id)?.ledger.changeAll();
+    this.#stale.add(id);
+  }
+
+  ends(signal: AbortSignal): Promise<LogMark[]> {
+    return Promise.all(this.#logs.map(({ server }) => logEnd(server, signal)));
+  }
+
+  hasRead(ends: readonly LogMark[]): boolean {
+    return this.#logs.every(({ mark }, at) => isAtOrAfter(mark, ends[at] as LogMark));
+  }
+
+  /** Stops early if it finds many rows. */
+  async read(ends: readonly LogMark[], signal: AbortSignal): Promise<Changes> {
+    const changes = new Changes();
+    for (const [at, log] of this.#logs.entries())
+      await log.read(ends[at] as LogMark, this.#readers[at] as ChangeReader, changes, roundKeysMax / this.#logs.length, signal);
+    for (const [id, keys] of changes.keys) {
+      const ledger = this.#tables.get(id)?.ledger;
+      for (const [key, action] of keys) ledger?.change(key, action);
+    }
+    for (const id of changes.whole) this.#tables.get(id)?.ledger.changeAll();
+    for (const id of changes.redefined) this.distrust(id);
+    await this.#replan(signal);
+    this.#passed = this.#waiting.findLast((each) => this.hasRead(each.ends))?.round ?? this.#passed;
+    this.#waiting = this.#waiting.filter(({ round }) => round > this.#passed);
+    return changes;
+  }
+
+  /** Everything that the servers have logged since `starts`, whether or not it has been replicated. Changes no ledger. */
+  async changesSince(starts: readonly LogMark[], signal: AbortSignal): Promise<Changes> {
+    const changes = new Changes();
+    for (const [at, start] of starts.entries()) {
+      const log = new ChangeLog(this.#options.world, this.#options.servers.at(at), start);
+      const end = await logEnd(log.server, signal);
+      await log.read(end, this.#readers[at] as ChangeReader, changes, Number.POSITIVE_INFINITY, signal);
+      if (!isAtOrAfter(log.mark, end)) throw dmErrors.binlogEvent([`the stream ended before ${end.file}:${end.offset}`]);
+    }
+    return changes;
+  }
+
+  async check(signal: AbortSignal): Promise<void> {
+    const look = { round: ++this.#round, passed: this.#passed, nowMs: this.#options.world.clock.monotonicMs() };
+    const queue = this.open.values();
+    await using group = new TaskGroup(signal);
+    for (let lane = 0; lane < this.#options.lanes; lane++)
+      group.spawn(async (laneSignal) => {
+        for (const watched of queue) await this.#checkTable(watched, look, laneSignal);
+      });
+    await group.join();
+    if (this.open.length === 0) return;
+    if (this.#waiting.length >= roundsWaitingMax) this.#waiting.pop();
+    this.#waiting.push({ round: look.round, ends: await this.ends(signal) });
+  }
+
+  async #checkTable(watched: WatchedTable, look: Look, signal: AbortSignal): Promise<void> {
+    const { pairing, ledger } = watched;
+    const { table } = pairing;
+    if (table === null) return;
+    const due = ledger.due(look.passed);
+    const isFindable = table.isKeyIndexed || due.length <= this.#options.lookupKeysMax;
+    try {
+      if (table.isKeyIndexed) await this.#lookUp(table, ledger, due, look, signal);
+      const { clock } = this.#options.world;
+      const startedMs = clock.monotonicMs();
+      if (startedMs < watched.restsUntilMs) return;
+      const hasLost = ledger.due(look.passed).some((key) => ledger.rows.get(key)?.isLost);
+      if (ledger.needsScan || hasLost || !isFindable) await this.#scan(table, ledger, look, signal);
+      else if (!table.isKeyIndexed) await this.#lookUp(table, ledger, due, look, signal);
+      watched.restsUntilMs = startedMs + (clock.monotonicMs() - startedMs) * (1 + this.#options.scanRestFactor);
+    } catch (error) {
+      if (!isStructureChange(error)) throw error;
+      this.distrust(pairing.id);
+    }
+  }
+
+  async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
+    const { differences, isComplete } = await this.#comparer.scan(table, signal, (each) => this.#counts(table, ledger, each));
+    ledger.needsScan = !isComplete;
+    if (isComplete) return ledger.record(ledger.rows.keys(), differences, null, look);
+    // An incomplete scan may have kept only one side of a difference.
+    ledger.suspect(differences, look);
+    if (!table.isKeyIndexed) await this.#lookUp(table, ledger, ledger.due(look.passed).slice(0, this.#options.lookupKeysMax), look, signal);
+  }
+
+  async #lookUp(table: ComparedTable, ledger: Ledger, due: readonly RowKey[], look: Look, signal: AbortSignal): Promise<void> {
+    const { lookupKeysMax } = this.#options;
+    const keys = due.filter((key) => ledger.rows.get(key)?.isLost === false);
+    for (let from = 0; from < keys.length; from += lookupKeysMax) {
+      const batch = keys.slice(from, from + lookupKeysMax);
+      const seen = batch.some((key) => ledger.rows.get(key)?.round !== 0) ? new Set<RowKey>() : null;
+      const found = await this.#comparer.lookUp(table, batch, seen, signal).catch((error: unknown) => {
+        if (!(error instanceof MysqlServerError && unfitKeyErrors.includes(error.errno))) throw error;
+        return { differences: [], isComplete: false };
+      });
+      const differences = found.differences.filter((each) => this.#counts(table, ledger, each));
+      // A collation can match more rows than were asked for, and different ones on each side.
+      const asked = differences.filter(({ key }) => batch.includes(key));
+      ledger.record(found.isComplete ? batch : [], asked, seen, look);
+      ledger.suspect(differences, look);
+      ledger.needsScan ||= !found.isComplete;
+    }
+  }
+
+  #counts(table: ComparedTable, ledger: Ledger, { key, source }: Difference): boolean {
+    return !this.#options.sharesTarget || source.length > 0 || (table.isKeyUnique && ledger.rows.has(key));
+  }
+
+  async #replan(signal: AbortSignal): Promise<void> {
+    const known = this.pairings.filter(({ id, table, isSkipped }) => !this.#stale.has(id) && (table !== null || isSkipped));
+    if (this.#stale.size === 0 && known.length === this.#tables.size) return;
+    this.#adopt(await readCatalog(this.#options, new Map(known.map((pairing) => [pairing.id, pairing])), signal), true);
+    this.#stale.clear();
+  }
+
+  #adopt(pairings: readonly Pairing[], scansNew: boolean): void {
+    const watch = (pairing: Pairing): WatchedTable => {
+      const old = this.#tables.get(pairing.id);
+      if (old?.pairing === pairing) return old;
+      const ledger = new Ledger();
+      ledger.needsScan = scansNew;
+      return { pairing, ledger, restsUntilMs: old?.restsUntilMs ?? 0 };
+    };
+    this.#tables = new Map(pairings.map((pairing) => [pairing.id, watch(pairing)]));
+    this.#readers = this.#logs.map((_, at) => new ChangeReader(at, this.#options.scopes[at] ?? null, pairings));
+  }
+}

@@ -1,0 +1,34 @@
+/** The connections of a comparison. */
+import type { World } from "@skein/base";
+import { createPool, type MysqlEndpoint, type Pool } from "@skein/mysql";
+import type { DbConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
+import { lenientMode } from "../target/core/strictness.ts";
+
+export interface Server {
+  readonly index: number;
+  readonly endpoint: MysqlEndpoint;
+  /** In "bytes" mode. */
+  readonly pool: Pool;
+}
+
+export interface Servers extends AsyncDisposable {
+  readonly sources: readonly Server[];
+  readonly target: Server;
+  at(index: number): Server;
+}
+
+export function createServers(world: World, sources: readonly DbConfig[], target: DbConfig, connectionsMax: number): Servers {
+  const session = { time_zone: "+00:00", sql_mode: lenientMode };
+  const all = [...sources, target]
+    .map(endpointOf)
+    .map((endpoint, index) => ({ index, endpoint, pool: createPool(world, endpoint, { mode: "bytes", connectionsMax, session }) }));
+  return {
+    sources: all.slice(0, -1),
+    target: all.at(-1) as Server,
+    at: (index) => all[index] as Server,
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all(all.map(({ pool }) => pool.closeAll()));
+    },
+  };
+}

@@ -1,0 +1,67 @@
+/** The task and source that replicate from the new side to the old one. */
+import { hexDigest } from "@skein/base";
+import type { Pairing, TablePlace } from "../../compare/catalog.ts";
+import { nameOf } from "../../compare/core/compared-table.ts";
+import type { RouteRule, SubtaskConfig } from "../../config/subtask-config.ts";
+
+export const backSuffix = "-back";
+const sourceIdLengthMax = 32;
+
+export function backSourceId(task: string): string {
+  const plain = `${task}-target`;
+  return Buffer.byteLength(plain) <= sourceIdLengthMax ? plain : `target-${hexDigest("sha256", Buffer.from(task)).slice(0, 16)}`;
+}
+
+/** Null if every row of the target has exactly one place in the source. */
+export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[]): string | null {
+  const merged = pairings.find(({ sources }) => sources.length > 1);
+  if (merged !== undefined) return `${merged.id} is merged from ${merged.sources.length} tables`;
+  if (sourceCount > 1) return "the task has several sources";
+  const wider = pairings.find(({ table }) => table !== null && (table.targetOnly.length > 0 || table.sources[0]?.extracted.length !== 0));
+  return wider === undefined ? null : `${wider.id} has columns that the source lacks`;
+}
+
+/** Covers the migrated tables, and those that will be created next to them. */
+export function reverseSubtask(forward: SubtaskConfig, pairings: readonly Pairing[], inTarget: readonly TablePlace[]): SubtaskConfig {
+  const pairs = pairings.flatMap(({ sources, target }) => sources.map((source) => ({ from: target, to: source })));
+  const schemas = new Map(pairs.map(({ from, to }) => [from.schema, to.schema]));
+  const migrated = new Set(pairings.map(({ id }) => id));
+  const foreign = inTarget.filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table)));
+  const renamed = pairs.filter(({ from, to }) => from.name !== to.name || schemas.get(from.schema) !== to.schema);
+  const own = { caseSensitive: true, filters: [] };
+  return {
+    ...forward,
+    ...own,
+    own,
+    name: forward.name + backSuffix,
+    sourceId: backSourceId(forward.name),
+    mode: "incremental",
+    meta: null,
+    shardMode: "",
+    flavor: "",
+    enableGtid: false,
+    from: { ...forward.to, session: {} },
+    to: { ...forward.from, session: {} },
+    expressionFilters: [],
+    blockAllowList: {
+      doDbs: [...schemas.keys()].map(exactly),
+      ignoreDbs: [],
+      doTables: [],
+      ignoreTables: foreign.map(({ schema, name }) => ({ schema: exactly(schema), table: exactly(name) })),
+    },
+    routes: [
+      ...[...schemas].filter(([from, to]) => from !== to).map(([from, to]) => route({ schema: from, name: "" }, { schema: to, name: "" })),
+      ...renamed.map(({ from, to }) => route(from, to)),
+    ],
+  };
+}
+
+function route(from: Omit<TablePlace, "server">, to: Omit<TablePlace, "server">): RouteRule {
+  const names = { schemaPattern: exactly(from.schema), tablePattern: exactly(from.name), targetSchema: to.schema, targetTable: to.name };
+  return { ...names, extractTable: null, extractSchema: null, extractSource: null };
+}
+
+/** A pattern that matches only this name. */
+function exactly(name: string): string {
+  return /^~|[*?[]/.test(name) ? `~^${name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}$` : name;
+}

@@ -1,0 +1,82 @@
+/** The end of one migration, in order: validation, repair, cutover and the way back. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Migration, startMigration } from "./testing/migration.ts";
+
+let migration: Migration;
+beforeAll(async () => {
+  migration = await startMigration();
+}, 120_000);
+afterAll(() => migration[Symbol.asyncDispose]());
+
+test("validation reports damaged rows with both versions, and a repair resolves them", async () => {
+  const { source, target, dmctl, shows, repair, untilEqual } = migration;
+  await target.sql("UPDATE store.item SET name = 'A' WHERE id = 1; DELETE FROM store.log LIMIT 1");
+  await source.sql("UPDATE shop.item SET stock = 1; INSERT INTO shop.log VALUES (1, 'x')");
+  await shows("validation status t", "new/ignored/resolved: 2/0/0");
+  expect(await dmctl("validation show-error t")).toMatch(/srcData.*"a\\".*\n.*\n.*dstData.*"A\\".*\n.*Column data not matched/);
+  expect(await dmctl("validation repair t --apply other")).toContain("code=43103");
+  expect(await repair()).toContain("Wrote 2 rows");
+  await untilEqual();
+  expect(await dmctl("validation status t")).toContain("new/ignored/resolved: 0/0/2");
+  await dmctl("validation ignore-error t --all");
+  expect(await dmctl("validation status t")).toContain("new/ignored/resolved: 0/2/0");
+  await dmctl("validation clear-error t --all");
+  await dmctl("validation stop t");
+  await shows("validation status t", '"stage": "Stopped"');
+  expect(await dmctl("validation start t --mode fast")).toContain("all target validator has enabled");
+  expect(await dmctl("validation start t")).toContain("success");
+});
+
+test("a difference that no log shows stops the cutover", async () => {
+  const { target, dmctl, repair, readOnly } = migration;
+  await target.sql("SET sql_log_bin = 0; UPDATE store.tag SET name = 'É'; SET sql_log_bin = 1");
+  expect(await dmctl("cutover t", "true")).toMatch(/name="é".*missing in the target.*Verdict: different.*exit 1/s);
+  expect(await readOnly()).toEqual([false, false]);
+  expect(await repair(" --all-rows")).toContain("Wrote 2 rows");
+  expect(await dmctl("cutover t --dry-run")).toContain("Verdict: ready");
+});
+
+test.each([
+  ["a row", "UPDATE store.item SET stock = 7 WHERE id = 2", "`item`"],
+  ["a cascade", "DELETE FROM store.item WHERE id = 3; INSERT INTO store.item (id, name, stock) VALUES (3, 'c', 1)", "`tag`"],
+  ["a statement", "TRUNCATE store.log", "`log`"],
+])("damage after the full comparison is found: %s", async (_kind, sql, table) => {
+  const { source, target, dmctl, repair, shows } = migration;
+  const cutover = dmctl("cutover t --wait-read-only --reverse=false");
+  await shows("cutover t --status", "Waiting for you");
+  await target.sql(sql);
+  await source.sql("SET GLOBAL read_only = ON");
+  expect(await cutover).toMatch(new RegExp(`${table}.*Verdict: different`, "s"));
+  await source.sql("SET GLOBAL read_only = OFF");
+  expect(await repair(" --all-rows")).toContain("Wrote 1 rows");
+});
+
+test("a failed hook leaves the source read-only until the cutover is aborted", async () => {
+  const { dmctl, readOnly } = migration;
+  expect(await dmctl("cutover t", "exit 3")).toContain("the hook failed with exit code 3");
+  expect(await readOnly()).toEqual([true, false]);
+  expect(await dmctl("resume-task t")).toContain("in the middle of a cutover");
+  expect(await dmctl("cutover t --abort")).toContain("Verdict: aborted");
+  expect(await readOnly()).toEqual([false, false]);
+});
+
+test("over and back, neither direction repeats the other's changes", async () => {
+  const { source, target, dmctl, readOnly, untilEqual } = migration;
+  expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
+  await target.sql("INSERT INTO store.log VALUES (2, 'new'); ALTER TABLE store.item ADD size INT; UPDATE store.item SET size = id");
+  expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
+  expect(await dmctl("cutover t --back", "true")).toContain("Verdict: equal");
+  expect(await readOnly()).toEqual([false, true]);
+  await source.sql("INSERT INTO shop.log VALUES (3, 'old'); UPDATE shop.item SET size = 9");
+  await untilEqual();
+  expect(await source.sql("SELECT n FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ n: "2" }, { n: "3" }]);
+});
+
+test("writes on either side during the hook are not lost silently", async () => {
+  const { source, target, dmctl } = migration;
+  expect(await dmctl("cutover t", "false")).toContain("the hook failed");
+  await target.sql("INSERT INTO store.log VALUES (4, 'early')");
+  expect(await dmctl("cutover t --abort")).toContain("has already been written");
+  await source.sql("DELETE FROM shop.item WHERE id = 2");
+  expect(await dmctl("cutover t", "true")).toMatch(/Verdict: different.*code=43111.*`item`.*exit 1/s);
+});

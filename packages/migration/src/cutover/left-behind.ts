@@ -1,0 +1,32 @@
+/** Warns about views, triggers, routines and events, which a task does not migrate. */
+import type { Pairing, TablePlace } from "../compare/catalog.ts";
+import type { Server, Servers } from "../compare/servers.ts";
+import { textOf } from "../target/core/meta-tables.ts";
+
+const kinds = [
+  ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
+  ["triggers", "SELECT TRIGGER_SCHEMA, TRIGGER_NAME FROM information_schema.TRIGGERS"],
+  ["routines", "SELECT ROUTINE_SCHEMA, ROUTINE_NAME FROM information_schema.ROUTINES"],
+  ["events", "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS"],
+] as const;
+
+const shownMax = 10;
+
+export async function describeLeftBehind(servers: Servers, pairings: readonly Pairing[], signal: AbortSignal): Promise<string[]> {
+  const tables = pairings.flatMap(({ sources, target }) => [...sources, target]);
+  const lines: string[] = [];
+  for (const [kind, sql] of kinds) {
+    const own = new Set((await Promise.all(servers.sources.map((source) => namesNextTo(tables, source, sql, signal)))).flat());
+    const there = own.size === 0 ? [] : await namesNextTo(tables, servers.target, sql, signal);
+    const missing = [...own].filter((name) => !there.includes(name)).toSorted();
+    const shown = missing.slice(0, shownMax).join(", ") + (missing.length > shownMax ? ", …" : "");
+    if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown}.`);
+  }
+  return lines;
+}
+
+async function namesNextTo(tables: readonly TablePlace[], { index, pool }: Server, sql: string, signal: AbortSignal): Promise<string[]> {
+  const schemas = new Set(tables.filter(({ server }) => server === index).map(({ schema }) => schema));
+  const { rows } = await pool.query(sql, signal);
+  return rows.filter(([schema]) => schemas.has(textOf(schema ?? ""))).map(([, name]) => textOf(name ?? ""));
+}

@@ -1,0 +1,84 @@
+/**
+ * Shows that both sides are equal. All rows are compared while the application still writes. Once the source is read-only, only the
+ * rows that any server's log has named since then are left.
+ */
+import { hasCompleteLog, logEnd } from "../compare/change-log.ts";
+import type { LiveComparison } from "../compare/live-comparison.ts";
+import { describeDifferences, drain, openTaskComparison, settle } from "../compare/task-comparison.ts";
+import { dmErrors } from "../errors.ts";
+import { secondsText } from "./core/messages.ts";
+import type { RunContext } from "./run-context.ts";
+
+export interface Proof {
+  readonly live: LiveComparison;
+  /** All rows are compared again while the source is read-only. */
+  readonly repeatsAll: boolean;
+}
+
+/** Other engines, such as MERGE, MEMORY and FEDERATED, can change without a log entry under the table's name. */
+const loggedEngine = /^(?:innodb|myisam|aria|rocksdb)$/i;
+
+export async function beginProof(run: RunContext, signal: AbortSignal): Promise<Proof> {
+  const { master, servers, task, request, say } = run;
+  const starts = await drain(task, servers, signal);
+  const logs = await Promise.all([...servers.sources, servers.target].map((server) => hasCompleteLog(master.world, server, signal)));
+  if (logs.at(-1) === true) starts.push(await logEnd(servers.target, signal));
+  const live = await openTaskComparison(task, servers, starts, signal);
+  run.count(() => live.rowsCompared);
+  checkCoverage(run, live);
+  for (const { id, isSkipped, reason, table } of live.pairings) {
+    if (isSkipped) say(`Warning: ${id} is not compared: ${reason}.`);
+    if (table !== null && table.targetOnly.length > 0) say(`Warning: only the new side has ${table.targetOnly.join(", ")} in ${id}.`);
+  }
+  const isBlind = logs.includes(false);
+  if (isBlind && request.compare === "changes") say("Warning: a server has no complete binlog, so direct writes to it will go unnoticed.");
+  if (isBlind && request.compare === "") say("A server has no complete binlog, so all rows are compared again once writes have stopped.");
+  return { live, repeatsAll: request.compare === "all" || (isBlind && request.compare === "") };
+}
+
+/** Throws 43104 for a confirmed difference. Returns an estimate of how long `completeProof` would take. */
+export async function compareOnline(run: RunContext, { live, repeatsAll }: Proof, signal: AbortSignal): Promise<number> {
+  const { clock } = run.master.world;
+  const startedMs = clock.monotonicMs();
+  for (const { ledger } of live.tables.values()) ledger.needsScan = true;
+  await catchUp(run, live, signal);
+  const scannedMs = clock.monotonicMs();
+  run.say(`Compared all rows of ${comparedCount(live)} tables in ${secondsText(scannedMs - startedMs)}.`);
+  if (repeatsAll) return scannedMs - startedMs;
+  await live.check(signal);
+  await drain(run.task, run.servers, signal);
+  return clock.monotonicMs() - scannedMs;
+}
+
+/** Call once the sources are read-only. Returns a summary only if no row is left open. */
+export async function completeProof(run: RunContext, { live, repeatsAll }: Proof, signal: AbortSignal): Promise<string> {
+  const frozenAt = await drain(run.task, run.servers, signal);
+  for (const { id, table } of live.pairings) {
+    const sides = table === null ? [] : [...table.sources, table.target];
+    if (repeatsAll || sides.some(({ definition }) => !loggedEngine.test(definition.engine ?? "innodb"))) live.distrust(id);
+  }
+  const rowsBefore = live.rowsCompared;
+  await catchUp(run, live, signal);
+  checkCoverage(run, live);
+  const written = [...(await live.changesSince(frozenAt, signal)).tables, ...live.open.map(({ pairing }) => pairing.id)];
+  if (written.length > 0) throw dmErrors.stillWritten([[...new Set(written)].join(", ")]);
+  const skipped = live.pairings.length - comparedCount(live);
+  const again = `${live.rowsCompared - rowsBefore} rows compared again after writes stopped`;
+  return `${comparedCount(live)} tables are equal (${again})${skipped === 0 ? "" : `; ${skipped} were not compared`}.`;
+}
+
+async function catchUp({ task, servers, say }: RunContext, live: LiveComparison, signal: AbortSignal): Promise<void> {
+  await settle(live, () => drain(task, servers, signal), signal);
+  const differences = describeDifferences(live);
+  for (const line of differences) say(line);
+  if (differences.length > 0) throw dmErrors.rowsDiffer([task.subtasks[0].name]);
+}
+
+function checkCoverage({ request, task }: RunContext, { pairings }: LiveComparison): void {
+  const skipped = pairings.filter(({ isSkipped }) => isSkipped);
+  if (skipped.length > 0 && !request.allowSkipped)
+    throw dmErrors.tablesSkipped([skipped.map(({ id, reason }) => `${id} (${reason})`).join(", ")]);
+  if (skipped.length === pairings.length) throw dmErrors.nothingToCompare([`task ${task.subtasks[0].name}`]);
+}
+
+const comparedCount = ({ pairings }: LiveComparison) => pairings.filter(({ table }) => table !== null).length;

@@ -1,0 +1,37 @@
+/** Stopping and allowing a server's writes. */
+import { MysqlServerError } from "@skein/mysql";
+import type { Server } from "../compare/servers.ts";
+import { dmErrors } from "../errors.ts";
+
+/** New writes queue up while the statement waits for running ones. */
+const lockWaitSeconds = 10;
+
+export async function isReadOnly({ pool }: Server, signal: AbortSignal): Promise<boolean> {
+  const { rows } = await pool.query("SELECT @@GLOBAL.read_only", signal);
+  return !["0", "OFF"].includes(rows[0]?.[0] ?? "0");
+}
+
+/** `unchanged` only tests the privilege. */
+export async function setReadOnly({ pool }: Server, name: string, value: "ON" | "OFF" | "unchanged", signal: AbortSignal): Promise<void> {
+  using lease = await pool.acquire(signal);
+  const assignment = `SET GLOBAL read_only = ${value === "unchanged" ? "@@GLOBAL.read_only" : value}`;
+  try {
+    // Not aborted: the server could still carry it out, after the undo.
+    await lease.connection.executeAll(
+      [`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, assignment],
+      AbortSignal.timeout(lockWaitSeconds * 3000),
+    );
+  } catch (error) {
+    throw error instanceof MysqlServerError ? dmErrors.cannotFreeze([name], error) : error;
+  }
+}
+
+/** Prepared XA transactions can still commit later. Null if the account may not list them. */
+export async function countPrepared({ pool }: Server, signal: AbortSignal): Promise<number | null> {
+  try {
+    return (await pool.query("XA RECOVER", signal)).rows.length;
+  } catch (error) {
+    if (error instanceof MysqlServerError) return null;
+    throw error;
+  }
+}

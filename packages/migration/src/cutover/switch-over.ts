@@ -1,0 +1,156 @@
+/**
+ * The first half of a cutover, up to the point where dmctl runs the hook. A failure here is undone.
+ *
+ *   checking ─▶ comparing ─▶ freezing: read-only, drain, compare, stop the task ─▶ hook ─▶ finishing ─▶ done
+ *                               └─▶ undoing: writable again, task running ◀── --abort ─┘
+ */
+import { formatDuration } from "@skein/base";
+import { logEnd } from "../compare/change-log.ts";
+import { dmErrors } from "../errors.ts";
+import { describeLeftBehind } from "./left-behind.ts";
+import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
+import { countPrepared, isReadOnly, setReadOnly } from "./read-only.ts";
+import { type CutoverRecord, describeRecord } from "./record.ts";
+import type { RunContext } from "./run-context.ts";
+import { undo } from "./undo.ts";
+import { addBackSource, checkWayBack, prepareWayBack, removeUnusedBackSource } from "./way-back.ts";
+
+const usualTimeoutMs = 300_000;
+const readOnlyPollMs = 200;
+
+export async function dryRun(run: RunContext, signal: AbortSignal): Promise<void> {
+  const { value } = run.record;
+  if (value !== null && (value.phase !== "done" || value.back === run.request.back))
+    throw dmErrors.cutoverState([run.request.task, describeRecord(value)]);
+  const { proof } = await check(run, signal);
+  run.progress.phase = "comparing";
+  run.progress.readOnlyMs = await compareOnline(run, proof, signal);
+  run.progress.verdict = "ready";
+}
+
+export async function switchOver(run: RunContext, signal: AbortSignal): Promise<void> {
+  const { record, request, say } = run;
+  if (isUndoable(record.value)) {
+    // What was compared is lost with the earlier run, and the application should not wait for a full comparison.
+    say("An earlier cutover was interrupted before the switch. Undoing it and starting again.");
+    await undo(run);
+  }
+  const found = record.value;
+  if (found === null || (found.phase === "done" && found.back !== request.back)) await reachHook(run, signal);
+  else if (found.back !== request.back) throw dmErrors.cutoverState([request.task, describeRecord(found)]);
+  else if (found.phase === "hook" && found.hasHook && !request.hasHook)
+    throw dmErrors.cutoverState([request.task, "is waiting for its hook: pass --hook again, or `--hook true` if it has done its work"]);
+  else say(found.phase === "done" ? `Task ${request.task} ${describeRecord(found)}.` : "Continuing an interrupted cutover.");
+  if (record.value?.phase === "hook" && record.value.unfreezesTarget) {
+    await setReadOnly(run.servers.target, "of the new side", "OFF", signal);
+    say("The new side is writable again.");
+  }
+}
+
+const isUndoable = (record: CutoverRecord | null) => record?.phase === "freezing" || record?.phase === "undoing";
+
+async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly proof: Proof; readonly hasWayBack: boolean }> {
+  const { servers, task, request, say } = run;
+  const proof = await beginProof(run, signal);
+  const { pairings } = proof.live;
+  for (const [at, { sourceId, from, to }] of task.subtasks.entries()) {
+    if (from.host === to.host && from.port === to.port)
+      throw dmErrors.cutoverState([request.task, "has its source and target on one server, so read_only would stop both"]);
+    if (!request.waitReadOnly && !(await isReadOnly(servers.at(at), signal)))
+      await setReadOnly(servers.at(at), sourceId, "unchanged", signal);
+  }
+  if (await isReadOnly(servers.target, signal)) {
+    if (unfreezes(run)) await setReadOnly(servers.target, "of the new side", "unchanged", signal);
+    else say("Warning: the new side is read-only. Your hook must make it writable.");
+  }
+  for (const line of await describeLeftBehind(servers, pairings, signal)) say(line);
+  return { proof, hasWayBack: await checkWayBack(run, pairings, signal) };
+}
+
+/** Only what an earlier cutover made read-only is made writable. */
+const unfreezes = ({ record }: RunContext) => (record.value?.frozen.length ?? 0) > 0;
+
+async function reachHook(run: RunContext, signal: AbortSignal): Promise<void> {
+  const { proof, hasWayBack } = await check(run, signal);
+  const hadSources = run.leader.state.sources.size;
+  try {
+    if (hasWayBack) await addBackSource(run, signal);
+    run.progress.phase = "comparing";
+    await compareOnline(run, proof, signal);
+    await run.attended();
+    await withinTimeout(run, signal, (limited) => stopWrites(run, proof, hasWayBack, limited));
+  } catch (error) {
+    if (isUndoable(run.record.value)) await undo(run);
+    if (run.leader.state.sources.size > hadSources) await removeUnusedBackSource(run);
+    throw error;
+  }
+}
+
+async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, signal: AbortSignal): Promise<void> {
+  const { faults } = run.master.world;
+  const { live } = proof;
+  await faults.at("cutover:compared");
+  const record = await freeze(run, signal);
+  await faults.at("cutover:frozen");
+  const summary = await completeProof(run, proof, signal);
+  await stopTask(run, signal);
+  await faults.at("cutover:stopped");
+  const wayBack = hasWayBack ? await prepareWayBack(run, live.pairings, signal) : null;
+  const equalAt = await Promise.all(live.marks.map((_, at) => logEnd(run.servers.at(at), signal)));
+  const { tables } = await live.changesSince(live.marks, signal);
+  if (tables.length > 0) throw dmErrors.stillWritten([tables.join(", ")]);
+  await run.record.save({ ...record, phase: "hook", equalAt, wayBack, summary });
+  run.say(summary);
+}
+
+async function freeze(run: RunContext, signal: AbortSignal): Promise<CutoverRecord> {
+  const { task, servers, request, say } = run;
+  const { clock } = run.master.world;
+  const states = await Promise.all(servers.sources.map((server) => isReadOnly(server, signal)));
+  const record: CutoverRecord = {
+    phase: "freezing",
+    back: request.back,
+    hasHook: request.hasHook,
+    frozen: request.waitReadOnly ? [] : task.subtasks.filter((_, at) => states[at] === false).map(({ sourceId }) => sourceId),
+    frozenAtMs: clock.nowMs(),
+    equalAt: [],
+    wayBack: null,
+    unfreezesTarget: unfreezes(run),
+    lateTables: [],
+    summary: "",
+    previous: run.record.value,
+  };
+  await run.record.save(record);
+  run.progress.phase = "freezing";
+  for (const [at, { sourceId }] of task.subtasks.entries()) {
+    const server = servers.at(at);
+    if (record.frozen.includes(sourceId)) await setReadOnly(server, sourceId, "ON", signal);
+    else if (states[at] === false) say(`Waiting for you to run SET GLOBAL read_only = ON on source ${sourceId}.`);
+    while (!(await isReadOnly(server, signal))) await clock.sleep(readOnlyPollMs, signal);
+    say(`Source ${sourceId} is read-only.`);
+    const prepared = await countPrepared(server, signal);
+    if (prepared === null) say(`Warning: the account of source ${sourceId} may not list prepared XA transactions.`);
+    else if (prepared > 0) throw dmErrors.stillWritten([`source ${sourceId} has ${prepared} prepared XA transactions (see XA RECOVER)`]);
+  }
+  return record;
+}
+
+async function stopTask({ leader, task, master }: RunContext, signal: AbortSignal): Promise<void> {
+  const sources = task.subtasks.map(({ sourceId }) => sourceId);
+  await leader.apply({ kind: "setStage", task: task.subtasks[0].name, sources, stage: "Stopped" });
+  for (const source of sources) while ((await task.status(source, signal))?.stage !== "Stopped") await master.world.clock.sleep(10, signal);
+}
+
+async function withinTimeout({ master, request }: RunContext, signal: AbortSignal, act: (signal: AbortSignal) => Promise<void>) {
+  const limitMs = request.timeoutMs || usualTimeoutMs;
+  const limit = new AbortController();
+  const timer = master.world.clock.timer(limitMs, () => limit.abort(dmErrors.cutoverTimeout([formatDuration(limitMs)])));
+  try {
+    await act(AbortSignal.any([signal, limit.signal]));
+  } catch (error) {
+    limit.signal.throwIfAborted();
+    throw error;
+  } finally {
+    timer.cancel();
+  }
+}

@@ -1,0 +1,54 @@
+/** Returns to the state before a cutover that has not finished. */
+import { openTaskComparison } from "../compare/task-comparison.ts";
+import { dmErrors } from "../errors.ts";
+import { setReadOnly } from "./read-only.ts";
+import { type CutoverRecord, describeRecord } from "./record.ts";
+import type { RunContext } from "./run-context.ts";
+
+const undoMsMax = 60_000;
+
+export async function abort(run: RunContext, signal: AbortSignal): Promise<void> {
+  const record = run.record.value;
+  if (record?.phase === "finishing" || record?.phase === "done") throw dmErrors.cutoverState([run.request.task, describeRecord(record)]);
+  if (record?.phase === "hook") await checkTargetUnused(run, record, signal);
+  await undo(run);
+  run.progress.verdict = "aborted";
+}
+
+/** Has its own time limit, since the run's signal may be the reason for it. */
+export async function undo({ record: store, task, servers, leader, questions, say }: RunContext): Promise<void> {
+  const record = store.value;
+  if (record === null) return;
+  const signal = AbortSignal.timeout(undoMsMax);
+  await store.save({ ...record, phase: "undoing" });
+  if (record.unfreezesTarget && record.equalAt.length > 0) await setReadOnly(servers.target, "of the new side", "ON", signal);
+  // One unreachable source must not keep the others read-only.
+  const results = await Promise.allSettled(
+    task.subtasks.map(async ({ name, sourceId }, at) => {
+      if (record.frozen.includes(sourceId)) await setReadOnly(servers.at(at), sourceId, "OFF", signal);
+      say(
+        record.frozen.includes(sourceId) ? `Source ${sourceId} is writable again.` : `read_only of source ${sourceId} stays as you set it.`,
+      );
+      if (leader.state.stages.get(sourceId)?.get(name) !== "Stopped") return;
+      await leader.apply({ kind: "setStage", task: name, sources: [sourceId], stage: "Running" });
+      await questions.waitForStage(leader, name, sourceId, "Resume", signal);
+    }),
+  );
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+  await store.save(record.previous);
+}
+
+/** A hook that failed halfway may have moved some writers already. */
+async function checkTargetUnused({ task, servers, request }: RunContext, { equalAt }: CutoverRecord, signal: AbortSignal): Promise<void> {
+  const live = await openTaskComparison(task, servers, equalAt, signal);
+  const targetMark = equalAt[servers.target.index];
+  let written: string[];
+  if (targetMark === undefined) {
+    for (const { ledger } of live.tables.values()) ledger.needsScan = true;
+    await live.check(signal);
+    written = live.open.map(({ pairing }) => pairing.id);
+  } else written = (await live.changesSince((await live.ends(signal)).with(-1, targetMark), signal)).tables;
+  if (written.length === 0) return;
+  const state = `cannot be aborted, because the new side has already been written (${written.join(", ")}): finish the cutover first`;
+  throw dmErrors.cutoverState([request.task, state]);
+}

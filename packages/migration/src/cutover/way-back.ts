@@ -1,0 +1,142 @@
+/**
+ * Replication from the new side to the old one. Only one direction ever runs, and each starts at the position where both sides
+ * were equal, so neither sees the other's writes.
+ */
+import { MysqlServerError, quoteTable } from "@skein/mysql";
+import { listTables, type Pairing } from "../compare/catalog.ts";
+import { hasCompleteLog, logEnd } from "../compare/change-log.ts";
+import { nameOf } from "../compare/core/compared-table.ts";
+import { parseSource } from "../config/source-yaml.ts";
+import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
+import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
+import { probeSource } from "../master/source-setup.ts";
+import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
+import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
+import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import type { RunContext } from "./run-context.ts";
+
+/** Whether one is wanted. Throws 43106 if it is wanted but would not work. Changes nothing. */
+export async function checkWayBack(run: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<boolean> {
+  const { request, task, record, say } = run;
+  const isUsual = task.subtasks[0].reverse === true || (record.value?.previous ?? record.value)?.wayBack != null;
+  const irreversible = whyIrreversible(task.subtasks.length, pairings);
+  if (request.reverse === "" ? !isUsual : request.reverse === "false") {
+    say(`Warning: there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
+    return false;
+  }
+  const why = irreversible ?? whyNameTaken(run) ?? (await whyNotReadable(run, signal)) ?? (await whyNotWritable(run, pairings, signal));
+  if (why !== null) throw dmErrors.noWayBack([why]);
+  say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
+  return true;
+}
+
+/** Registers the new side as a source, so that a missing worker shows before anything is stopped. */
+export async function addBackSource(run: RunContext, signal: AbortSignal): Promise<void> {
+  const { leader, master, request, servers } = run;
+  const source = request.back ? storedForward(run).sourceId : backSourceId(request.task);
+  if (!leader.state.sources.has(source)) {
+    const { to, checker, enableGtid } = storedForward(run);
+    const plain = parseSource(JSON.stringify({ "source-id": source, from: { host: to.host, port: to.port, user: to.user } }));
+    const hasGtids = enableGtid && (await logEnd(servers.target, signal, true)).gtids !== "";
+    const wanted = { ...plain, from: { ...to, session: {} }, checker, enableGtid: hasGtids };
+    const config = await probeSource(master.world, wanted, (text) => master.cipher.decrypt(text), signal);
+    await leader.apply({ kind: "addSource", source, toml: sourceToToml(config), worker: "" });
+  }
+  if (workerOf(leader.state, source) === null) throw dmErrors.noWayBack([`no dm-worker is free for source ${source}`]);
+}
+
+/** Frees its worker, unless a task uses it. */
+export async function removeUnusedBackSource({ leader, request }: RunContext): Promise<void> {
+  const source = backSourceId(request.task);
+  if (leader.state.sources.has(source) && (leader.state.subtasks.get(source)?.size ?? 0) === 0)
+    await leader.apply({ kind: "removeSource", source });
+}
+
+/** The subtask to store. Call it while the old side is read-only and nothing writes to the new one. */
+export async function prepareWayBack(run: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
+  const { servers, request } = run;
+  const forward = storedForward(run);
+  try {
+    await servers.at(0).pool.execute(createMetaSchema(forward.metaSchema), signal);
+  } catch (error) {
+    if (!(error instanceof MysqlServerError)) throw error;
+    throw dmErrors.noWayBack([`the old side's account cannot create ${forward.metaSchema} while the server is read-only`], error);
+  }
+  const config = request.back ? forward : reverseSubtask(forward, pairings, await listTables(servers.target, signal));
+  const { file, offset, gtids } = await logEnd(servers.target, signal, true);
+  const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
+  return subtaskToToml({ ...config, mode: "incremental", meta: { binlogName: file, binlogPos: offset, binlogGtid } });
+}
+
+/** Safe to repeat: a subtask that has been started keeps its checkpoint. */
+export async function startWayBack({ leader, master, questions, say }: RunContext, toml: string, signal: AbortSignal): Promise<void> {
+  const config = subtaskFromToml(toml, null, { decrypt: (text) => master.cipher.decrypt(text) });
+  const { name: task, sourceId: source } = config;
+  const stage = leader.state.stages.get(source)?.get(task);
+  if (stage !== "Running") {
+    await master.parts.removeMeta(config, signal);
+    const subtasks = [{ source, task, toml }];
+    await leader.apply(
+      stage === undefined ? { kind: "addSubtasks", subtasks, stage: "Stopped", cliArgs: null } : { kind: "updateSubtasks", subtasks },
+    );
+    await master.world.faults.at("cutover:way-back");
+    await leader.apply({ kind: "setStage", task, sources: [source], stage: "Running" });
+  }
+  const { result, msg } = await questions.waitForStage(leader, task, source, "Start", signal);
+  say(result ? `Task ${task} now replicates to the old side.` : `Warning: task ${task} is not running yet; see query-status: ${msg}`);
+}
+
+const oppositeName = ({ request }: RunContext) => (request.back ? request.task : request.task + backSuffix);
+
+/** With its passwords as the user wrote them. */
+function storedForward({ leader: { state }, request: { task } }: RunContext): SubtaskConfig {
+  const [forward] = subtasksOf(state, task, sourcesOfTask(state, task), (password) => password);
+  if (forward === undefined) throw dmErrors.noWayBack([`task ${task} has been removed`]);
+  return forward;
+}
+
+function whyNameTaken(run: RunContext): string | null {
+  const { state } = run.leader;
+  const { to, name } = storedForward(run);
+  if (run.request.back) return null;
+  const source = backSourceId(name);
+  const isForeign = (each: string) => each !== source || state.stages.get(each)?.get(oppositeName(run)) !== "Stopped";
+  if (sourcesOfTask(state, oppositeName(run)).some(isForeign)) return `another task is called ${oppositeName(run)}`;
+  if (`${oppositeName(run)}_lightning_checkpoint_list`.length > 64)
+    return `the name ${oppositeName(run)} is too long for its checkpoint tables`;
+  const toml = state.sources.get(source);
+  const { host, port } = toml === undefined ? to : sourceFromToml(toml).from;
+  return host === to.host && port === to.port ? null : `another server is registered as source ${source}`;
+}
+
+async function whyNotReadable({ master, servers }: RunContext, signal: AbortSignal): Promise<string | null> {
+  if (!(await hasCompleteLog(master.world, servers.target, signal)))
+    return "the new side has no unfiltered binlog, or its account lacks REPLICATION SLAVE and REPLICATION CLIENT";
+  const { rows } = await servers.target.pool.query("SELECT @@GLOBAL.binlog_format, @@GLOBAL.binlog_row_image", signal);
+  return rows[0]?.join() === "ROW,FULL" ? null : "the new side needs binlog_format = ROW and binlog_row_image = FULL";
+}
+
+async function whyNotWritable({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string | null> {
+  using lease = await servers.at(0).pool.acquire(signal);
+  const { connection } = lease;
+  const { rows } = await connection.query("SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS", signal);
+  const withTriggers = new Set(rows.map(([schema, table]) => textOf(quoteTable(schema ?? "", table ?? ""))));
+  const triggered = pairings.flatMap(({ sources }) => sources.map(nameOf)).find((name) => withTriggers.has(name));
+  if (triggered !== undefined) return `the triggers of ${triggered} on the old side would repeat their work for each replicated row`;
+  for (const { sql, columns, definition } of pairings.flatMap(({ table }) => table?.sources ?? [])) {
+    const column = columns[0]?.sql;
+    try {
+      // Preparing checks the privileges without writing.
+      for (const probe of [`REPLACE INTO ${sql} (${column}) VALUES (DEFAULT)`, `UPDATE ${sql} SET ${column} = DEFAULT`])
+        (await connection.prepare(probe, signal)).close();
+    } catch (error) {
+      if (!(error instanceof MysqlServerError)) throw error;
+      if (deniedErrors.includes(error.errno)) return `the old side's account needs INSERT, UPDATE and DELETE on ${nameOf(definition)}`;
+    }
+  }
+  return null;
+}
+
+const deniedErrors = [1044, 1142, 1143];

@@ -1,0 +1,56 @@
+/** Errors of comparison, repair and cutover. */
+import { errorClass } from "./error-class.ts";
+
+const validator = errorClass("validator", "high");
+
+export const comparisonErrors = {
+  notReplicating: validator(
+    43101,
+    (task: string, source: string, why: string) => `task ${task} is not replicating source ${source}: ${why}`,
+    "Please check `query-status --why`, and try again once the task is running in its Sync unit.",
+  ),
+  nothingToCompare: validator(
+    43102,
+    (what: string) => `the source has no tables to compare in ${what}`,
+    "Please check the names, and that the account may read the tables.",
+  ),
+  repairPlanChanged: validator(
+    43103,
+    () => "the rows have changed since the plan was made, so it was not applied",
+    "Please run `validation repair` without `--apply` for a new plan.",
+  ),
+  rowsDiffer: validator(
+    43104,
+    (task: string) => `the source and target of task ${task} differ`,
+    "Please correct the tables listed above; `validation repair --all-rows` repairs their rows. Then run the cutover again.",
+  ),
+  tablesSkipped: validator(
+    43105,
+    (tables: string) => `these tables cannot be compared: ${tables}`,
+    "Please check them yourself, then add `--allow-skipped`.",
+  ),
+  noWayBack: validator(43106, (why: string) => `there can be no way back: ${why}`, "Please change that, or add `--reverse=false`."),
+  cannotFreeze: validator(
+    43107,
+    (source: string) => `cannot change read_only on source ${source}`,
+    "Please grant its account SUPER (READ_ONLY ADMIN in MariaDB) and end long writes, or set it yourself and add `--wait-read-only`.",
+  ),
+  stillWritten: validator(
+    43108,
+    (what: string) => `writes have not stopped: ${what}`,
+    "Please stop the writers and run the cutover again. read_only does not stop administrators, their events, or a replica's threads.",
+  ),
+  cutoverTimeout: validator(
+    43109,
+    (limit: string) => `the cutover was not ready to switch within ${limit}`,
+    "Please check the estimate of `cutover --dry-run` and raise `--timeout`.",
+  ),
+  cutoverState: validator(43110, (task: string, state: string) => `task ${task} ${state}`, "Please check `cutover --status`."),
+  lateWrites: validator(
+    43111,
+    (tables: string, since: string) =>
+      `the switch is complete, but the old side was written after the last comparison: ${tables}, after ${since}`,
+    "These changes are missing on the new side. Please stop the writer, read them from the binlog, and apply them by hand.",
+  ),
+  pendingSize: validator(43112, (text: string) => `invalid max-pending-row-size '${text}'`, "Please write a size such as 500m."),
+} as const;

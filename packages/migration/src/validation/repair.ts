@@ -1,0 +1,119 @@
+/**
+ * `validation repair`: makes rows of the target equal to the source's while replication runs.
+ *
+ * A row is written only if its difference is confirmed. Before the commit, with the rows locked in the target, the source's log is
+ * read to its end. If it names none of them, no change is on its way, and later ones will wait for the locks.
+ */
+import { hexDigest } from "@skein/base";
+import { openConnection } from "@skein/mysql";
+import { describeDifference, kindOf } from "../compare/core/rows.ts";
+import type { Confirmed, LiveComparison } from "../compare/live-comparison.ts";
+import type { Servers } from "../compare/servers.ts";
+import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
+import { dmErrors } from "../errors.ts";
+import { lenientMode, strictMode } from "../target/core/strictness.ts";
+import { codedTargetError } from "../target/target.ts";
+import { repairStatements } from "./core/repair-statements.ts";
+import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
+
+export interface RepairRequest {
+  /** Compare every row instead of the validator's unprocessed errors. */
+  readonly allRows: boolean;
+  /** The id of the plan to carry out; empty to only show it. */
+  readonly apply: string;
+}
+
+export interface RepairOutcome {
+  /** Empty if there is nothing to write. */
+  readonly plan: string;
+  readonly lines: readonly string[];
+  readonly repaired: number;
+  /** What could not be shown to be equal, apart from the plan. */
+  readonly remaining: readonly string[];
+}
+
+const planRowsMax = 10_000;
+const shownPerTableMax = 20;
+const verbs = { "only in the target": "delete", "missing in the target": "insert", different: "overwrite" } as const;
+
+export async function repair(task: RunningTask, request: RepairRequest, signal: AbortSignal): Promise<RepairOutcome> {
+  await using servers = serversOf(task);
+  const drained = () => drain(task, servers, signal);
+  const live = await openTaskComparison(task, servers, await drained(), signal);
+  const errors = await reopenErrors(task, servers, live, signal);
+  if (request.allRows) for (const { ledger } of live.tables.values()) ledger.needsScan = true;
+  const isWanted = (id: string) => request.allRows || errors.some(({ dstTable }) => dstTable === id);
+  await settle(live, drained, signal);
+  const planned = live.confirmed
+    .filter(({ pairing }) => isWanted(pairing.id))
+    .toSorted((a, b) => (identityOf(a) < identityOf(b) ? -1 : 1))
+    .slice(0, planRowsMax);
+  const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(planned.map(identityOf).join("\n"))).slice(0, 12);
+  const lines = describePlan(planned);
+  if (request.apply === "") return { plan, lines, repaired: 0, remaining: describeRemaining(live, planned, isWanted) };
+  if (request.apply !== plan) throw dmErrors.repairPlanChanged([]);
+
+  await write(task, servers, live, planned, signal);
+  for (const { pairing, difference } of planned) live.tables.get(pairing.id)?.ledger.change(difference.key, "update");
+  await settle(live, drained, signal);
+  for (const config of task.subtasks) {
+    const ids = errors.filter((error) => error.source === config.sourceId && isEqual(live, error.dstTable, error.key)).map(({ id }) => id);
+    await operateErrors(servers.target.pool, config, "ResolveErrOp", ids, signal);
+  }
+  return { plan, lines, repaired: planned.length, remaining: describeRemaining(live, [], isWanted) };
+}
+
+async function reopenErrors({ subtasks }: RunningTask, servers: Servers, live: LiveComparison, signal: AbortSignal) {
+  const lists = await Promise.all(subtasks.map((config) => listErrors(servers.target.pool, config, "NewErr", planRowsMax, signal)));
+  return lists.flat().map((error) => ({ ...error, key: reopenRow(live, error.dstTable, error.stored) }));
+}
+
+function isEqual(live: LiveComparison, id: string, key: string | null): boolean {
+  const watched = live.tables.get(id);
+  if (watched === undefined || watched.pairing.table === null || watched.ledger.needsScan) return false;
+  return key === null ? watched.ledger.isEmpty : !watched.ledger.rows.has(key);
+}
+
+async function write({ world }: RunningTask, servers: Servers, live: LiveComparison, planned: readonly Confirmed[], signal: AbortSignal) {
+  const checkUnchanged = async () => {
+    const changes = await live.changesSince(live.marks, signal);
+    if (planned.some(({ pairing, difference }) => changes.has(pairing.id, difference.key))) throw dmErrors.repairPlanChanged([]);
+  };
+  await checkUnchanged(); // tables without transactions cannot take the writes back
+  const session = { time_zone: "+00:00", foreign_key_checks: "0" };
+  await using target = await openConnection(world, servers.target.endpoint, { mode: "bytes", session, signal });
+  await target.executeAll(["SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "BEGIN"], signal);
+  for (const { sql, rows, isStrict } of repairStatements(planned)) {
+    const mode = `SET SESSION sql_mode = '${isStrict ? strictMode : lenientMode}'`;
+    const [, result] = await target.executeAll([mode, sql], signal).catch((error: unknown) => {
+      throw codedTargetError(error, sql);
+    });
+    if (result?.affectedRows !== rows) throw dmErrors.repairPlanChanged([]);
+  }
+  await world.faults.at("repair:written");
+  await checkUnchanged();
+  await target.execute("COMMIT", signal);
+}
+
+const identityOf = ({ pairing, difference }: Confirmed) => `${pairing.id} ${difference.key} ${kindOf(difference)}`;
+
+function describePlan(planned: readonly Confirmed[]): string[] {
+  return [...Map.groupBy(planned, ({ pairing }) => pairing.id)].flatMap(([id, rows]) => {
+    const counts = [...Map.groupBy(rows, ({ difference }) => verbs[kindOf(difference)])].map(([verb, some]) => `${verb} ${some.length}`);
+    const shown = rows.slice(0, shownPerTableMax).map(({ table, difference }) => `  ${describeDifference(table, difference)}`);
+    return [`${id}: ${counts.toSorted().join(", ")}`, ...shown, ...(rows.length > shown.length ? ["  …"] : [])];
+  });
+}
+
+function describeRemaining(live: LiveComparison, planned: readonly Confirmed[], isWanted: (id: string) => boolean): string[] {
+  const { confirmed } = live;
+  return [...live.tables.values()].flatMap(({ pairing, ledger }) => {
+    if (!isWanted(pairing.id)) return [];
+    if (pairing.table === null) return [`${pairing.id} was not compared: ${pairing.reason}`];
+    const count = (rows: readonly Confirmed[]) => rows.filter((row) => row.pairing === pairing).length;
+    if (count(confirmed) > count(planned)) return [`${pairing.id}: ${count(confirmed) - count(planned)} more rows differ`];
+    if (ledger.needsScan) return [`${pairing.id} was not compared completely: it keeps changing, or too many rows differ`];
+    const changing = ledger.rows.size - count(confirmed);
+    return changing === 0 ? [] : [`${pairing.id}: ${changing} rows were changing and could not be compared`];
+  });
+}
