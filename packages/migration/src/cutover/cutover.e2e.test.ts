@@ -10,9 +10,11 @@ afterAll(() => migration[Symbol.asyncDispose]());
 
 test("validation reports damaged rows with both versions, and a repair resolves them", async () => {
   const { source, target, dmctl, shows, repair, untilEqual } = migration;
-  await target.sql("UPDATE store.item SET name = 'A' WHERE id = 1; DELETE FROM store.log LIMIT 1");
+  await target.sql("CREATE TRIGGER store.harm BEFORE UPDATE ON store.item FOR EACH ROW SET NEW.name = REPLACE(NEW.name, 'a', 'A')");
+  await target.sql("DELETE FROM store.log LIMIT 1");
   await source.sql("UPDATE shop.item SET stock = 1; INSERT INTO shop.log VALUES (1, 'x')");
   await shows("validation status t", "new/ignored/resolved: 2/0/0");
+  await target.sql("DROP TRIGGER store.harm");
   expect(await dmctl("validation show-error t")).toMatch(/srcData.*"a\\".*\n.*\n.*dstData.*"A\\".*\n.*Column data not matched/);
   expect(await dmctl("validation repair t --apply other")).toContain("code=43103");
   expect(await repair()).toContain("Wrote 2 rows");

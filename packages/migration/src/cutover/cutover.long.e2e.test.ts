@@ -34,10 +34,11 @@ async function writeUntilRefused(server: DatabaseServer): Promise<number> {
 
 test("validation continues after its worker is killed, and tells a decimal from a double inside JSON", async () => {
   const { source, target, workers, shows, repair, untilEqual } = migration;
-  await target.sql("UPDATE store.item SET doc = JSON_OBJECT('p', 1.5e0) WHERE id = 1");
+  await target.sql("CREATE TRIGGER store.harm BEFORE UPDATE ON store.item FOR EACH ROW SET NEW.doc = JSON_SET(NEW.doc, '$.p', 1.5e0)");
   await Promise.all(workers.map(crash));
   await source.sql("XA START 'x'; UPDATE shop.item SET stock = 1; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'");
   await shows("validation status t", "new/ignored/resolved: 1/0/0");
+  await target.sql("DROP TRIGGER store.harm");
   expect(await repair()).toContain("Wrote 1 rows");
   await untilEqual();
 });

@@ -67,7 +67,7 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   const config = request.back ? forward : reverseSubtask(forward, pairings, await listTables(servers.target, signal));
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
-  return subtaskToToml({ ...config, mode: "incremental", meta: { binlogName: file, binlogPos: offset, binlogGtid } });
+  return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta: { binlogName: file, binlogPos: offset, binlogGtid } });
 }
 
 /** Safe to repeat: a subtask that has been started keeps its checkpoint. */

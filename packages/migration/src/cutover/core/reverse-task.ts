@@ -37,6 +37,7 @@ export function reverseSubtask(forward: SubtaskConfig, pairings: readonly Pairin
     sourceId: backSourceId(forward.name),
     mode: "incremental",
     meta: null,
+    throttle: null,
     shardMode: "",
     flavor: "",
     enableGtid: false,

@@ -13,7 +13,7 @@ const shop = `CREATE DATABASE shop CHARSET utf8mb4; USE shop;
   CREATE TABLE tag (name VARCHAR(9) CHARSET latin1, day DATE, item INT, PRIMARY KEY (name, day),
     FOREIGN KEY (item) REFERENCES item (id) ON DELETE CASCADE);
   CREATE TABLE log (n INT, note TEXT);
-  INSERT INTO item (id, name, stock, doc) VALUES (1, 'a', 0, JSON_OBJECT('p', 1.50)), (2, 'b', 0, NULL), (3, 'c', 0, NULL);
+  INSERT INTO item (id, name, stock, doc) VALUES (1, 'a', 0, JSON_OBJECT('p', 1.5)), (2, 'b', 0, NULL), (3, 'c', 0, NULL);
   INSERT INTO tag VALUES ('é', '2024-01-01', 3); INSERT INTO log VALUES (1, 'x'), (1, 'x')`;
 
 export type Migration = Awaited<ReturnType<typeof startMigration>>;
