@@ -5,4 +5,4 @@ import { demoCommand } from "../packages/cli/src/demo/demo-command.ts";
 import { playgroundCommand } from "../packages/cli/src/playground/playground-command.ts";
 import { runSkein } from "../packages/cli/src/run-skein.ts";
 
-await runSkein([demoCommand, compareCommand, playgroundCommand]);
+await runSkein([demoCommand, compareCommand(process.env), playgroundCommand]);

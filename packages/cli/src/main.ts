@@ -7,4 +7,4 @@ import { packageCommand } from "./package/package-command.ts";
 import { playgroundCommand } from "./playground/playground-command.ts";
 import { runSkein } from "./run-skein.ts";
 
-await runSkein([demoCommand, compareCommand, playgroundCommand, testCommand, benchCommand, packageCommand]);
+await runSkein([demoCommand, compareCommand(process.env), playgroundCommand, testCommand, benchCommand, packageCommand]);

@@ -7,13 +7,15 @@ import { parseFlags } from "../flags.ts";
 const value = { type: "string" } as const;
 const flags = { source: value, target: value, "source-ca": value, "target-ca": value, database: { ...value, multiple: true } } as const;
 
-export const compareCommand: Command = {
+type Environment = Readonly<Record<string, string | undefined>>;
+
+export const compareCommand = (env: Environment): Command => ({
   name: "compare",
   parse({ args, io, world, signal }) {
     const { values, positionals } = parseFlags(args, flags);
     if (positionals.length > 0) throw new UsageError(`unknown option: ${positionals[0]}`);
-    const source = serverOf("source", values.source, values["source-ca"]);
-    const target = serverOf("target", values.target, values["target-ca"]);
+    const source = serverOf(env, "source", values.source, values["source-ca"]);
+    const target = serverOf(env, "target", values.target, values["target-ca"]);
     const schemas = values.database;
     if (schemas === undefined) throw new UsageError("--database is required");
     if (source.host === target.host && source.port === target.port) throw new UsageError("--source and --target are the same server");
@@ -32,14 +34,14 @@ export const compareCommand: Command = {
       return different === 0 ? 0 : 1;
     };
   },
-};
+});
 
-function serverOf(side: "source" | "target", address = "", caFile?: string): DbConfig {
+function serverOf(env: Environment, side: "source" | "target", address = "", caFile?: string): DbConfig {
   const variable = `SKEIN_${side.toUpperCase()}_PASSWORD`;
   const [, user, host, port = "3306"] = /^([^:]+)@(\[.+\]|[^:@]+)(?::(\d+))?$/.exec(address) ?? [];
   if (user === undefined || host === undefined || Number(port) > 65_535)
     throw new UsageError(`--${side} must be USER@HOST[:PORT], with the password in ${variable}`);
-  const password = new Secret(process.env[variable] ?? "");
+  const password = new Secret(env[variable] ?? "");
   const tls = caFile === undefined ? null : { ca: readPemFile(caFile) };
   return { host: host.replace(/^\[|\]$/g, ""), port: Number(port), user, password, session: {}, tls };
 }
