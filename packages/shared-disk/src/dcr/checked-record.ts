@@ -62,6 +62,6 @@ function decode(offset: number, bytes: Uint8Array): Copy {
     : { offset, sequence: 0, payload: null };
 }
 
-function wholeBlocks(bytes: number): number {
+export function wholeBlocks(bytes: number): number {
   return Math.ceil(bytes / blockBytes) * blockBytes;
 }

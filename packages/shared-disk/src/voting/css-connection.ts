@@ -1,4 +1,4 @@
-/** Calls to a CSS, as lines of JSON over TCP. */
+/** Calls to a CSS or an ASM server, as lines of JSON over TCP. */
 import type { Duplex } from "node:stream";
 import { isRecord, unlessAborted, type World } from "@skein/base";
 import { type Address, formatAddress } from "../config/address.ts";
@@ -14,19 +14,34 @@ export interface CssConnection<Known extends Calls> extends Disposable {
 type Message = Readonly<Record<string, unknown>>;
 
 const connectMsMax = 3000;
-const callMsMax = 15_000;
 /** Every client keeps a call open, so a longer silence means that it is gone. */
 const idleMsMax = 60_000;
 const lineLengthMax = 1024 * 1024;
 const openCallsMax = 256;
 
-export async function connectToCss<Known extends Calls>(
+export function connectToCss<Known extends Calls>(
   world: World,
   address: Address,
   oguid: number,
   signal: AbortSignal,
 ): Promise<CssConnection<Known>> {
   const lost = () => votingErrors.connectionLost(`CSS ${formatAddress(address)}`);
+  return connectForCalls(world, address, { oguid, signal, lost, callMsMax: 15_000 });
+}
+
+interface CallOptions {
+  /** Sent with every call, to show that the caller belongs to the cluster. */
+  readonly oguid: number;
+  readonly signal: AbortSignal;
+  readonly lost: () => DscError;
+  readonly callMsMax: number;
+}
+
+export async function connectForCalls<Known extends Calls>(
+  world: World,
+  address: Address,
+  { oguid, signal, lost, callMsMax }: CallOptions,
+): Promise<CssConnection<Known>> {
   const stream = await world.network.connect({ ...address, signal, timeoutMs: connectMsMax }).catch(() => Promise.reject(lost()));
   const waiting = new Map<unknown, (answer: Message) => void>();
   let lastId = 0;

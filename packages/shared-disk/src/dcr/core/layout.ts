@@ -2,7 +2,7 @@
  * Where the records of the DCR and the voting file are. All eight nodes have their places from the start, so a resize moves nothing.
  * A running process writes only its own records: a write that arrives late can harm no other process.
  *
- *   DCR     header · the tools' lock · settings · a state for each CSS, and one for offline tools
+ *   DCR     header · the tools' lock · settings · a state for each CSS, and one for offline tools · ASM's record
  *   voting  header · a heartbeat for each endpoint
  */
 import { type GroupType, groupTypes, nodesMax } from "./cluster-config.ts";
@@ -29,8 +29,15 @@ export const places = {
   lockHolder: place(2, 4),
   settings: place(3, 12),
   state: (writer: number) => place(4 + writer, 48),
+  asm: place(13, 48),
   heartbeat: (type: GroupType, seqno: number) => place(16 + groupTypes.indexOf(type) * nodesMax + seqno, 4),
 };
 
-export const dcrPlaces: readonly Place[] = [places.lockContender, places.lockHolder, places.settings, ...stateWriters.map(places.state)];
+export const dcrPlaces: readonly Place[] = [
+  places.lockContender,
+  places.lockHolder,
+  places.settings,
+  places.asm,
+  ...stateWriters.map(places.state),
+];
 export const votingPlaces: readonly Place[] = groupTypes.flatMap((type) => allSeqnos.map((seqno) => places.heartbeat(type, seqno)));

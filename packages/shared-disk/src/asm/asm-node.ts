@@ -1,0 +1,159 @@
+import type { Duplex } from "node:stream";
+import { causeText, isRecord, TaskGroup, type World } from "@skein/base";
+import type { Address } from "../config/address.ts";
+import type { View } from "../dcr/core/view.ts";
+import { errors } from "../errors.ts";
+import type { WriteLease } from "../member/write-lease.ts";
+import { answerCalls } from "../voting/css-connection.ts";
+import { AsmPeer } from "./asm-peer.ts";
+import { CatalogStore } from "./catalog-store.ts";
+import type { Control } from "./control.ts";
+import type { DataDisks } from "./data-disks.ts";
+import { asmErrors } from "./errors.ts";
+import { fileCalls } from "./file-calls.ts";
+import { groupCalls } from "./group-calls.ts";
+import { type AsmRecord, type ControlCalls, type Handlers, type NodeCalls, repeatableCalls } from "./protocol.ts";
+import { Rebuilder } from "./rebuilder.ts";
+
+export interface AsmNodeOptions {
+  readonly world: World;
+  readonly seqno: number;
+  readonly token: number;
+  readonly disks: DataDisks;
+  readonly lease: Pick<WriteLease, "guard">;
+  readonly malAddressOf: (seqno: number) => Address;
+  readonly readRecord: () => Promise<AsmRecord>;
+  readonly saveRecord: (record: AsmRecord) => Promise<void>;
+}
+
+const retryMs = 50;
+const failoverMsMax = 15 * 60_000;
+const tendMs = 1000;
+
+/** One ASM server. It knows which files its own clients have open; everything else is decided by the control node. */
+export class AsmNode implements AsyncDisposable {
+  readonly #options: AsmNodeOptions;
+  readonly #tasks = new TaskGroup();
+  readonly #peers = new Map<number, AsmPeer>();
+  readonly #openPaths = new Set<string[]>();
+  readonly #nodeCalls: Handlers<NodeCalls> = {
+    ping: async () => {},
+    openPaths: async () => [...new Set([...this.#openPaths].flat())],
+    diskKeys: async () => (await this.#options.disks.scan()).map(({ key }) => key),
+  };
+  #view: Pick<View, "members" | "control"> = { members: [], control: -1 };
+  #controlCalls: Promise<Handlers<ControlCalls>> | undefined;
+
+  constructor(options: AsmNodeOptions) {
+    this.#options = options;
+  }
+
+  /** A node stays the control node for as long as it is a member. */
+  async changeView(view: Pick<View, "members" | "control">): Promise<void> {
+    const { world, seqno: self, token, malAddressOf } = this.#options;
+    this.#view = view;
+    for (const seqno of view.members)
+      if (seqno !== self && !this.#peers.has(seqno)) this.#peers.set(seqno, new AsmPeer(world, malAddressOf(seqno), token));
+    const gone = [...this.#peers].filter(([seqno]) => !view.members.includes(seqno));
+    for (const [seqno] of gone) this.#peers.delete(seqno);
+    if (view.control === self) this.#controlCalls ??= this.#takeControl();
+    await Promise.all([this.#controlCalls, ...gone.map(([, peer]) => peer[Symbol.asyncDispose]())]);
+  }
+
+  peersSilentFor(ms: number): number[] {
+    return [...this.#peers].filter(([, peer]) => peer.silentMs > ms).map(([seqno]) => seqno);
+  }
+
+  servePeer(stream: Duplex): void {
+    this.#serve(stream, (name, request) => this.#answer(name, request));
+  }
+
+  serveClient(stream: Duplex): void {
+    const paths: string[] = [];
+    const close = (path: string) => void (paths.includes(path) && paths.splice(paths.indexOf(path), 1));
+    this.#openPaths.add(paths);
+    stream.once("close", () => this.#openPaths.delete(paths));
+    this.#serve(stream, async (name, request) => {
+      const path = String(request["path"]);
+      if (name === "ping") return undefined;
+      if (name === "close") return close(path);
+      if (name === "open") paths.push(path);
+      try {
+        return await this.#retrying(repeatableCalls.has(name), () => this.#ask(this.#view.control, name, request));
+      } catch (error) {
+        if (name === "open") close(path);
+        throw error;
+      }
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#tasks, ...this.#peers.values()].map((each) => each[Symbol.asyncDispose]()));
+  }
+
+  #serve(stream: Duplex, handle: (name: string, request: Readonly<Record<string, unknown>>) => Promise<unknown>): void {
+    answerCalls(this.#options.world, stream, async ({ oguid, name, request }) => {
+      if (oguid !== this.#options.token || !isRecord(request)) throw asmErrors.denied();
+      return await handle(String(name), request);
+    });
+  }
+
+  async #ask(seqno: number, name: string, request: unknown): Promise<unknown> {
+    if (seqno === this.#options.seqno) return await this.#answer(name, request);
+    const peer = this.#peers.get(seqno);
+    if (peer === undefined) throw asmErrors.notReady();
+    return await peer.call(name, request);
+  }
+
+  async #answer(name: string, request: unknown): Promise<unknown> {
+    if (Object.hasOwn(this.#nodeCalls, name)) return await this.#nodeCalls[name as keyof NodeCalls]({});
+    const calls = await this.#controlCalls;
+    if (calls === undefined) throw asmErrors.notReady();
+    if (!Object.hasOwn(calls, name)) throw errors.syntax(name);
+    return await calls[name as keyof ControlCalls](request as never).finally(() => this.#checkLease());
+  }
+
+  /** A node that has left the cluster may have a successor already, so its answer must not count. */
+  #checkLease(): Promise<void> {
+    return this.#options.lease.guard(async () => {}).catch(() => Promise.reject(asmErrors.connectionLost(`${this.#options.seqno}`)));
+  }
+
+  async #retrying<Result>(isRepeatable: boolean, attempt: () => Promise<Result>): Promise<Result> {
+    const { clock } = this.#options.world;
+    const deadlineMs = clock.monotonicMs() + failoverMsMax;
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const isLost = asmErrors.connectionLost.is(error);
+        if (isLost && !isRepeatable) throw asmErrors.interrupted();
+        if (!(isLost || asmErrors.notReady.is(error)) || clock.monotonicMs() > deadlineMs) throw error;
+      }
+      await clock.sleep(retryMs, this.#tasks.signal);
+    }
+  }
+
+  async #takeControl(): Promise<Handlers<ControlCalls>> {
+    const { world, disks, readRecord, saveRecord } = this.#options;
+    const askAll: Control["askAll"] = (question) =>
+      this.#retrying(true, () => Promise.all(this.#view.members.map((seqno) => this.#ask(seqno, question, {}) as Promise<string[]>)));
+    const control = { world, disks, askAll, store: new CatalogStore(disks, await readRecord(), saveRecord) };
+    const rebuilder = new Rebuilder(control);
+    this.#tasks.spawn((signal) => tendGroups(control, rebuilder, signal));
+    return { ...fileCalls(control), ...groupCalls(control), layout: (request) => rebuilder.layout(request) };
+  }
+}
+
+/** A group that cannot be repaired now is tried again, and does not hold up the others. */
+async function tendGroups({ world, store }: Control, rebuilder: Rebuilder, signal: AbortSignal): Promise<void> {
+  const problems = new Map<string, string>();
+  for (;;) {
+    await world.clock.sleep(tendMs, signal);
+    for (const group of await store.names()) {
+      const problem = await rebuilder.tend(group, signal).then(() => "", causeText);
+      signal.throwIfAborted();
+      if (problem !== "" && problem !== problems.get(group)) world.log.error("a disk group cannot be repaired", { group, problem });
+      problems.set(group, problem);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import { Secret } from "@skein/base";
+import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
+import { asmErrors } from "../asm/errors.ts";
+import { matchStatement } from "../asmcmd/statement.ts";
+import { type Arguments, readArguments } from "../config/arguments.ts";
+import { runConsole, withoutPasswords } from "../config/console.ts";
+import { type DcrIni, dcrIniOf } from "../config/dcr-ini.ts";
+import { readIni } from "../config/read-ini.ts";
+import type { Tool } from "../config/tool.ts";
+import { changePassword, readRegistry } from "../dcr/read-registry.ts";
+import { errors } from "../errors.ts";
+import { text } from "../text.ts";
+import { fileCommands } from "./file-commands.ts";
+import { groupCommands } from "./group-commands.ts";
+import type { Commands, Session } from "./session.ts";
+
+const keywords = {
+  DCR_INI: text("the path of dmdcr.ini", "dmdcr.ini 的路径"),
+  HOST: text("the host of another node's ASM server", "其他节点 ASM 服务器的地址"),
+  PORT_NUM: text("its port", "其端口号"),
+  USERID: text("ASMSYS/password, required with HOST", "ASMSYS/密码，指定 HOST 时必填"),
+  SCRIPT_FILE: text("read the commands from this file", "从该文件读取命令"),
+  RET_FLAG: text("1: stop at the first failure, with exit code 1", "1: 出错即退出，返回码为 1"),
+};
+
+const flagsPattern = / \[-(\w+)\]/;
+
+export async function runDmasmtool(tool: Tool): Promise<number> {
+  const args = readArguments(tool, { program: "dmasmtool", keywords, positional: "DCR_INI" });
+  if (args === null) return 0;
+  tool.say("DMASMTOOL V8");
+  const ini = dcrIniOf(await readIni(tool, args.required("DCR_INI")));
+  const session: Session = { tool, client: await logIn(tool, ini, args), folder: "+" };
+  await using resources = new AsyncDisposableStack();
+  resources.defer(() => session.client[Symbol.asyncDispose]());
+  const commands: Commands = {
+    ...groupCommands,
+    ...fileCommands,
+    "password <new>": (_, values) => changePassword(tool, ini.dcrPaths, new Secret(values.one("new"))),
+    login: async () => {
+      const client = await logIn(tool, ini, args);
+      await session.client[Symbol.asyncDispose]();
+      session.client = client;
+    },
+    help: () => tool.say([...Object.keys(commands), "exit"].join("\n")),
+  };
+  const end = await runConsole(tool, {
+    prompt: "ASM>",
+    run: (statement) => runCommand(session, commands, statement),
+    scriptFile: args.optional("SCRIPT_FILE"),
+    stopsOnFailure: args.optional("RET_FLAG") === "1",
+    isTimed: true,
+  });
+  return end === "failure" ? 1 : 0;
+}
+
+export async function runCommand(session: Session, commands: Commands, statement: string): Promise<void> {
+  const [, verb = "", switches = "", rest = ""] = /^(\S+)((?:\s+-[a-z]+(?!\S))*)(.*)$/is.exec(statement) ?? [];
+  const flags = switches.toLowerCase().replace(/[\s-]/g, "");
+  for (const [form, run] of Object.entries(commands)) {
+    const values = matchStatement(form.replace(flagsPattern, ""), verb + rest);
+    const allowed = flagsPattern.exec(form)?.[1] ?? "";
+    if (values && flags.split("").every((flag) => allowed.includes(flag))) return await run(session, values, flags);
+  }
+  throw errors.syntax(withoutPasswords(statement));
+}
+
+async function logIn(tool: Tool, ini: DcrIni, args: Arguments<keyof typeof keywords>): Promise<AsmClient> {
+  if (!args.has("HOST")) return await connectToAsm(tool, ini);
+  const [, password] = /^ASMSYS\/(.*)$/is.exec(args.required("USERID")) ?? [];
+  if (password === undefined || !(await readRegistry(tool, ini.dcrPaths)).isPassword(new Secret(password))) throw asmErrors.denied();
+  return await connectToAsm(tool, { ...ini, address: { host: args.required("HOST"), port: Number(args.required("PORT_NUM")) } });
+}

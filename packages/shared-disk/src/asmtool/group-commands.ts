@@ -1,0 +1,138 @@
+import { type Catalog, redundancies, totalMb } from "../asm/core/catalog.ts";
+import { freeMbOf, nextRepair, repairMbOf, stateOf } from "../asm/core/placement.ts";
+import { asmErrors } from "../asm/errors.ts";
+import type { NewDisk } from "../asm/protocol.ts";
+import type { Values } from "../asmcmd/statement.ts";
+import { errors } from "../errors.ts";
+import { listFiles } from "./file-commands.ts";
+import type { Commands, Session } from "./session.ts";
+
+const pollMs = 200;
+const standstillMsMax = 300_000;
+const disksForm =
+  "[failgroup <name1>] asmdisk <paths1...> [[,] failgroup <name2> asmdisk <paths2...>] [[,] failgroup <name3> asmdisk <paths3...>]";
+const groupIn = (values: Values) => values.one("group").toUpperCase();
+
+const setOnline = (isOnline: boolean) => (session: Session, values: Values) =>
+  session.client.call("setOnline", { group: groupIn(values), disk: values.one("disk"), isOnline });
+
+export const groupCommands: Commands = {
+  [`create diskgroup <group> [<level> redundancy] ${disksForm}`]: ({ client }, values) => {
+    const level = values.one("level").toUpperCase() || "EXTERNAL";
+    const copyCount = (redundancies as readonly string[]).indexOf(level) + 1;
+    if (copyCount === 0) throw errors.syntax(`${level} redundancy`);
+    return client.call("createGroup", { group: groupIn(values), copyCount, disks: newDisksIn(values) });
+  },
+  [`alter diskgroup <group> add ${disksForm}`]: ({ client }, values) =>
+    client.call("changeDisks", { group: groupIn(values), add: newDisksIn(values), drop: [] }),
+  "alter diskgroup <group> drop asmdisk <disks...>": ({ client }, values) =>
+    client.call("changeDisks", { group: groupIn(values), add: [], drop: values.list("disks") }),
+  "alter diskgroup <group> replace asmdisk <disk> with <path>": ({ client }, values) =>
+    client.call("changeDisks", { group: groupIn(values), add: [{ path: values.one("path") }], drop: [values.one("disk")] }),
+  "alter diskgroup <group> offline asmdisk <disk>": setOnline(false),
+  "alter diskgroup <group> online asmdisk <disk>": setOnline(true),
+  "wait diskgroup <group>": (session, values) => waitForRepair(session, groupIn(values)),
+  "drop diskgroup <group>": ({ client }, values) => client.call("dropGroup", { group: groupIn(values) }),
+  "lsdg|df": listGroups,
+  lsdsk: listDisks,
+  lsattr: (session) => listFiles(session, session.folder, "lr"),
+  lsall: async (session) => {
+    await listGroups(session);
+    await listDisks(session);
+    await listFiles(session, "+", "lr");
+  },
+};
+
+function newDisksIn(values: Values): NewDisk[] {
+  return [1, 2, 3].flatMap((index) => {
+    const failGroup = values.one(`name${index}`).toUpperCase();
+    return values.list(`paths${index}`).flatMap((path) => (path ? [{ path, ...(failGroup && { failGroup }) }] : []));
+  });
+}
+
+async function waitForRepair({ client, tool }: Session, group: string): Promise<void> {
+  for (let generation = 0, stillMs = 0; stillMs < standstillMsMax; stillMs += pollMs) {
+    const catalog = await client.call("catalog", { group });
+    if (!nextRepair(catalog, 1) && !catalog.disks.some(({ isLeaving }) => isLeaving)) {
+      const failed = catalog.disks.find(({ isFailed }) => isFailed);
+      if (failed) throw asmErrors.diskFailed(failed.name);
+      return;
+    }
+    if (catalog.generation !== generation) stillMs = 0;
+    generation = catalog.generation;
+    await tool.world.clock.sleep(pollMs, tool.signal);
+  }
+  throw asmErrors.repairStuck(group);
+}
+
+/** A group that is out of reach is reported, and does not hide the others. */
+async function reachableGroups({ client, tool }: Session): Promise<Catalog[]> {
+  const groups: Catalog[] = [];
+  for (const group of await client.call("groupNames", {})) {
+    try {
+      groups.push(await client.call("catalog", { group }));
+    } catch (error) {
+      if (!asmErrors.noCurrentDisk.is(error)) throw error;
+      tool.say(error.text);
+    }
+  }
+  return groups;
+}
+
+async function listGroups(session: Session): Promise<void> {
+  const groups = await reachableGroups(session);
+  session.tool.say(`total ${groups.length} groups......`);
+  for (const [index, group] of groups.entries()) {
+    const usable = group.disks.filter(({ isFailed, isLeaving }) => !isFailed && !isLeaving);
+    printFields(session, `NO.${index + 1} disk_group :`, {
+      name: group.name,
+      id: group.id,
+      redundancy: redundancies[group.copyCount - 1],
+      total_size: formatMb(totalMb(usable)),
+      free_size: formatMb(usable.reduce((sum, disk) => sum + freeMbOf(group, disk), 0)),
+      total_file_num: group.entries.filter(({ isFolder }) => !isFolder).length,
+      failed_disks: group.disks.filter(({ isFailed }) => isFailed).length,
+      left_to_copy: formatMb(repairMbOf(group)),
+    });
+  }
+}
+
+async function listDisks(session: Session): Promise<void> {
+  const { tool, client } = session;
+  const groups = await reachableGroups(session);
+  const present = await client.call("disks", {});
+  const members = groups.flatMap((group) => group.disks.map((disk) => ({ ...disk, group: group.name, status: stateOf(group, disk) })));
+  const others = present
+    .filter(({ key }) => !members.some((member) => member.key === key))
+    .map(({ key, path, label }) => {
+      const hasLeft = groups.some(({ name }) => name === label.group);
+      const group = { DCR: "DCR", VOTE: "VOTE", DCRV: "SYS", DATA: hasLeft ? "" : label.group }[label.kind];
+      return { ...label, key, path, group, failGroup: undefined, status: undefined };
+    });
+  for (const [group, disks] of Map.groupBy([...members, ...others.filter((disk) => disk.group)], (disk) => disk.group)) {
+    tool.say(`group ${group} include ${disks.length} disks......`);
+    for (const [index, { key, name, path, sizeMb, failGroup, status }] of disks.entries()) {
+      const found = present.find((disk) => disk.key === key);
+      const created = found && tool.localTime(found.label.createdMs).slice(0, 19);
+      const facts = { name, path: found?.path ?? path, size: formatMb(sizeMb), create_time: created, "belong group": group };
+      printFields(session, `NO.${index + 1} disk :`, {
+        ...facts,
+        failgroup: failGroup,
+        status: status === "NORMAL" && !found ? "OFFLINE" : status,
+      });
+    }
+  }
+  const unused = others.filter(({ group }) => !group);
+  tool.say(`total ${unused.length} disks unused......`);
+  for (const [index, { name, path, sizeMb }] of unused.entries())
+    tool.say(`NO.${index + 1} :  name: ${name}, path: ${path}, size: ${formatMb(sizeMb)}`);
+}
+
+function printFields({ tool }: Session, title: string, fields: Readonly<Record<string, string | number | undefined>>): void {
+  tool.say(title);
+  for (const [name, value] of Object.entries(fields)) if (value !== undefined) tool.say(`\t${name}: ${value}`);
+}
+
+function formatMb(mb: number): string {
+  return mb < 1024 ? `${mb.toFixed(2)} MB` : `${(mb / 1024).toFixed(2)} GB`;
+}

@@ -1,0 +1,50 @@
+import { mkdtempDisposable, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { nodeWorld, TaskGroup } from "@skein/base";
+import { expect, test } from "vitest";
+import { connectToAsm } from "../../packages/shared-disk/src/asm/asm-client.ts";
+import { diskGroupScript, example } from "../../packages/shared-disk/src/local/example-files.ts";
+import { LocalCluster } from "../../packages/shared-disk/src/local/local-cluster.ts";
+import { testTool } from "../../packages/shared-disk/src/testing/test-tool.ts";
+
+test("a mirror is lost and replaced, and the control node killed, while a client writes", { timeout: 180_000 }, async () => {
+  const world = nodeWorld();
+  await using folder = await mkdtempDisposable(join(tmpdir(), "skein-asm-"));
+  await using cluster = new LocalCluster(world, { folder: folder.path, isMirrored: true });
+  await cluster.formatDisks();
+  await cluster.startGroup("CSS");
+  await cluster.startGroup("ASM");
+  const node = cluster.node(1);
+  const asmtool = (...lines: string[]) => node.run(`dmasmtoolm DCR_INI=${example.dcrIni} RET_FLAG=1`, `${lines.join("\n")}\n`);
+  await asmtool(diskGroupScript(cluster.layout), "mkdir +DMDATA/saved", `cp ${example.dcrIni} +DMDATA/saved`);
+
+  await using client = await connectToAsm(testTool(world, { env: node.env }), { dcrPaths: ["/dev/raw"], seqno: 1 });
+  const model = Buffer.alloc(20 * 1024 * 1024);
+  await using file = await client.create("+DMDATA/data", model.length);
+  const work = { isOver: false };
+  await using writer = new TaskGroup();
+  writer.spawn(async () => {
+    for (let count = 1; !work.isOver; count++) {
+      const offset = ((count * 7919) % (model.length / 4096)) * 4096;
+      await file.write(offset, model.subarray(offset, offset + 4096).fill(`${count} `));
+    }
+  });
+  await rm(node.realPath("/dev/raw/raw4"));
+  await node.run("dmasmcmdm RET_FLAG=1", "create emptyfile '/dev/raw/new.asm' size 64\ncreate asmdisk '/dev/raw/new.asm' 'DATA2'\n");
+  await asmtool("alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'");
+  await cluster.node(0).servers.ASM?.kill("SIGKILL");
+  await asmtool("wait diskgroup DMDATA");
+  work.isOver = true;
+  await writer.join();
+
+  const output = await asmtool(
+    "check",
+    "alter diskgroup DMDATA offline asmdisk DMASMDATA1",
+    "lsdsk",
+    `cp +DMDATA/saved/dmdcr.ini ${example.dcrIni}.copy`,
+  );
+  expect(output).toMatch(/DMDATA include 2 disks.*DMASMDATA1.*?status: FAIL.*DMASMDATA2.*?failgroup: A\s+status: NORMAL/s);
+  expect(model.equals(await file.read(0, model.length))).toBe(true);
+  expect(await node.read(`${example.dcrIni}.copy`)).toBe(await node.read(example.dcrIni));
+});
