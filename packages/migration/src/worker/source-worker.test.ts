@@ -23,7 +23,7 @@ test("a resume waits for the current configuration, however slow the store is", 
       return key === keys.subtask("src", "t") ? item(text) : null;
     },
     range: async (selection) => {
-      if (JSON.stringify(selection).includes(keys.stagesOf("src"))) return new Promise(() => {});
+      if (JSON.stringify(selection).includes("/stage/")) return new Promise(() => {});
       return { items: [], revision: 1 } as never;
     },
   };
