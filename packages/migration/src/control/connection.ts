@@ -50,8 +50,10 @@ export async function connectMaster(
 
   let client = await dial();
   const replace = async (bytesMax?: number) => {
+    // If no master accepts, the old client stays usable for later calls.
+    const next = await dial(bytesMax);
     client.close();
-    client = await dial(bytesMax);
+    client = next;
   };
   return {
     call: async (method, request, signal) => {

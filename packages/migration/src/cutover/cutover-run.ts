@@ -22,6 +22,7 @@ const linesMax = 1000;
 
 export class CutoverRun {
   readonly id: string;
+  readonly replacedId: string | undefined;
   readonly #start: RunStart;
   readonly #progress: CutoverProgress;
   readonly #stop = new AbortController();
@@ -34,6 +35,7 @@ export class CutoverRun {
   /** Begins once `replaced` has ended. */
   constructor(start: RunStart, operation: keyof typeof operations, replaced: CutoverRun | undefined) {
     this.id = start.request.run;
+    this.replacedId = replaced?.id;
     this.#start = start;
     this.#progress = { ...noProgress(start.request.back), phase: "checking", running: true };
     this.#ended = this.#work(operation, replaced);

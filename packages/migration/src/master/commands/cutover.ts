@@ -23,7 +23,9 @@ export function cutoverCommands(master: ServiceContext, questions: WorkerQuestio
     if (op === "status") return last?.progress.running === true ? last.progress : storedProgress(task, record);
     if (!Object.hasOwn(operations, op)) throw dmErrors.stageInvalid([op]);
     if (last?.id === request.run) return last.poll();
-    if (last !== undefined && !request.takesOver) throw dmErrors.cutoverState([task, "was taken over by another cutover command"]);
+    // An unknown run may also come from a former leader, and then continues here.
+    const isReplaced = last !== undefined && (last.progress.running || last.replacedId === request.run);
+    if (isReplaced && !request.takesOver) throw dmErrors.cutoverState([task, "was taken over by another cutover command"]);
     const run = new CutoverRun({ master, questions, leader, request }, op, last);
     runs.set(task, run);
     return run.poll();

@@ -1,0 +1,63 @@
+import { nodeWorld } from "@skein/base";
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { testSubtask } from "../testing/subtask.ts";
+import { logEnd } from "./change-log.ts";
+import { openTaskComparison, serversOf, settle } from "./task-comparison.ts";
+
+const world = nodeWorld();
+const { signal } = new AbortController();
+
+/** A key's type, a value that is hard to look up, and the type in the target if it differs. */
+const keys = [
+  ["BIGINT UNSIGNED", "18446744073709551615"],
+  ["INT(8) ZEROFILL", "7"],
+  ["BIT(64)", "18446744073709551615"],
+  ["YEAR", "0"],
+  ["DECIMAL(40,20)", "-0.00000000000000000010", "DECIMAL(50,25)"],
+  ["FLOAT", "0.1"],
+  ["TIME(2)", "'-00:00:00.10'"],
+  ["DATE", "'2024-02-31'"],
+  ["TIMESTAMP(3) DEFAULT 0", "0"],
+  ["DATETIME", "'2020-10-10'", "DATETIME(6)"],
+  ["BINARY(4)", "x'5c27'"],
+  ["CHAR(4) CHARSET ucs2", "'é '"],
+  ["VARCHAR(4) CHARSET sjis", "'表'"],
+  ["VARCHAR(4) CHARSET latin1", "x'8081e9'", "VARCHAR(4) CHARSET utf8mb4"],
+  ["ENUM('', 'a')", "''"],
+  ["UUID", "'123e4567-e89b-12d3-a456-426655440000'"],
+  ["INET6", "'::1'"],
+];
+
+test("a change that the target missed is found, whatever the key and the log's format", async () => {
+  await using server = await startMariadb(world);
+  const eachTable = (sql: (name: string, key: readonly string[]) => string) => keys.map((key, at) => sql(`t${at}`, key)).join(";");
+  const tables = eachTable(
+    (
+      name,
+      [type, value, other = type],
+    ) => `CREATE TABLE a.${name} (k ${type} PRIMARY KEY, v INT); INSERT INTO a.${name} VALUES (${value}, 0);
+      CREATE TABLE b.${name} (k ${other} PRIMARY KEY, v INT) SELECT * FROM a.${name}`,
+  );
+  await server.sql(`SET sql_mode = 'ALLOW_INVALID_DATES'; CREATE DATABASE a; CREATE DATABASE b; ${tables}`);
+  const route = { schemaPattern: "a", tablePattern: "", targetSchema: "b", targetTable: "" };
+  const config = testSubtask(server, server, {
+    blockAllowList: { doDbs: ["a"], ignoreDbs: [], doTables: [], ignoreTables: [] },
+    routes: [{ ...route, extractTable: null, extractSchema: null, extractSource: null }],
+  });
+  const task = { world, subtasks: [config], status: async () => undefined } as const;
+  await using servers = serversOf(task);
+  const ends = async () => [await logEnd(servers.at(0), signal)];
+  for (const setting of ["binlog_row_image = FULL", "binlog_row_image = MINIMAL", "binlog_format = STATEMENT"]) {
+    const live = await openTaskComparison(task, servers, await ends(), signal);
+    await server.sql(`SET ${setting}; ${eachTable((name) => `UPDATE a.${name} SET v = v + 1`)}; FLUSH BINARY LOGS`);
+    await settle(live, ends, signal);
+    expect(
+      live.confirmed.map(({ pairing }) => pairing.id),
+      setting,
+    ).toEqual(keys.map((_, at) => `\`b\`.\`t${at}\``).toSorted());
+    await server.sql(eachTable((name) => `UPDATE b.${name} SET v = v + 1`));
+    await live.check(signal);
+    expect(live.open.map(({ pairing }) => pairing.id)).toEqual([]);
+  }
+});
