@@ -1,0 +1,100 @@
+import { assert, TaskGroup, unlessAborted } from "@skein/base";
+import type { Storage } from "@skein/sql";
+import { PageStore } from "../latches/page-store.ts";
+import { Mesh } from "../link/mesh.ts";
+import { PageFile } from "../pages/page-file.ts";
+import { purge } from "../transactions/purge.ts";
+import { RowLocks } from "../transactions/row-locks.ts";
+import { SharedTransaction } from "../transactions/shared-transaction.ts";
+import { Snapshots } from "../transactions/snapshots.ts";
+import { prefixes, type Tools } from "../transactions/tools.ts";
+import { nodesMax } from "../tree/space.ts";
+import { writeVersion } from "../tree/versions.ts";
+import type { EngineOptions, EngineStatus, SharedEngine } from "./options.ts";
+import { SharedCluster } from "./shared-cluster.ts";
+import { ViewChanges } from "./view-changes.ts";
+
+const purgeIntervalMs = 1000;
+
+export async function openEngine(options: EngineOptions): Promise<SharedEngine> {
+  assert(options.seqno < nodesMax, "every node has an undo anchor");
+  const file = await PageFile.open(options.data);
+  const tools = createTools(options, file);
+  const { mesh, pages } = tools;
+  const cluster = new SharedCluster(tools);
+  const views = new ViewChanges(options, tools, file);
+  const questions = mesh.define("question", (request: unknown) => options.answer?.(request));
+  await mesh.listen();
+  const tasks = new TaskGroup();
+  tasks.spawn((signal) => keepTidy(tools, signal));
+  return {
+    storage: storageOf(tools),
+    cluster,
+    changeView: async (view, signal) => {
+      await views.enter(view, signal);
+      await unlessAborted(cluster.enterView(), signal);
+    },
+    checkpoint: () => pages.checkpoint(),
+    askPeers: (request) => questions.gather(request),
+    unreachable: (silenceMs) => mesh.unreachable(silenceMs),
+    status: () => statusOf(tools),
+    [Symbol.asyncDispose]: async () => {
+      await Promise.all([pages.close(), ...[tasks, cluster, mesh].map((part) => part[Symbol.asyncDispose]())]);
+    },
+  };
+}
+
+function createTools({ world, seqno, addressOf, cacheBytes, archive, halt }: EngineOptions, file: PageFile): Tools {
+  const { clock } = world;
+  const mesh = new Mesh({ world, seqno, addressOf, secret: file.secret });
+  const locks = new RowLocks(clock, mesh);
+  const framesMax = Math.ceil(cacheBytes / file.pageBytes);
+  const pages = new PageStore({ clock, mesh, file, framesMax, archive, halt, beforeGrant: (peer) => locks.announce(peer) });
+  let latestMs = 0;
+  const nowMs = (atLeastMs = 0) => {
+    latestMs = Math.max(latestMs, atLeastMs, clock.nowMs());
+    return latestMs;
+  };
+  return { world, mesh, locks, pages, snapshots: new Snapshots(clock, mesh, pages), nowMs };
+}
+
+function storageOf(tools: Tools): Storage {
+  const { pages, mesh, snapshots } = tools;
+  return {
+    begin: (options = {}) => new SharedTransaction(tools, options),
+    currentVersion: async () => BigInt(await snapshots.name()),
+    // All spaces share one tree.
+    createSpaces: async () => {},
+    dropSpaces: (spaces) =>
+      pages.run((draft) => {
+        for (const space of spaces) writeVersion(draft, mesh.seqno, prefixes.droppedSpace + space, "");
+      }),
+  };
+}
+
+async function keepTidy(tools: Tools, signal: AbortSignal): Promise<void> {
+  const { world, pages } = tools;
+  for (;;) {
+    await world.clock.sleep(purgeIntervalMs, signal);
+    try {
+      // Dirty pages that came from peers fill the cache of a node that only reads.
+      if (pages.cache.isOverfull) await pages.checkpoint();
+      await purge(tools);
+    } catch (error) {
+      signal.throwIfAborted();
+      world.log.warn("cannot purge old versions; retrying", { error });
+    }
+  }
+}
+
+function statusOf({ mesh, pages, locks }: Tools): EngineStatus {
+  const log = pages.journal?.log;
+  const frames = pages.cache.isRetired ? [] : [...pages.cache.frames];
+  return {
+    lsn: mesh.lsn,
+    log: { checkpoint: log?.ring.header.checkpoint ?? 0, durable: log?.durablePosition ?? 0, capacityBytes: log?.ring.capacityBytes ?? 0 },
+    latches: frames.map(([id, { page, isExclusive, isDirty }]) => ({ page: id, lsn: page.lsn, isExclusive, isDirty })),
+    transactions: [...locks.local.values()].map(({ id, keys, waitsFor }) => ({ id, lockCount: keys.length, waitsFor })),
+    requests: pages.requests,
+  };
+}

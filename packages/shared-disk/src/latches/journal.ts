@@ -1,0 +1,109 @@
+import { engineErrors } from "@skein/sql";
+import { Interrupted } from "../link/mesh.ts";
+import { inParallel } from "../pages/files.ts";
+import type { Archive } from "../redo/log-ring.ts";
+import type { LogWriter } from "../redo/log-writer.ts";
+import { encodeRecord } from "../redo/records.ts";
+import type { Draft } from "./draft.ts";
+import type { CacheTools, PageCache } from "./page-cache.ts";
+
+export interface JournalTools extends CacheTools {
+  readonly archive: Archive | undefined;
+  readonly halt: (error: unknown) => void;
+}
+
+/** Bounds the time that a recovery takes. */
+const checkpointBytes = 16 * 1024 * 1024;
+
+/** Logs this node's changes to its cache, and takes the checkpoints that free the log. It lasts as long as the cache. */
+export class Journal {
+  readonly cache: PageCache;
+  readonly log: LogWriter;
+  readonly #tools: JournalTools;
+  /** The LSN of each page's last record since the checkpoint began. */
+  readonly #logged = new Map<number, number>();
+  #checkpoint: Promise<void> | undefined;
+
+  constructor(tools: JournalTools, cache: PageCache, log: LogWriter) {
+    this.#tools = tools;
+    this.cache = cache;
+    this.log = log;
+  }
+
+  /** Makes all of a draft's changes at once. False if a checkpoint must make room first. */
+  apply({ changed, lsn }: Draft): boolean {
+    const { cache, log } = this;
+    const { mesh, framesMax } = this.#tools;
+    const { capacityBytes } = log.ring;
+    const records = this.#recordsOf(changed);
+    const bytes = records.reduce((sum, { length }) => sum + length, 0);
+    if (bytes > capacityBytes * 0.75) throw engineErrors.transactionTooLarge(capacityBytes * 0.75);
+    if (log.usedBytes(bytes) > capacityBytes || this.#logged.size > framesMax) return false;
+    log.append(records);
+    mesh.lsn = lsn;
+    for (const [id, page] of changed) {
+      const frame = cache.frames.get(id) ?? cache.add(id, page, true);
+      frame.page = page;
+      frame.isDirty = true;
+      frame.logged = log.flushed;
+      this.#logged.set(id, lsn);
+    }
+    if (log.usedBytes() > Math.min(checkpointBytes, capacityBytes / 2) || this.#logged.size > framesMax / 2) void this.checkpoint();
+    return true;
+  }
+
+  /** Joins the running checkpoint, if there is one. A failure halts the node. */
+  checkpoint(): Promise<void> {
+    if (this.#checkpoint === undefined) {
+      this.#checkpoint = this.#takeCheckpoint().finally(() => {
+        this.#checkpoint = undefined;
+      });
+      this.#checkpoint.catch((error: unknown) => error instanceof Interrupted || this.#tools.halt(error));
+    }
+    return this.#checkpoint;
+  }
+
+  /** Waits for the writes in flight. */
+  async settle(): Promise<void> {
+    await Promise.allSettled([this.#checkpoint, this.log.flushed]);
+  }
+
+  #recordsOf(changed: Draft["changed"]): Buffer[] {
+    const records: Buffer[] = [];
+    for (const [id, page] of changed) {
+      const before = this.cache.frames.get(id)?.page;
+      records.push(encodeRecord(id, before !== undefined && before.lsn === this.#logged.get(id) ? before.cells : [], page));
+    }
+    return records;
+  }
+
+  /** Pages that have moved on are fetched back, so a checkpoint never waits for that of a peer. */
+  async #takeCheckpoint(): Promise<void> {
+    const { cache, log } = this;
+    const { file, mesh, archive } = this.#tools;
+    cache.requireCurrent();
+    const checkpoint = log.cut();
+    const ids = new Set(this.#logged.keys());
+    this.#logged.clear();
+    for (const [id, { isDirty }] of cache.frames) if (isDirty) ids.add(id);
+    if (ids.size === 0) return;
+    await log.flushed;
+    await inParallel([...ids], (id) => this.#writePage(id));
+    await file.sync();
+    await log.ring.advance({ ...log.ring.header, checkpoint, lsn: mesh.lsn }, archive);
+    cache.trim(2 * cache.frames.size);
+  }
+
+  /** The pin keeps peers from writing a newer version first. Nodes that share a page write the same bytes. */
+  async #writePage(id: number): Promise<void> {
+    const frame = await this.cache.pin(id, false);
+    try {
+      const { page, logged } = frame;
+      await logged;
+      await this.#tools.file.write(id, page);
+      if (frame.page === page) frame.isDirty = false;
+    } finally {
+      this.cache.unpin(frame);
+    }
+  }
+}

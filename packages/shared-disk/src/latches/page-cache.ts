@@ -1,0 +1,179 @@
+/**
+ * The pages that this node has latched. A latch stays until a peer asks for it. To get one, a node takes the page's turn from the
+ * control node and asks every peer, which sends its copy once its redo is durable. A cache lasts until the next recovery.
+ */
+import { type Clock, Semaphore } from "@skein/base";
+import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
+import { pageErrors } from "../pages/errors.ts";
+import type { Page } from "../pages/page.ts";
+import type { PageFile } from "../pages/page-file.ts";
+
+export interface Frame {
+  page: Page;
+  isExclusive: boolean;
+  isDirty: boolean;
+  /** Settles when the redo of this node's last change is durable. */
+  logged: Promise<void> | undefined;
+  wasUsed: boolean;
+  pins: number;
+  /** Set while a peer waits for the pins to go. */
+  unpinned: PromiseWithResolvers<void> | undefined;
+}
+
+export type Revocation = readonly [id: number, isExclusive: boolean, hasCopy: boolean];
+export type Copy = readonly [image: Uint8Array, isDirty: boolean] | null;
+export type Requests = Record<"latch" | "remoteRead" | "diskRead", { count: number; totalMs: number }>;
+
+export interface CacheTools {
+  readonly clock: Clock;
+  readonly mesh: Mesh;
+  readonly file: PageFile;
+  readonly framesMax: number;
+  readonly requests: Requests;
+  readonly takeTurn: Procedure<number, void>;
+  readonly endTurn: Procedure<number, void>;
+  readonly revoke: Procedure<Revocation, Copy>;
+}
+
+const evictionStepsMax = 64;
+
+export class PageCache {
+  readonly frames = new Map<number, Frame>();
+  isRetired = false;
+  readonly #tools: CacheTools;
+  readonly #fetches = new Map<number, Promise<unknown>>();
+  /** On the control node: who waits for each page that is changing hands. */
+  readonly #turns = new Map<number, PromiseWithResolvers<void>[]>();
+  readonly #diskReads = new Semaphore(64);
+  #hand = this.frames.entries();
+
+  constructor(tools: CacheTools) {
+    this.#tools = tools;
+  }
+
+  get isOverfull(): boolean {
+    return this.frames.size > 1.1 * this.#tools.framesMax;
+  }
+
+  /** Keeps the latch here until `unpin`. Pins must be taken in the order of their ids, or nodes could wait for each other. */
+  async pin(id: number, isExclusive: boolean): Promise<Frame> {
+    for (;;) {
+      this.requireCurrent();
+      const frame = this.frames.get(id);
+      if (frame !== undefined && frame.unpinned === undefined && (frame.isExclusive || !isExclusive)) {
+        frame.pins++;
+        return frame;
+      }
+      const busy = frame?.unpinned?.promise ?? this.#fetches.get(id);
+      if (busy === undefined) break;
+      await busy;
+    }
+    const fetch = this.#fetch(id, isExclusive).finally(() => this.#fetches.delete(id));
+    this.#fetches.set(id, fetch);
+    return fetch;
+  }
+
+  unpin(frame: Frame): void {
+    if (--frame.pins === 0) frame.unpinned?.resolve();
+  }
+
+  add(id: number, page: Page, isDirty: boolean): Frame {
+    const frame = { page, isExclusive: true, isDirty, logged: undefined, wasUsed: true, pins: 0, unpinned: undefined };
+    this.frames.set(id, frame);
+    return frame;
+  }
+
+  async surrender([id, isExclusive, hasCopy]: Revocation): Promise<Copy> {
+    this.requireCurrent();
+    const frame = this.frames.get(id);
+    if (frame === undefined) return null;
+    if (frame.pins > 0 && (isExclusive || frame.isExclusive)) {
+      frame.unpinned = Promise.withResolvers();
+      await frame.unpinned.promise;
+      frame.unpinned = undefined;
+    }
+    frame.isExclusive = false;
+    if (isExclusive) this.frames.delete(id);
+    await frame.logged;
+    this.requireCurrent();
+    return hasCopy ? null : [this.#tools.file.encode(id, frame.page), frame.isDirty];
+  }
+
+  async takeTurn(id: number): Promise<void> {
+    this.requireCurrent();
+    const waiting = this.#turns.get(id);
+    if (waiting === undefined) return void this.#turns.set(id, []);
+    const turn = Promise.withResolvers<void>();
+    waiting.push(turn);
+    await turn.promise;
+  }
+
+  endTurn(id: number): void {
+    const next = this.#turns.get(id)?.shift();
+    if (next === undefined) this.#turns.delete(id);
+    else next.resolve();
+  }
+
+  /** Second-chance eviction. Dirty pages stay until a checkpoint. */
+  trim(stepsMax = evictionStepsMax): void {
+    for (let step = 0; step < stepsMax && this.frames.size > this.#tools.framesMax; step++) {
+      const entry = this.#hand.next().value;
+      if (entry === undefined) {
+        this.#hand = this.frames.entries();
+        continue;
+      }
+      const [id, frame] = entry;
+      if (!frame.wasUsed && !frame.isDirty && frame.pins === 0 && !this.#fetches.has(id)) this.frames.delete(id);
+      frame.wasUsed = false;
+    }
+    // An idle iterator keeps every table that the map has outgrown alive.
+    if (this.frames.size < this.#tools.framesMax) this.#hand = this.frames.entries();
+  }
+
+  retire(): void {
+    this.isRetired = true;
+    for (const { reject } of [...this.#turns.values()].flat()) reject(new Interrupted());
+  }
+
+  requireCurrent(): void {
+    if (this.isRetired) throw new Interrupted();
+  }
+
+  async #fetch(id: number, isExclusive: boolean): Promise<Frame> {
+    const { clock, mesh, takeTurn, endTurn, revoke } = this.#tools;
+    const startMs = clock.monotonicMs();
+    await takeTurn.call(mesh.control, id);
+    try {
+      this.requireCurrent();
+      const { peers } = mesh;
+      const held = this.frames.get(id);
+      const copies = await Promise.all(peers.map((peer) => revoke.call(peer, [id, isExclusive, held !== undefined])));
+      const copy = copies.find((each) => each !== null);
+      const page = held?.page ?? (await this.#load(id, copy?.[0], startMs));
+      const frame = held ?? this.add(id, page, copy?.[1] ?? false);
+      frame.isExclusive = isExclusive || (held === undefined && copy === undefined);
+      frame.pins++;
+      this.trim();
+      this.#count("latch", startMs);
+      return frame;
+    } finally {
+      if (!this.isRetired) endTurn.tell(mesh.control, id);
+    }
+  }
+
+  async #load(id: number, image: Uint8Array | undefined, startMs: number): Promise<Page> {
+    const { file } = this.#tools;
+    using _slot = image === undefined ? await this.#diskReads.acquire() : null;
+    const page = image === undefined ? await file.read(id) : file.decode(id, image);
+    this.requireCurrent();
+    if (page === null) throw pageErrors.damagedPage(id);
+    this.#count(image === undefined ? "diskRead" : "remoteRead", startMs);
+    return page;
+  }
+
+  #count(kind: keyof Requests, startMs: number): void {
+    const { requests, clock } = this.#tools;
+    requests[kind].count++;
+    requests[kind].totalMs += clock.monotonicMs() - startMs;
+  }
+}

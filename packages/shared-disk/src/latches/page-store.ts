@@ -1,0 +1,142 @@
+/** Runs atomic steps on the database's pages, wherever they are. Steps wait through recoveries. */
+import { engineErrors } from "@skein/sql";
+import { Interrupted } from "../link/mesh.ts";
+import { pageErrors } from "../pages/errors.ts";
+import { inParallel } from "../pages/files.ts";
+import type { LogRing } from "../redo/log-ring.ts";
+import { LogWriter } from "../redo/log-writer.ts";
+import { Draft } from "./draft.ts";
+import { Journal, type JournalTools } from "./journal.ts";
+import { type Frame, PageCache, type Requests, type Revocation } from "./page-cache.ts";
+
+export interface PageStoreOptions extends Pick<JournalTools, "clock" | "mesh" | "file" | "framesMax" | "archive" | "halt"> {
+  /** What this sends reaches the peer before the latch does. */
+  readonly beforeGrant: (peer: number) => void;
+}
+
+export class PageStore {
+  readonly requests: Requests = {
+    latch: { count: 0, totalMs: 0 },
+    remoteRead: { count: 0, totalMs: 0 },
+    diskRead: { count: 0, totalMs: 0 },
+  };
+  cache: PageCache;
+  journal: Journal | undefined;
+  readonly #tools: JournalTools;
+  #resumed = Promise.withResolvers<void>();
+  #isClosed = false;
+
+  constructor(options: PageStoreOptions) {
+    const { mesh, beforeGrant } = options;
+    this.#tools = {
+      ...options,
+      requests: this.requests,
+      takeTurn: mesh.define("takeTurn", (id: number) => this.cache.takeTurn(id)),
+      endTurn: mesh.define("endTurn", (id: number) => this.cache.endTurn(id)),
+      revoke: mesh.define("revoke", async (revocation: Revocation, from) => {
+        const copy = await this.cache.surrender(revocation);
+        beforeGrant(from);
+        return copy;
+      }),
+    };
+    this.cache = new PageCache(this.#tools);
+  }
+
+  /**
+   * Repeats `step` until it has had all its latches. Its changes are durable on return, and so is what it read, unless it only peeks.
+   * Each try pins the pages that earlier ones lacked, so the tries come to an end.
+   */
+  async run<Result>(step: (draft: Draft) => Result, isPeek = false): Promise<Result> {
+    const { mesh, file } = this.#tools;
+    let wanted: Map<number, boolean> | undefined;
+    for (;;) {
+      const journal = this.#current() ?? (await this.ready());
+      const { cache, log } = journal;
+      try {
+        const pinned = wanted === undefined ? [] : await pinAll(cache, wanted);
+        // Nothing else runs between here and the end of the step.
+        for (const frame of pinned) cache.unpin(frame);
+        cache.requireCurrent();
+        const draft = new Draft(cache.frames, mesh.lsn + 1, file.roomBytes);
+        const result = draft.attempt(step) as Result;
+        if (draft.missing.size > 0) wanted = await prefetch(cache, draft.missing, wanted);
+        else if (draft.pageCount > file.pageCount) await file.grow(draft.pageCount);
+        else if (draft.changed.size === 0) return isPeek ? result : await after(draft.logged, result);
+        else if (journal.apply(draft)) return await after(log.flushed.catch(throwUndetermined), result);
+        else await journal.checkpoint();
+      } catch (error) {
+        if (!(error instanceof Interrupted)) throw error;
+      }
+    }
+  }
+
+  async ready(): Promise<Journal> {
+    for (;;) {
+      if (this.#isClosed) throw pageErrors.closed();
+      const journal = this.#current();
+      if (journal !== undefined) return journal;
+      await this.#resumed.promise;
+    }
+  }
+
+  async checkpoint(): Promise<void> {
+    const journal = await this.ready();
+    await journal.settle();
+    await journal.checkpoint().catch(async (error: unknown) => {
+      if (!(error instanceof Interrupted)) throw error;
+      await this.ready(); // a recovery does the work of a checkpoint
+    });
+  }
+
+  /** Stops all steps at once, and resolves when this node has stopped writing. */
+  async suspend(): Promise<void> {
+    this.cache.retire();
+    await this.journal?.settle();
+  }
+
+  /** Answers peers again, holding no latches. */
+  forget(): void {
+    this.cache = new PageCache(this.#tools);
+  }
+
+  resume(ring: LogRing): void {
+    const { clock, halt } = this.#tools;
+    this.journal = new Journal(this.#tools, this.cache, new LogWriter(clock, ring, halt));
+    this.#resumed.resolve();
+    this.#resumed = Promise.withResolvers();
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#resumed.resolve();
+    return this.suspend();
+  }
+
+  #current(): Journal | undefined {
+    return this.journal?.cache.isRetired === false ? this.journal : undefined;
+  }
+}
+
+const after = <Result>(event: Promise<void> | undefined, result: Result) => event?.then(() => result) ?? result;
+
+function throwUndetermined(): never {
+  throw engineErrors.resultUndetermined();
+}
+
+/** Adds the missing latches to the wanted ones. Fetching many side by side saves `pinAll` a round trip for each. */
+async function prefetch(cache: PageCache, missing: Draft["missing"], wanted = new Map<number, boolean>()): Promise<Map<number, boolean>> {
+  for (const [id, isExclusive] of missing) wanted.set(id, isExclusive || wanted.get(id) === true);
+  if (missing.size > 2) await inParallel([...missing], async ([id, isExclusive]) => cache.unpin(await cache.pin(id, isExclusive)));
+  return wanted;
+}
+
+async function pinAll(cache: PageCache, wanted: ReadonlyMap<number, boolean>): Promise<Frame[]> {
+  const pinned: Frame[] = [];
+  try {
+    for (const [id, isExclusive] of [...wanted].sort(([a], [b]) => a - b)) pinned.push(await cache.pin(id, isExclusive));
+    return pinned;
+  } catch (error) {
+    for (const frame of pinned) cache.unpin(frame);
+    throw error;
+  }
+}

@@ -1,0 +1,131 @@
+/** Ordered, exactly-once messages between two nodes. Each side dials its own connection, and resends what was not acknowledged. */
+import type { Duplex } from "node:stream";
+import { deserialize, serialize } from "node:v8";
+import type { Timer, World } from "@skein/base";
+import type { Address } from "../config/address.ts";
+
+export interface LinkOptions<Message> {
+  readonly world: World;
+  readonly address: Address;
+  readonly greeting: () => Uint8Array;
+  readonly receive: (message: Message) => void;
+}
+
+type Frame<Message> = readonly [first: number, received: number, messages: readonly Message[]];
+
+const heartbeatMs = 500;
+const redialMs = 25;
+const stalledMsMax = 5000;
+const frameMessagesMax = 256;
+
+export class Link<Message> implements Disposable {
+  readonly #options: LinkOptions<Message>;
+  readonly #closing = new AbortController();
+  readonly #unacknowledged: Message[] = [];
+  #acknowledged = 0;
+  #sent = 0;
+  #received = 0;
+  #outbound: Duplex | undefined;
+  #inbound: Duplex | undefined;
+  #isFlushDue = false;
+  #heardAtMs: number;
+  #progressAtMs = 0;
+  #heartbeat: Timer;
+
+  constructor(options: LinkOptions<Message>) {
+    this.#options = options;
+    this.#heardAtMs = options.world.clock.monotonicMs();
+    this.#heartbeat = options.world.clock.timer(heartbeatMs, () => this.#beat());
+    this.#dial();
+  }
+
+  get silenceMs(): number {
+    return this.#options.world.clock.monotonicMs() - this.#heardAtMs;
+  }
+
+  send(message: Message): void {
+    this.#unacknowledged.push(message);
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#options.world.clock.afterTurn(() => this.#flush());
+  }
+
+  /** Takes over the connection that the peer dialled, after its greeting. */
+  accept(stream: Duplex): void {
+    this.#inbound?.destroy();
+    this.#inbound = stream;
+    let length: number | undefined;
+    const drain = () => {
+      while (!stream.destroyed) {
+        const part = stream.read(length ?? 4) as Buffer | null;
+        if (part?.length !== (length ?? 4)) return;
+        if (length !== undefined) this.#take(deserialize(part) as Frame<Message>);
+        length = length === undefined ? part.readUInt32LE() : undefined;
+      }
+    };
+    stream.on("readable", drain);
+    drain();
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing.abort();
+    this.#heartbeat.cancel();
+    this.#outbound?.destroy();
+    this.#inbound?.destroy();
+  }
+
+  #take([first, received, messages]: Frame<Message>): void {
+    this.#heardAtMs = this.#options.world.clock.monotonicMs();
+    if (received > this.#acknowledged) {
+      this.#unacknowledged.splice(0, received - this.#acknowledged);
+      this.#acknowledged = received;
+      this.#progressAtMs = this.#heardAtMs;
+    }
+    for (const message of messages.slice(this.#received - first)) {
+      this.#received++;
+      this.#options.receive(message);
+    }
+  }
+
+  #flush(): void {
+    this.#isFlushDue = false;
+    if (this.#outbound === undefined || this.#outbound.destroyed) return;
+    this.#sent = Math.max(this.#sent, this.#acknowledged);
+    do {
+      const from = this.#sent - this.#acknowledged;
+      const messages = this.#unacknowledged.slice(from, from + frameMessagesMax);
+      const body = serialize([this.#sent, this.#received, messages]);
+      const frame = Buffer.allocUnsafe(4 + body.length);
+      frame.set(body, frame.writeUInt32LE(body.length));
+      this.#outbound.write(frame);
+      this.#sent += messages.length;
+    } while (this.#sent < this.#acknowledged + this.#unacknowledged.length);
+  }
+
+  #beat(): void {
+    const { clock } = this.#options.world;
+    if (this.#unacknowledged.length === 0) this.#progressAtMs = clock.monotonicMs();
+    if (clock.monotonicMs() - this.#progressAtMs > stalledMsMax) this.#outbound?.destroy();
+    this.#flush();
+    this.#heartbeat = clock.timer(heartbeatMs, () => this.#beat());
+  }
+
+  /** Keeps trying while the peer is a member: CSS decides when to give up on it. */
+  #dial(): void {
+    const { world, address, greeting } = this.#options;
+    const { signal } = this.#closing;
+    if (signal.aborted) return;
+    const redial = () => void world.clock.timer(redialMs, () => this.#dial());
+    const use = (stream: Duplex) => {
+      const close = () => void stream.destroy();
+      stream.on("error", close).on("end", close).once("close", redial).resume();
+      if (signal.aborted) return close();
+      stream.write(greeting());
+      this.#outbound = stream;
+      this.#sent = 0;
+      this.#progressAtMs = world.clock.monotonicMs();
+      this.#flush();
+    };
+    world.network.connect({ ...address, timeoutMs: stalledMsMax, signal }).then(use, redial);
+  }
+}

@@ -1,0 +1,157 @@
+/** Calls between the members of a view. Every message carries the sender's LSN, which makes it a Lamport clock. */
+import { timingSafeEqual } from "node:crypto";
+import type { Duplex } from "node:stream";
+import type { Listener, World } from "@skein/base";
+import type { Address } from "../config/address.ts";
+import { DscError, type Failure, failureOf } from "../errors.ts";
+import { Link } from "./link.ts";
+
+export interface MeshOptions {
+  readonly world: World;
+  readonly seqno: number;
+  readonly addressOf: (seqno: number) => Address;
+  /** Known only to those who can read the shared disks. */
+  readonly secret: Uint8Array;
+}
+
+export interface Procedure<Request, Answer> {
+  /** Rejects with `Interrupted` when a recovery begins. */
+  call(seqno: number, request: Request): Promise<Answer>;
+  /** Calls all peers, and again if a recovery begins meanwhile. */
+  gather(request: Request): Promise<Answer[]>;
+  /** Expects no answer. */
+  tell(seqno: number, request: Request): void;
+}
+
+/** The work must be repeated in the next view. */
+export class Interrupted extends Error {
+  override readonly name = "Interrupted";
+}
+
+type Message = readonly [name: string, id: number, lsn: number, body: unknown];
+
+const greetingMsMax = 5000;
+
+export class Mesh implements AsyncDisposable {
+  readonly seqno: number;
+  lsn = 0;
+  control = 0;
+  peers: readonly number[] = [];
+  readonly #options: MeshOptions;
+  readonly #links = new Map<number, { readonly link: Link<Message>; readonly sinceView: number }>();
+  readonly #handlers = new Map<string, (request: never, from: number) => unknown>();
+  readonly #calls = new Map<number, PromiseWithResolvers<unknown>>();
+  #view = 0;
+  #lastId = 0;
+  #listener: Listener | undefined;
+
+  constructor(options: MeshOptions) {
+    this.#options = options;
+    this.seqno = options.seqno;
+  }
+
+  async listen(): Promise<void> {
+    const { world, addressOf } = this.#options;
+    this.#listener = await world.network.listen(addressOf(this.seqno), (stream) => this.#admit(stream));
+  }
+
+  define<Request, Answer>(name: string, handle: (request: Request, from: number) => Answer | Promise<Answer>): Procedure<Request, Answer> {
+    this.#handlers.set(name, handle);
+    const call = async (seqno: number, request: Request) =>
+      seqno === this.seqno ? handle(request, seqno) : (this.#call(seqno, name, request) as Promise<Answer>);
+    const gather = (request: Request): Promise<Answer[]> =>
+      Promise.all(this.peers.map((peer) => call(peer, request))).catch((error: unknown) => {
+        if (error instanceof Interrupted) return gather(request);
+        throw error;
+      });
+    const tell = (seqno: number, request: Request) =>
+      seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.send([name, 0, this.lsn, request]);
+    return { call, gather, tell };
+  }
+
+  setMembers(view: number, members: readonly number[]): void {
+    const { world, addressOf } = this.#options;
+    this.#view = view;
+    this.peers = members.filter((seqno) => seqno !== this.seqno);
+    for (const [seqno, { link }] of this.#links) {
+      if (members.includes(seqno)) continue;
+      link[Symbol.dispose]();
+      this.#links.delete(seqno);
+    }
+    for (const seqno of this.peers) {
+      if (this.#links.has(seqno)) continue;
+      const receive = (message: Message): void => this.#receive(seqno, link, message);
+      const link = new Link({ world, address: addressOf(seqno), greeting: () => this.#greeting(), receive });
+      this.#links.set(seqno, { link, sinceView: view });
+    }
+  }
+
+  interrupt(): void {
+    for (const { reject } of this.#calls.values()) reject(new Interrupted());
+    this.#calls.clear();
+  }
+
+  unreachable(silenceMs: number): number[] {
+    return [...this.#links].filter(([, { link }]) => link.silenceMs >= silenceMs).map(([seqno]) => seqno);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.setMembers(this.#view, []);
+    this.interrupt();
+    await this.#listener?.close();
+  }
+
+  #call(seqno: number, name: string, request: unknown): Promise<unknown> {
+    const peer = this.#links.get(seqno);
+    if (peer === undefined) throw new Interrupted();
+    const answer = Promise.withResolvers<unknown>();
+    this.#calls.set(++this.#lastId, answer);
+    peer.link.send([name, this.#lastId, this.lsn, request]);
+    return answer.promise;
+  }
+
+  #receive(from: number, link: Link<Message>, [name, id, lsn, body]: Message): void {
+    this.lsn = Math.max(this.lsn, lsn);
+    const handle = this.#handlers.get(name);
+    if (handle === undefined) {
+      if (name === "answer") this.#calls.get(id)?.resolve(body);
+      else this.#calls.get(id)?.reject(new DscError(body as Failure));
+      this.#calls.delete(id);
+    } else if (id === 0) handle(body as never, from);
+    else void this.#answer(link, id, () => handle(body as never, from));
+  }
+
+  async #answer(link: Link<Message>, id: number, handle: () => unknown): Promise<void> {
+    try {
+      const answer = await handle();
+      link.send(["answer", id, this.lsn, answer]);
+    } catch (error) {
+      // The same recovery will interrupt the caller.
+      if (!(error instanceof Interrupted)) link.send(["failure", id, this.lsn, failureOf(error)]);
+    }
+  }
+
+  #greeting(): Buffer {
+    const greeting = Buffer.concat([Buffer.alloc(8), this.#options.secret]);
+    greeting.writeUInt32LE(this.seqno, 0);
+    greeting.writeUInt32LE(this.#view, 4);
+    return greeting;
+  }
+
+  /** A process that was expelled greets with an older view than its successor. */
+  #admit(stream: Duplex): void {
+    const { world, secret } = this.#options;
+    const close = () => void stream.destroy();
+    const timer = world.clock.timer(greetingMsMax, close);
+    const check = () => {
+      const greeting = stream.read(8 + secret.length) as Buffer | null;
+      if (greeting?.length !== 8 + secret.length) return;
+      timer.cancel();
+      const peer = this.#links.get(greeting.readUInt32LE(0));
+      if (peer === undefined || greeting.readUInt32LE(4) < peer.sinceView || !timingSafeEqual(greeting.subarray(8), secret)) return close();
+      peer.link.accept(stream);
+      stream.off("readable", check);
+    };
+    stream.on("error", close).on("end", close).on("readable", check);
+  }
+}

@@ -1,0 +1,24 @@
+import { defineError } from "../errors.ts";
+import { text } from "../text.ts";
+
+export const pageErrors = {
+  notADatabase: defineError(-11900, () =>
+    text(
+      "the data file has no valid header; check the paths in dm.ctl, or run dminit",
+      "数据文件头无效；请检查 dm.ctl 中的路径，或执行 dminit",
+    ),
+  ),
+  damagedPage: defineError(-11901, (page: number) =>
+    text(
+      `page ${page} of the data file is damaged; check the disks and restore a backup`,
+      `数据文件第 ${page} 页已损坏；请检查磁盘并从备份还原`,
+    ),
+  ),
+  damagedLog: defineError(-11902, (seqno: number) =>
+    text(
+      `the redo log of node ${seqno} is missing or damaged; check its files in dm.ctl and the disks`,
+      `节点 ${seqno} 的联机日志缺失或已损坏；请检查 dm.ctl 中的日志文件和磁盘`,
+    ),
+  ),
+  closed: defineError(-11903, () => text("this instance is stopping; connect to another node", "本实例正在退出；请连接其他节点")),
+};

@@ -1,0 +1,245 @@
+/** Writes are buffered, and the commit puts them into the pages in one atomic step. So a crash leaves nothing to roll back. */
+import { assert } from "@skein/base";
+import {
+  type CommitOptions,
+  type DuplicateError,
+  defaultLockWaitMs,
+  engineErrors,
+  type LockOptions,
+  type Reader,
+  type Savepoint,
+  type StatementOptions,
+  type Transaction,
+  type TransactionOptions,
+  WriteBuffer,
+} from "@skein/sql";
+import type { Draft } from "../latches/draft.ts";
+import { seek } from "../tree/tree.ts";
+import { valueAt, writeVersion } from "../tree/versions.ts";
+import type { Owner } from "./row-locks.ts";
+import type { Tools } from "./tools.ts";
+import { type ReadView, TreeReader } from "./tree-reader.ts";
+
+interface Newest {
+  readonly key: string;
+  readonly value: string | null;
+  readonly stamp: number;
+}
+
+const transactionBytesMax = 100 * 1024 * 1024;
+const keysPerStep = 1024;
+
+export class SharedTransaction implements Transaction {
+  readonly #tools: Tools;
+  readonly #options: TransactionOptions;
+  readonly #isOptimistic: boolean;
+  /** Whether plain reads use an older snapshot than writes. */
+  readonly #hasOwnSnapshot: boolean;
+  readonly #owner: Owner;
+  readonly #writes = new WriteBuffer(transactionBytesMax);
+  /** An optimistic transaction takes these locks at its commit. */
+  readonly #locked = new Set<string>();
+  #statement: StatementOptions = {};
+  #snapshotLsn: Promise<number> | undefined;
+  /** The statement's first snapshot. */
+  #statementLsn: Promise<number> | undefined;
+  /** For `latest`; dropped when a lock finds a newer version. */
+  #latestLsn: Promise<number> | undefined;
+  /** Inserts before this point have been checked. */
+  #checked: Savepoint = 0;
+
+  constructor(tools: Tools, options: TransactionOptions) {
+    this.#tools = tools;
+    this.#options = options;
+    this.#isOptimistic = options.isOptimistic ?? false;
+    this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
+    this.#owner = tools.locks.newOwner();
+  }
+
+  async takeSnapshot(): Promise<void> {
+    await this.#snapshot();
+  }
+
+  startStatement(options: StatementOptions = {}): Savepoint {
+    this.#statement = options;
+    if (!this.#isOptimistic) {
+      this.#statementLsn = undefined;
+      this.#latestLsn = undefined;
+    }
+    return this.savepoint();
+  }
+
+  async finishStatement(): Promise<void> {
+    if (this.#isOptimistic) return;
+    const keys = this.#writes
+      .since(this.#checked)
+      .filter(({ duplicate }) => duplicate !== null)
+      .map(({ key }) => key);
+    if (keys.length > 0) this.#refuseDuplicates(await this.#acquire(keys));
+    this.#checked = this.savepoint();
+  }
+
+  snapshot(): Reader {
+    const snapshot = this.#hasOwnSnapshot ? () => this.#snapshot() : this.#fixedLatest();
+    const hidesOldEntries = this.#hasOwnSnapshot && this.savepoint() > 0;
+    return this.#reader(hidesOldEntries, (isOneKey) => (isOneKey && this.#options.isSingleRead ? Infinity : snapshot()));
+  }
+
+  latest(): Reader {
+    return this.#reader(false, this.#fixedLatest());
+  }
+
+  async lock(keys: readonly string[], options?: LockOptions): Promise<(string | null)[]> {
+    this.#noteLocks(keys);
+    if (this.#isOptimistic) return this.latest().getMany(keys);
+    return (await this.#acquire(keys, options)).map((newest) => (this.#writes.get(newest.key) ?? newest).value);
+  }
+
+  async lockUnchanged(keys: readonly string[], options?: LockOptions): Promise<void> {
+    const readLsn = await (this.#statementLsn ?? this.#latest());
+    this.#noteLocks(keys);
+    if (this.#isOptimistic) return;
+    if ((await this.#acquire(keys, options)).some(({ stamp }) => stamp > readLsn)) throw engineErrors.staleRead();
+  }
+
+  put(key: string, value: string): void {
+    this.#writes.add(key, value);
+  }
+
+  delete(key: string): void {
+    this.#writes.add(key, null);
+  }
+
+  insert(key: string, value: string, duplicate: DuplicateError): void {
+    const own = this.#writes.get(key);
+    if (own !== undefined && own.value !== null) throw duplicate(key, value);
+    this.#writes.add(key, value, false, own === undefined ? duplicate : null);
+  }
+
+  keep(key: string, value: string): void {
+    if (this.#hasOwnSnapshot && this.#writes.get(key) === undefined) this.#writes.add(key, value, true);
+  }
+
+  savepoint(): Savepoint {
+    return this.#writes.savepoint;
+  }
+
+  rollbackTo(savepoint: Savepoint): void {
+    this.#writes.rollbackTo(savepoint);
+    this.#checked = Math.min(this.#checked, savepoint);
+  }
+
+  async commit({ deadlineMs }: CommitOptions = {}): Promise<void> {
+    assert(!this.#owner.isOver, "a transaction commits only once");
+    try {
+      const written = this.#writes.changes().map(({ key }) => key);
+      if (written.length === 0) return;
+      await (this.#isOptimistic ? this.#checkConflicts(written) : this.finishStatement());
+      // A lock counts as a write for later optimistic commits.
+      const keys = [...written, ...this.#owner.keys.filter((key) => this.#writes.get(key)?.isKept !== false)];
+      await this.#tools.pages.run((draft) => {
+        this.#install(draft, keys);
+        if (deadlineMs !== undefined && this.#tools.nowMs() > deadlineMs()) throw engineErrors.deadlinePassed();
+      });
+    } finally {
+      await this.rollback();
+    }
+  }
+
+  async rollback(): Promise<void> {
+    this.#tools.locks.release(this.#owner);
+    this.#tools.snapshots.release(this);
+  }
+
+  #install(draft: Draft, keys: readonly string[]): void {
+    if (this.#owner.isOver) throw engineErrors.transactionLost("it has ended");
+    if (keys.length > 1) draft.map(keys, (key) => seek(draft, key, "write"));
+    for (const key of keys) {
+      const write = this.#writes.get(key);
+      writeVersion(draft, this.#tools.mesh.seqno, key, write?.isKept === false ? write.value : newestOf(draft, key).value);
+    }
+  }
+
+  #reader(hidesOldEntries: boolean, snapshot: ReadView["snapshot"]): Reader {
+    const { signal } = this.#statement;
+    return new TreeReader(this.#tools, { snapshot, writes: this.#writes, savepoint: this.savepoint(), hidesOldEntries, signal });
+  }
+
+  #snapshot(): Promise<number> {
+    this.#snapshotLsn ??= this.#latest();
+    return this.#snapshotLsn;
+  }
+
+  #latest(): Promise<number> {
+    this.#latestLsn ??= this.#newSnapshot();
+    this.#statementLsn ??= this.#latestLsn;
+    return this.#latestLsn;
+  }
+
+  #fixedLatest(): () => Promise<number> {
+    let snapshot: Promise<number> | undefined;
+    return () => (snapshot ??= this.#latest());
+  }
+
+  async #newSnapshot(): Promise<number> {
+    const { snapshots } = this.#tools;
+    const { asOf } = this.#options;
+    if (asOf !== undefined) {
+      snapshots.hold(this, Number(asOf));
+      return Number(asOf);
+    }
+    if (this.#owner.isOver) throw engineErrors.transactionLost("it has ended");
+    return snapshots.take(this);
+  }
+
+  #noteLocks(keys: readonly string[]): void {
+    for (const key of keys) {
+      if (!this.#locked.has(key)) this.#writes.charge(key.length);
+      this.#locked.add(key);
+    }
+  }
+
+  async #checkConflicts(written: readonly string[]): Promise<void> {
+    const startLsn = (await this.#statementLsn) ?? Infinity;
+    const found = await this.#acquire([...new Set([...written, ...this.#locked])]);
+    const changed = found.find(({ stamp }) => stamp > startLsn);
+    if (changed !== undefined) throw engineErrors.writeConflict(changed.key);
+    this.#refuseDuplicates(found);
+  }
+
+  #refuseDuplicates(found: readonly Newest[]): void {
+    for (const { key, value } of found) {
+      const duplicate = value === null ? null : this.#writes.duplicateOf(key);
+      if (duplicate !== null) throw duplicate;
+    }
+  }
+
+  /** A lock is held until its commit is durable, so what is read under one needs no wait for the log. */
+  async #acquire(keys: readonly string[], options?: LockOptions): Promise<Newest[]> {
+    const { world, pages, locks } = this.#tools;
+    const { lockWaitMs = defaultLockWaitMs, signal } = this.#statement;
+    const found: Newest[] = [];
+    let deadlineMs: number | undefined;
+    while (found.length < keys.length) {
+      const part = keys.slice(found.length, found.length + keysPerStep);
+      const step = (draft: Draft) => ({
+        newest: draft.map(part, (key) => newestOf(draft, key)),
+        holder: locks.take(this.#owner, part.toSorted()),
+      });
+      const { newest, holder } = await pages.run(step, true);
+      if (holder === undefined) found.push(...newest);
+      else {
+        deadlineMs ??= world.clock.monotonicMs() + (options?.waitMs ?? lockWaitMs);
+        await locks.waitFor(this.#owner, holder, deadlineMs, signal);
+      }
+    }
+    const latestLsn = (await this.#latestLsn) ?? Infinity;
+    if (found.some(({ stamp }) => stamp > latestLsn)) this.#latestLsn = undefined;
+    return found;
+  }
+}
+
+function newestOf(draft: Draft, key: string): Newest {
+  const { cell } = seek(draft, key, "write");
+  return { key, value: valueAt(draft, cell), stamp: cell?.stamp ?? 0 };
+}
