@@ -9,6 +9,8 @@ import type { Place } from "./core/layout.ts";
 export const blockBytes = 4096;
 const headerBytes = 16;
 
+export type RecordFile = Pick<DiskFile, "read" | "write" | "sync">;
+
 interface Copy {
   readonly offset: number;
   /** 0 if the copy is empty or damaged. */
@@ -16,13 +18,13 @@ interface Copy {
   readonly payload: Uint8Array | null;
 }
 
-export async function readRecord<Value>(file: DiskFile, place: Place): Promise<Value | null> {
+export async function readRecord<Value>(file: RecordFile, place: Place): Promise<Value | null> {
   const [, { payload }] = await readCopies(file, place);
   return payload && (JSON.parse(new TextDecoder().decode(payload)) as Value);
 }
 
 /** Durable when it returns. The older copy goes first, so one of the two is intact at every moment. */
-export async function writeRecord(file: DiskFile, place: Place, value: unknown): Promise<void> {
+export async function writeRecord(file: RecordFile, place: Place, value: unknown): Promise<void> {
   const payload = new TextEncoder().encode(JSON.stringify(value));
   const length = headerBytes + payload.length;
   assert(length <= place.bytes, `a record of ${length} bytes fits its place`);
@@ -40,7 +42,7 @@ export async function writeRecord(file: DiskFile, place: Place, value: unknown):
 }
 
 /** The older one first. */
-async function readCopies(file: DiskFile, { offset, bytes }: Place): Promise<readonly [Copy, Copy]> {
+async function readCopies(file: RecordFile, { offset, bytes }: Place): Promise<readonly [Copy, Copy]> {
   let first: Copy;
   let second: Copy;
   // A slow read can overlap the writes of both copies, which must not look like an empty record.

@@ -116,7 +116,10 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   async addNode(): Promise<LocalNode> {
-    const added = await this.prepareNode();
+    return this.admitNode(await this.prepareNode());
+  }
+
+  async admitNode(added: LocalNode): Promise<LocalNode> {
     await this.#command("extend node");
     this.#seqnos = [...this.#seqnos, added.seqno].toSorted((a, b) => a - b);
     for (const type of groupTypes) await added.start(type);

@@ -1,0 +1,43 @@
+/** dm.ctl on disk. Besides the control data it holds the accounts that a new database starts with, which its text form leaves out. */
+import type { Account } from "@skein/sql";
+import { type AsmClient } from "../asm/asm-client.ts";
+import { megabyte } from "../asm/core/catalog.ts";
+import { type RecordFile, readRecord, writeRecord } from "../dcr/checked-record.ts";
+import type { ControlFile } from "./control-file.ts";
+import { databaseErrors } from "./errors.ts";
+import { findFile, keepNewest } from "./shared-files.ts";
+
+export interface StoredControl extends ControlFile {
+  readonly firstAccounts: readonly Account[];
+}
+
+type Opener = { open(path: string): Promise<RecordFile & AsyncDisposable> };
+
+const place = { offset: 0, bytes: 128 * 1024 };
+
+export async function readControl(files: Opener, path: string): Promise<StoredControl> {
+  await using file = await files.open(path);
+  const control = await readRecord<StoredControl>(file, place);
+  if (control === null) throw databaseErrors.badControlFile(path);
+  return control;
+}
+
+export async function writeControl(files: Opener, path: string, control: StoredControl): Promise<void> {
+  await using file = await files.open(path);
+  await writeRecord(file, place, control);
+}
+
+export async function createControl(files: AsmClient, path: string, control: StoredControl): Promise<void> {
+  if ((await findFile(files, path)) === undefined) await files.call("create", { path, sizeBytes: 4 * megabyte });
+  await writeControl(files, path, control);
+}
+
+/** Writes `DM_YYYYMMDDhhmmss_ms.ctl` and removes the oldest copies. */
+export async function backUpControl(
+  files: AsmClient,
+  control: StoredControl,
+  { folder, localTime, countMax }: { readonly folder: string; readonly localTime: string; readonly countMax: number },
+): Promise<void> {
+  await createControl(files, `${folder}/DM_${localTime.replaceAll(/[-: ]/g, "").replace(".", "_")}.ctl`, control);
+  await keepNewest(files, `${folder}/DM_`, countMax);
+}

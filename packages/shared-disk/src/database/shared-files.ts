@@ -1,0 +1,17 @@
+/** Looks up and removes the database's files in ASM. */
+import type { AsmClient } from "../asm/asm-client.ts";
+import type { Entry } from "../asm/core/catalog.ts";
+import { findEntry, groupNameOf, resolvePath } from "../asm/core/paths.ts";
+
+export async function findFile(files: AsmClient, written: string): Promise<Entry | undefined> {
+  const path = resolvePath(written);
+  return findEntry(await files.call("catalog", { group: groupNameOf(path) }), path);
+}
+
+/** Of the files whose paths begin with `prefix`, removes all but the last in the order of their names. */
+export async function keepNewest(files: AsmClient, prefix: string, count: number): Promise<void> {
+  const start = resolvePath(prefix);
+  const { entries } = await files.call("catalog", { group: groupNameOf(start) });
+  const paths = entries.map(({ path }) => path).filter((path) => path.startsWith(start) && /^[\d_]+\.\w+$/.test(path.slice(start.length)));
+  for (const path of paths.toSorted().slice(0, -count)) await files.call("remove", { path });
+}

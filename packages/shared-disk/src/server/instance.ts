@@ -1,0 +1,223 @@
+/** One dmserver's knowledge of the database: its own status, the control file, and its peers' addresses. */
+import { assert, Semaphore } from "@skein/base";
+import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
+import { megabyte } from "../asm/core/catalog.ts";
+import type { Address } from "../config/address.ts";
+import type { DcrIni } from "../config/dcr-ini.ts";
+import type { Tool } from "../config/tool.ts";
+import { archiveRedo } from "../database/archive-redo.ts";
+import { logSetOf, logSetsOf } from "../database/control-file.ts";
+import { backUpControl, readControl, type StoredControl, writeControl } from "../database/control-store.ts";
+import { type DmIni, parameterNames, parameters } from "../database/dm-ini.ts";
+import { OpenLogs, openDataFile } from "../database/engine-files.ts";
+import { seqnosOf } from "../dcr/core/cluster-config.ts";
+import type { Resize, View } from "../dcr/core/view.ts";
+import { openEngine } from "../engine/open-engine.ts";
+import type { EngineStatus, SharedEngine } from "../engine/options.ts";
+import { DscError, type Failure } from "../errors.ts";
+import type { Member, MemberHealth } from "../member/member.ts";
+import { serverErrors } from "./errors.ts";
+import { type Peers, readPeers, requireUnmoved } from "./peers.ts";
+import { type ParameterChange, storeParameter } from "./set-parameter.ts";
+
+export interface Setup {
+  readonly tool: Tool;
+  readonly ini: DmIni;
+  readonly dcrIni: DcrIni;
+  readonly member: Member;
+}
+
+/** The name of both the lock and the notification. */
+export const controlTopic = "control-file";
+
+/** What a node tells the others about itself. */
+export interface NodeReport {
+  readonly name: string;
+  readonly seqno: number;
+  readonly hostName: string;
+  readonly startedAtMs: number;
+  readonly status: MemberHealth["status"];
+  readonly archiveFolder: string | undefined;
+  readonly transactions: EngineStatus["transactions"];
+}
+
+export class Instance implements AsyncDisposable {
+  readonly setup: Setup;
+  readonly files: AsmClient;
+  readonly startedAtMs: number;
+  status: MemberHealth["status"] = "OPEN";
+  control: StoredControl;
+  view: View;
+  peers: Peers;
+  readonly #logs: OpenLogs;
+  readonly #changing = new Semaphore(1);
+  #engine: SharedEngine | undefined;
+  #resize: { readonly seqno: number; readonly peers: Peers } | null = null;
+
+  static async open(setup: Setup, view: View): Promise<Instance> {
+    const { tool, ini, dcrIni, member } = setup;
+    const peers = await readPeers(tool, ini, member.config, dcrIni.seqno);
+    const files = await connectToAsm(tool, { ...dcrIni, lease: member.lease });
+    const instance = new Instance(setup, { files, control: await enterDatabase(setup, files, view), view, peers });
+    await instance.#startEngine();
+    return instance;
+  }
+
+  private constructor(setup: Setup, parts: Pick<Instance, "files" | "control" | "view" | "peers">) {
+    this.setup = setup;
+    this.files = parts.files;
+    this.control = parts.control;
+    this.view = parts.view;
+    this.peers = parts.peers;
+    this.#logs = new OpenLogs(parts.files);
+    this.startedAtMs = setup.tool.world.clock.nowMs();
+  }
+
+  get engine(): SharedEngine {
+    assert(this.#engine !== undefined, "an open instance has an engine");
+    return this.#engine;
+  }
+
+  addressOf(seqno: number): Address {
+    const address = this.peers.addresses.get(seqno);
+    assert(address !== undefined, "every configured node has a MAL address");
+    return { host: address.host, port: address.port };
+  }
+
+  report(): NodeReport {
+    const { name, seqno } = this.setup.member.endpoint;
+    const { startedAtMs, status } = this;
+    const { transactions } = this.engine.status();
+    const archiveFolder = this.peers.archives.get(seqno)?.folder;
+    return { name, seqno, hostName: this.setup.tool.hostName, startedAtMs, status, archiveFolder, transactions };
+  }
+
+  async allReports(): Promise<NodeReport[]> {
+    const others = (await this.engine.askPeers("report")) as NodeReport[];
+    return [this.report(), ...others].toSorted((a, b) => a.seqno - b.seqno);
+  }
+
+  async changeView(view: View, signal: AbortSignal): Promise<void> {
+    this.view = view;
+    await this.engine.changeView(view, signal);
+    for (const { node } of logSetsOf(this.control)) if (!this.peers.addresses.has(node)) await this.#logs.close(node);
+  }
+
+  admit(access: "read" | "write"): void {
+    if (this.status === "MOUNT") throw serverErrors.mounted();
+    if (access === "read") return;
+    if (this.status === "SUSPEND") throw serverErrors.suspended();
+    if (this.control.mode === "STANDBY") throw serverErrors.standby();
+  }
+
+  async setStatus(status: MemberHealth["status"]): Promise<void> {
+    using _turn = await this.#changing.acquire();
+    this.#requireNoResize();
+    this.status = status;
+  }
+
+  setParameter(change: ParameterChange): Promise<void> {
+    return this.#withControlLock(async () => {
+      const own = await storeParameter(this.setup.tool, this.setup.ini, change);
+      const failure = own ?? (await this.engine.askPeers(change)).find(Boolean);
+      if (failure) throw new DscError(failure as Failure);
+    });
+  }
+
+  async reloadControl(): Promise<void> {
+    this.control = await readControl(this.files, this.setup.ini.controlPath);
+  }
+
+  /** One change at a time in the whole cluster. */
+  async changeControl(change: (control: StoredControl) => StoredControl | Promise<StoredControl>): Promise<void> {
+    const { tool, ini } = this.setup;
+    await this.#withControlLock(async (lost) => {
+      this.#requireNoResize();
+      const changed = await change(this.control);
+      lost.throwIfAborted();
+      await writeControl(this.files, ini.controlPath, changed);
+      this.control = changed;
+      await this.engine.cluster.notify(controlTopic);
+      const localTime = tool.localTime(tool.world.clock.nowMs());
+      await backUpControl(this.files, changed, { folder: ini.controlBackupPath, localTime, countMax: ini.values.CTL_BAK_NUM });
+    });
+  }
+
+  prepareResize({ kind, seqno, config }: Resize): Promise<{ readonly malDigest: string }> {
+    return this.#withControlLock(async () => {
+      const peers = await readPeers(this.setup.tool, this.setup.ini, config, this.setup.dcrIni.seqno);
+      requireUnmoved(this.peers, peers);
+      if (kind === "extend" && logSetOf(this.control, seqno) === undefined) throw serverErrors.noLogSet(seqno);
+      if (this.status !== "OPEN") this.admit("write");
+      this.#resize = { seqno, peers };
+      return { malDigest: peers.malDigest };
+    });
+  }
+
+  commitResize({ kind, seqno }: Resize): void {
+    this.peers = this.#resize?.peers ?? this.peers;
+    this.#resize = null;
+    if (kind === "shrink") this.#logs.close(seqno).catch((error: unknown) => this.setup.member.halt(error));
+  }
+
+  abortResize(): void {
+    this.#resize = null;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _files = this.files;
+    await this.engine[Symbol.asyncDispose]();
+  }
+
+  async #startEngine(): Promise<void> {
+    const { tool, ini, dcrIni, member } = this.setup;
+    this.#engine = await openEngine({
+      world: tool.world,
+      seqno: dcrIni.seqno,
+      addressOf: (seqno) => this.addressOf(seqno),
+      data: await openDataFile(this.files, this.control),
+      logs: async () => {
+        const control = await readControl(this.files, ini.controlPath);
+        // A DCR that was formatted again may lack a node whose redo is still needed.
+        const seqnos = this.view.kind === "start" ? logSetsOf(control).map(({ node }) => node) : seqnosOf(member.config, "DB");
+        return this.#logs.of(control, seqnos);
+      },
+      cacheBytes: ini.values.BUFFER * megabyte,
+      ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
+      answer: (request) => (request === "report" ? this.report() : storeParameter(tool, ini, request as ParameterChange)),
+      halt: (error) => member.halt(error),
+    });
+  }
+
+  async #archive(seqno: number, position: number, bytes: Uint8Array): Promise<void> {
+    const archive = this.peers.archives.get(seqno) ?? this.peers.archives.get(this.setup.dcrIni.seqno);
+    assert(archive !== undefined, "an archiving node has a LOCAL archive");
+    await archiveRedo(this.files, archive, { dbMagic: this.control.dbMagic, seqno, position, bytes });
+  }
+
+  async #withControlLock<T>(run: (lost: AbortSignal) => Promise<T>): Promise<T> {
+    using _turn = await this.#changing.acquire();
+    await using lock = await this.engine.cluster.campaign(controlTopic, this.setup.tool.signal);
+    await this.reloadControl();
+    return await run(lock.lost);
+  }
+
+  #requireNoResize(): void {
+    if (this.#resize !== null) throw serverErrors.resizing(this.#resize.seqno);
+  }
+}
+
+/** The control node starts first and alone. It records its MUST_SYNC parameters, and later nodes compare theirs. */
+async function enterDatabase({ tool, ini, dcrIni }: Setup, files: AsmClient, view: View): Promise<StoredControl> {
+  const control = await readControl(files, ini.controlPath);
+  if (logSetOf(control, dcrIni.seqno) === undefined) throw serverErrors.noLogSet(dcrIni.seqno);
+  const own = parameterNames.filter((name) => parameters[name].mustSync).map((name) => `${name}:${ini.values[name]}`);
+  if (view.kind !== "start" || view.control !== dcrIni.seqno) {
+    if (own.join() !== control.syncedParameters.join()) throw serverErrors.notInSync(own.join(), control.syncedParameters.join());
+    return control;
+  }
+  const startedAt = tool.localTime(tool.world.clock.nowMs()).slice(0, 19);
+  const started = { ...control, startedAt, startCount: control.startCount + 1, syncedParameters: own };
+  await writeControl(files, ini.controlPath, started);
+  return started;
+}

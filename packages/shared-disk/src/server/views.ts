@@ -1,0 +1,178 @@
+/** The V$ views of the instance and the cluster's configuration. */
+import { builtFrom } from "@skein/base";
+import { columnsOf, type EngineTable, type Fields, integerField as integer, listing, textField as text } from "@skein/sql";
+import { redundancies, totalMb } from "../asm/core/catalog.ts";
+import { freeMbOf, stateOf } from "../asm/core/placement.ts";
+import { dbVersion, logSetOf, tablespaceIds } from "../database/control-file.ts";
+import { parameterNames, parameters } from "../database/dm-ini.ts";
+import { findFile } from "../database/shared-files.ts";
+import type { Instance, NodeReport, Setup } from "./instance.ts";
+
+export function viewsOf(instance: Instance): Record<string, EngineTable> {
+  return {
+    // Clients read it when they log in.
+    V$INSTANCE: { ...instanceView(instance, () => [instance.report()]), isPublic: true },
+    GV$INSTANCE: instanceView(instance, () => instance.allReports()),
+    V$RLOGFILE: logFileView(instance),
+    ...engineViews(instance),
+    ...asmViews(instance),
+    ...clusterViews(instance.setup),
+    ...settingViews(instance.setup),
+  };
+}
+
+function view<T>(items: () => readonly T[] | Promise<readonly T[]>, fields: Fields<NoInfer<T>>): EngineTable {
+  return { columns: columnsOf(fields), rows: async () => listing(await items(), fields).batches[0].map((row) => [...row]) };
+}
+
+const roleOf = (isControl: boolean) => (isControl ? "Control Node" : "Normal Node");
+
+function instanceView(instance: Instance, nodes: () => NodeReport[] | Promise<NodeReport[]>): EngineTable {
+  return view(nodes, {
+    NAME: text((node) => node.name),
+    INSTANCE_NAME: text((node) => node.name),
+    INSTANCE_NUMBER: integer((node) => node.seqno + 1),
+    HOST_NAME: text((node) => node.hostName),
+    SVR_VERSION: text("Skein Database Server V8"),
+    DB_VERSION: text(`DB Version: 0x${dbVersion.toString(16)}`),
+    START_TIME: text((node) => instance.setup.tool.localTime(node.startedAtMs).slice(0, 19)),
+    STATUS$: text((node) => node.status),
+    MODE$: text(() => instance.control.mode),
+    OGUID: integer(0),
+    DSC_SEQNO: integer((node) => node.seqno),
+    DSC_ROLE: text((node) => roleOf(instance.view.control === node.seqno)),
+    BUILD_VERSION: text(() => builtFrom().commit),
+    BUILD_TIME: text(() => builtFrom().time),
+  });
+}
+
+function logFileView({ control, files, setup }: Instance): EngineTable {
+  const { paths = [], createdAt } = logSetOf(control, setup.dcrIni.seqno) ?? {};
+  const describe = async (path: string, id: number) => ({ path, id, bytes: (await findFile(files, path))?.sizeBytes });
+  return view(() => Promise.all(paths.map(describe)), {
+    GROUP_ID: integer(tablespaceIds.RLOG),
+    FILE_ID: integer((file) => file.id),
+    PATH: text((file) => file.path),
+    CLIENT_PATH: text((file) => file.path),
+    CREATE_TIME: text(createdAt),
+    RLOG_SIZE: integer((file) => file.bytes),
+  });
+}
+
+function engineViews(instance: Instance): Record<string, EngineTable> {
+  const { engine } = instance;
+  const transactions = async () => (await instance.allReports()).flatMap((node) => node.transactions.map((each) => ({ ...each, node })));
+  return {
+    V$DSC_TRX: view(transactions, {
+      EP_SEQNO: integer((each) => each.node.seqno),
+      ID: integer((each) => each.id),
+      STATUS: text((each) => (each.waitsFor === null ? "ACTIVE" : "LOCK WAIT")),
+      WAITING: integer((each) => each.waitsFor ?? undefined),
+    }),
+    V$DSC_TRXWAIT: view(async () => (await transactions()).filter(({ waitsFor }) => waitsFor !== null), {
+      EP_SEQNO: integer((each) => each.node.seqno),
+      TRX_ID: integer((each) => each.id),
+      WAIT_FOR_ID: integer((each) => each.waitsFor ?? undefined),
+    }),
+    V$DSC_LBS_CTL: view(() => engine.status().latches, {
+      TS_ID: integer(tablespaceIds.MAIN),
+      FILE_ID: integer(0),
+      PAGE_NO: integer((latch) => latch.page),
+      MODE: integer((latch) => (latch.isExclusive ? 1 : 2)),
+      PHY_LSN: integer((latch) => latch.lsn),
+    }),
+    V$DSC_REQUEST_STATISTIC: view(() => Object.entries(engine.status().requests), {
+      TYPE: text(([type]) => type),
+      TOTAL_REQUEST_COUNT: integer(([, { count }]) => count),
+      AVERAGE_REQUEST_TIME: integer(([, { count, totalMs }]) => Math.round((totalMs * 1000) / Math.max(1, count))),
+    }),
+  };
+}
+
+function asmViews({ files, setup }: Instance): Record<string, EngineTable> {
+  const disks = async () => (await files.groups()).flatMap((group) => group.disks.map((disk) => ({ ...disk, group })));
+  const entries = async () => (await files.groups()).flatMap((group) => group.entries.map((entry) => ({ ...entry, group })));
+  return {
+    V$ASMGROUP: view(() => files.groups(), {
+      GROUP_ID: integer((group) => group.id),
+      GROUP_NAME: text((group) => group.name),
+      N_DISK: integer((group) => group.disks.length),
+      TOTAL_FILE_NUM: integer((group) => group.entries.length),
+      TYPE: text((group) => redundancies[group.copyCount - 1]),
+      TOTAL_MB: integer((group) => totalMb(group.disks)),
+      FREE_MB: integer((group) => group.disks.reduce((sum, disk) => sum + freeMbOf(group, disk), 0)),
+    }),
+    V$ASMDISK: view(disks, {
+      GROUP_ID: integer((disk) => disk.group.id),
+      DISK_ID: integer((disk) => disk.id),
+      DISK_NAME: text((disk) => disk.name),
+      DISK_PATH: text((disk) => disk.path),
+      SIZE: integer((disk) => disk.sizeMb),
+      FAILGROUP_NAME: text((disk) => disk.failGroup),
+      FREE_MB: integer((disk) => freeMbOf(disk.group, disk)),
+      STATUS: text((disk) => stateOf(disk.group, disk)),
+    }),
+    V$ASMFILE: view(entries, {
+      TYPE: text((entry) => (entry.isFolder ? "DIRECTORY" : "FILE")),
+      PATH: text((entry) => entry.path),
+      SIZE_BYTES: integer((entry) => entry.sizeBytes),
+      CREATE_TIME: text((entry) => setup.tool.localTime(entry.createdMs).slice(0, 19)),
+      GROUP_ID: integer((entry) => entry.group.id),
+    }),
+  };
+}
+
+function clusterViews({ member, dcrIni }: Setup): Record<string, EngineTable> {
+  const endpoints = () => member.config.groups.flatMap((group) => group.endpoints.map((each) => ({ ...each, group: group.name })));
+  return {
+    V$DSC_EP_INFO: view(() => member.peers(), {
+      EP_NAME: text((peer) => peer.name),
+      EP_SEQNO: integer((peer) => peer.seqno),
+      EP_GUID: integer((peer) => peer.guid),
+      EP_TIMESTAMP: integer((peer) => peer.timestamp),
+      EP_MODE: text((peer) => roleOf(peer.isControl)),
+      EP_STATUS: text((peer) => (peer.isOk ? "OK" : "ERROR")),
+    }),
+    V$DCR_INFO: view(() => [member.config], {
+      VERSION: integer(4100),
+      N_GROUP: integer((config) => config.groups.length),
+      VTD_PATH: text((config) => config.votingPath),
+      UDP_FLAG: integer(0),
+      UDP_OGUID: integer((config) => config.oguid),
+      DCR_PATH: text(dcrIni.dcrPaths.join(",")),
+    }),
+    V$DCR_GROUP: view(() => member.config.groups, {
+      GROUP_TYPE: text((group) => group.type),
+      GROUP_NAME: text((group) => group.name),
+      N_EP: integer((group) => group.endpoints.length),
+      DSKCHK_CNT: integer((group) => group.diskCheckSeconds),
+      NETCHK_TIME: integer((group) => Number.parseInt(group.other["DCR_GRP_NETCHK_TIME"] ?? "", 10) || 0),
+    }),
+    V$DCR_EP: view(endpoints, {
+      GROUP_NAME: text((each) => each.group),
+      EP_NAME: text((each) => each.name),
+      EP_SEQNO: integer((each) => each.seqno),
+      EP_HOST: text((each) => each.host),
+      EP_PORT: integer((each) => each.port),
+      UDP_PORT: integer(0),
+      SHM_KEY: integer((each) => each.shmKey),
+      SHM_SIZE: integer((each) => each.shmSizeMb),
+      ASM_LOAD_PATH: text((each) => each.loadPath),
+    }),
+  };
+}
+
+function settingViews({ ini, dcrIni }: Setup): Record<string, EngineTable> {
+  return {
+    V$DMDCR_INI: view(() => dcrIni.entries, { NAME: text((entry) => entry.key), VALUE: text((entry) => entry.value) }),
+    V$DM_INI: view(() => parameterNames, {
+      PARA_NAME: text((name) => name),
+      PARA_VALUE: integer((name) => ini.values[name]),
+      MIN_VALUE: integer((name) => parameters[name].min),
+      MAX_VALUE: integer((name) => parameters[name].max),
+      DEFAULT_VALUE: integer((name) => parameters[name].default),
+      DESCRIPTION: text((name) => parameters[name].description),
+      SYNC_LEVEL: text((name) => (parameters[name].mustSync ? "MUST_SYNC" : "NO_SYNC")),
+    }),
+  };
+}

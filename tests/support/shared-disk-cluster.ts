@@ -1,0 +1,43 @@
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { nodeWorld } from "@skein/base";
+import { makePrivateFolder } from "@skein/servers";
+import { Ledger, type LocalClusterOptions, type LocalNode, startLocalCluster } from "@skein/shared-disk";
+import { afterAll, beforeEach, expect, onTestFailed } from "vitest";
+
+export const patiently = { timeout: 60_000 };
+
+/** A cluster for the tests of one file, with a writer on every node. A failed test prints the end of every log. */
+export async function sharedDiskCluster(options: Omit<LocalClusterOptions, "folder"> = {}) {
+  const world = nodeWorld();
+  await using starting = new AsyncDisposableStack();
+  const folder = await makePrivateFolder(world, "dsc");
+  starting.defer(() => world.disk.remove(folder, { recursive: true }));
+  const cluster = starting.use(await startLocalCluster(world, { ...options, folder, env: { DM_TIME_SCALE: "4", ...options.env } }));
+  const ledger = starting.use(await Ledger.create(world.clock, cluster.node(0)));
+  for (const node of cluster.nodes) ledger.addWriter(node);
+  const running = starting.move();
+  afterAll(() => running.disposeAsync());
+  beforeEach(() => onTestFailed(() => printLogs(folder)));
+
+  /** Waits for further commits through each node, and checks that each sees all acknowledged ones. */
+  async function expectServing(...nodes: LocalNode[]): Promise<void> {
+    for (const node of nodes) {
+      const commits = () => ledger.figures.get(node.seqno)?.commits ?? 0;
+      await expect.poll(commits, patiently).toBeGreaterThan(commits() + 2);
+      expect(await ledger.check(node)).toMatchObject({ lost: 0, totalOffBy: 0 });
+    }
+  }
+  return { cluster, ledger, expectServing };
+}
+
+/** Each row as its values with blanks between them. */
+export async function query(node: LocalNode, statement: string): Promise<string[]> {
+  await using connection = await node.connect();
+  return (await connection.query(statement)).rows.map((row) => row.join(" "));
+}
+
+async function printLogs(folder: string): Promise<void> {
+  for (const name of await readdir(folder, { recursive: true }))
+    if (/dm_[A-Z]+\d_\d+\.log$/.test(name)) console.error(`── ${name}\n${(await readFile(join(folder, name), "utf8")).slice(-1500)}`);
+}
