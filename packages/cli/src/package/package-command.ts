@@ -6,9 +6,9 @@ import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { parseFlags } from "../flags.ts";
 import { makeArchives } from "./archive.ts";
 import { allComponents, buildMirror, compatibleVersion } from "./mirror/build-mirror.ts";
-import { programs } from "./programs.ts";
+import { standalonePrograms } from "./programs.ts";
 
-const names = ["skein", ...programs.filter((name) => name !== "skein")];
+const names = ["skein", ...standalonePrograms.filter((name) => name !== "skein")];
 
 export const packageCommand: Command = {
   name: "package",

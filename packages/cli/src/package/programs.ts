@@ -1,5 +1,5 @@
-/** The programs of an installation. Each starts at `bin/<name>.ts`. */
-export const programs: readonly string[] = [
+/** The programs that have an archive of their own. */
+export const standalonePrograms: readonly string[] = [
   "dm-master",
   "dm-worker",
   "dmctl",
@@ -10,3 +10,22 @@ export const programs: readonly string[] = [
   "tiup",
   "skein",
 ];
+
+/** A node of a shared-disk cluster needs them together. */
+const sharedDiskPrograms = [
+  "disql",
+  "dmasmcmd",
+  "dmasmcmdm",
+  "dmasmsvr",
+  "dmasmsvrm",
+  "dmasmtool",
+  "dmasmtoolm",
+  "dmcss",
+  "dmcssm",
+  "dmctlcvt",
+  "dminit",
+  "dmserver",
+];
+
+/** The programs of an installation. Each starts at `bin/<name>.ts`. */
+export const programs: readonly string[] = [...standalonePrograms, ...sharedDiskPrograms];

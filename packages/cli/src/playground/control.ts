@@ -6,6 +6,8 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { causeText, type World } from "@skein/base";
 import { cacheFolder, removeAtEnd } from "@skein/servers";
+import { UsageError } from "../command.ts";
+import { asTyped } from "../release.ts";
 
 export interface ControlRequest {
   readonly token: string;
@@ -42,6 +44,41 @@ export async function readControl(world: World, name: string): Promise<ControlFi
   } catch {
     return null;
   }
+}
+
+export const ctlLine = (name: string) => `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
+
+type Obey = (words: readonly string[]) => Promise<readonly string[]>;
+
+export interface OrderServer extends AsyncDisposable {
+  /** Aborted by `ctl stop` too. */
+  readonly signal: AbortSignal;
+  /** Until this is called, only `stop` is obeyed. */
+  accept(obey: Obey): void;
+}
+
+/** Call it before starting anything, so that a duplicate name is detected and "stop" can cancel the startup. */
+export async function serveOrders(world: World, name: string, parent: AbortSignal): Promise<OrderServer> {
+  const stop = new AbortController();
+  const signal = AbortSignal.any([parent, stop.signal]);
+  let obey: Obey | null = null;
+  const served = await serveControl(world, name, async (words) => {
+    if (words[0] === "stop") {
+      if (words.length > 1) throw new UsageError(`stop ends the whole playground; for one process, use: ${ctlLine(name)} kill ${words[1]}`);
+      stop.abort();
+      return ["stopping the playground"];
+    }
+    if (obey === null || signal.aborted)
+      throw new UsageError("the playground is starting or stopping; try again once it shows its status table");
+    return await obey(words);
+  });
+  return {
+    ...served,
+    signal,
+    accept: (given) => {
+      obey = given;
+    },
+  };
 }
 
 export async function serveControl(

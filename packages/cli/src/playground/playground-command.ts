@@ -2,12 +2,13 @@
 import { join, resolve } from "node:path";
 import { TaskGroup, type World } from "@skein/base";
 import { logEnd, makePrivateFolder } from "@skein/servers";
+import { nodesMax } from "@skein/shared-disk";
 import { type Command, type CommandContext, UsageError } from "../command.ts";
 import { createScreen, type Screen } from "../demo/screen.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
 import { asTyped } from "../release.ts";
 import { Centres, centreVerbs } from "./centres.ts";
-import { askControl, readControl, serveControl } from "./control.ts";
+import { askControl, ctlLine, readControl, serveOrders } from "./control.ts";
 import { whyEnded } from "./core/log-lines.ts";
 import { parseSaved, planAgain, type SavedPlayground, savedText } from "./core/saved.ts";
 import {
@@ -24,11 +25,24 @@ import { renderTable } from "./core/view.ts";
 import { runDrill } from "./drill.ts";
 import type { NetworkKind } from "./network.ts";
 import { type RegionCluster, startRegionCluster } from "./region-cluster.ts";
+import { playSharedDisk, sharedDiskVerbs } from "./shared-disk.ts";
 import { twoCentresTopology } from "./two-centres.ts";
 import { type Watcher, watchCluster } from "./watcher.ts";
 
 /** The subcommands of `ctl`. */
-const verbs: readonly string[] = ["status", "kill", "restart", "pause", "resume", "partition", "heal", "add-store", ...centreVerbs, "stop"];
+const verbs: readonly string[] = [
+  "status",
+  "kill",
+  "restart",
+  "pause",
+  "resume",
+  "partition",
+  "heal",
+  "add-store",
+  ...centreVerbs,
+  ...sharedDiskVerbs,
+  "stop",
+];
 const lookMs = 1_000;
 /** Without a terminal, the table is printed once per this many polls. */
 const looksPerPrint = 10;
@@ -49,11 +63,17 @@ export const playgroundCommand: Command = {
       network: { type: "string", default: "auto" },
       "two-centres": { type: "boolean", default: false },
       drill: { type: "boolean", default: false },
+      "shared-disk": { type: "boolean", default: false },
+      nodes: { type: "string" },
+      mirrored: { type: "boolean" },
       data: { type: "string" },
       name: { type: "string", default: "default" },
     });
     if (positionals.length > 0) throw new UsageError(`${positionals.join(" ")}: only "ctl" takes arguments`);
     if (!/^[\w-]{1,40}$/.test(values.name)) throw new UsageError("--name may contain only letters, digits, - and _");
+    const sharedDisk = values["shared-disk"] ? sharedDiskLayout(context.args, values) : null;
+    if (sharedDisk === null && (values.nodes ?? values.mirrored) !== undefined)
+      throw new UsageError("--nodes and --mirrored need --shared-disk");
     const network = networkKind(values.network);
     const hasCentres = values["two-centres"];
     if (values.drill && !hasCentres) throw new UsageError("--drill needs --two-centres");
@@ -82,6 +102,8 @@ export const playgroundCommand: Command = {
         );
         return 1;
       }
+      if (sharedDisk !== null)
+        return await inTemporaryFolder(world, (folder) => playSharedDisk(context, { ...sharedDisk, name: values.name, folder }));
       if (data !== null) {
         await world.disk.makeFolder(data);
         return await play(context, { topology, network, name: values.name, folder: data, saved, hasCentres, sqlServers });
@@ -93,7 +115,11 @@ export const playgroundCommand: Command = {
   },
 };
 
-const ctlLine = (name: string) => `${asTyped("skein")} playground ctl${name === "default" ? "" : ` --name ${name}`}`;
+function sharedDiskLayout(args: readonly string[], values: { readonly nodes?: string; readonly mirrored?: boolean }) {
+  const clash = args.find((word) => /^--(?!(shared-disk|nodes|mirrored|name)\b)/.test(word));
+  if (clash !== undefined) throw new UsageError(`--shared-disk takes only --nodes, --mirrored and --name: leave out ${clash}`);
+  return { nodes: numberFlag("nodes", values.nodes, { byDefault: 2, min: 1, max: nodesMax }), isMirrored: values.mirrored === true };
+}
 
 async function inTemporaryFolder(world: World, run: (folder: string) => Promise<number>): Promise<number> {
   const folder = await makePrivateFolder(world, "playground");
@@ -144,19 +170,8 @@ async function play(
 ): Promise<number> {
   const { world, io } = context;
   const screen = createScreen(io);
-  const stop = new AbortController();
-  const signal = AbortSignal.any([context.signal, stop.signal]);
-  let orders: Orders | null = null;
-  // Listen before starting, so that a duplicate name is detected and "stop" can cancel the startup.
-  await using _served = await serveControl(world, name, async (words) => {
-    if (words[0] === "stop") {
-      if (words.length > 1) throw new UsageError(`stop ends the whole playground; for one process, use: ${ctlLine(name)} kill ${words[1]}`);
-      stop.abort();
-      return ["stopping the playground"];
-    }
-    if (orders === null) throw new UsageError("the playground is starting or stopping; try again once it shows its status table");
-    return await obey(words, orders);
-  });
+  await using orders = await serveOrders(world, name, context.signal);
+  const { signal } = orders;
   screen.say(
     `starting ${topology.pds.length} pd-server${topology.pds.length > 1 ? "s" : ""} and ${topology.stores.length} tikv-server${topology.stores.length > 1 ? "s" : ""}`,
   );
@@ -184,7 +199,7 @@ async function play(
   await centres?.start();
   while (cluster.sqlServers.length < sqlServers) await cluster.addSqlServer();
   await save();
-  orders = { centres, cluster, watcher, screen, save };
+  orders.accept((words) => obey(words, { centres, cluster, watcher, screen, save }));
   screen.say(`ready: --pd ${cluster.pdEndpoints.join(",")} for clients; logs in ${folder}`);
   for (const { address } of cluster.sqlServers) screen.say(`connect: mysql -h ${address.replace(":", " -P ")} -u root test`);
   if (sqlServers === 0) screen.say("for a MySQL-compatible server on top, start it with --sql 1");
@@ -198,7 +213,6 @@ async function play(
   await group.join().catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
-  orders = null;
   screen.clear();
   io.out("stopping all processes");
   return 0;
@@ -251,6 +265,7 @@ async function obey(words: readonly string[], { centres, cluster, watcher, scree
   };
   if (centres?.accepts(verb, names)) return await centres.obey(verb, names);
   if (centreVerbs.includes(verb)) throw new UsageError(`${verb} needs a playground that was started with --two-centres`);
+  if (sharedDiskVerbs.includes(verb)) throw new UsageError(`${verb} needs a playground that was started with --shared-disk`);
   switch (verb) {
     case "status":
       return renderTable(await watcher.look());

@@ -1,0 +1,33 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { nodeWorld } from "@skein/base";
+import { checkoutFolder } from "@skein/servers";
+import { expect, onTestFinished, test } from "vitest";
+
+const { processes } = nodeWorld();
+const playground = [join(checkoutFolder, "packages/cli/src/main.ts"), "playground"];
+const name = `--name=dsc-${process.pid}`;
+
+test("the quick start works, on mirrored disks", { timeout: 300_000 }, async () => {
+  const child = processes.spawn(process.execPath, [...playground, name, "--shared-disk", "--mirrored"]);
+  onTestFinished(async () => {
+    child.kill("SIGINT");
+    await child.exited;
+  });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on("data", (part: Buffer) => {
+      output += part.toString();
+    });
+  await expect.poll(() => output, { timeout: 120_000 }).toMatch(/control it|skein:/);
+  expect(output).toContain("ready");
+
+  const page = await readFile(join(checkoutFolder, "docs/shared-disk/quick-start.md"), "utf8");
+  const orders = page.match(/(?<=playground ctl )[^#\n]+/g) ?? [];
+  expect(orders).toHaveLength(5);
+  for (const order of [...orders, "remove-node 2", "check", "stop"]) {
+    const answer = await processes.run(process.execPath, [...playground, "ctl", name, ...order.trim().split(" ")]);
+    expect({ order, ...answer }).toMatchObject({ order, code: 0, stderr: "" });
+  }
+  expect(await child.exited).toMatchObject({ code: 0 });
+});
