@@ -58,6 +58,15 @@ test("when the control node is killed, the other fails no statement, takes its c
   expect(ledger.figures.get(1)?.lastFailure).toBe("");
 });
 
+test("a frozen node is fenced and rejoins, while the other only waits", async () => {
+  await first.servers.DB?.kill("SIGSTOP");
+  await first.servers.DB?.child.exited;
+  await expectServing(second);
+  await first.start("DB");
+  await expectServing(first, second);
+  expect(ledger.figures.get(1)?.lastFailure).toBe("");
+});
+
 test("a stopped instance returns only with the same MUST_SYNC parameters", async () => {
   const file = "/home/data/dsc0_config/dm.ini";
   const original = await first.read(file);
@@ -127,4 +136,11 @@ test("every acknowledged commit survives kill -9 of all processes", async () => 
   await cluster[Symbol.asyncDispose]();
   for (const type of groupTypes) await cluster.startGroup(type);
   await expectServing(first, second);
+});
+
+test("formatting the DCR and the voting disk again keeps the data", async () => {
+  await cluster[Symbol.asyncDispose]();
+  await first.run("dmasmcmd RET_FLAG=1", (await first.read("/home/data/asmcmd.txt")).replaceAll(/^create.*/gm, ""));
+  for (const type of groupTypes) await cluster.startGroup(type);
+  await expectServing(...cluster.nodes);
 });

@@ -39,5 +39,6 @@ export async function query(node: LocalNode, statement: string): Promise<string[
 
 async function printLogs(folder: string): Promise<void> {
   for (const name of await readdir(folder, { recursive: true }))
-    if (/dm_[A-Z]+\d_\d+\.log$/.test(name)) console.error(`── ${name}\n${(await readFile(join(folder, name), "utf8")).slice(-1500)}`);
+    if (/dm_[A-Z]+\d_\d+\.log$/.test(name))
+      process.stderr.write(`── ${name}\n${(await readFile(join(folder, name), "utf8")).slice(-1500)}\n`);
 }
