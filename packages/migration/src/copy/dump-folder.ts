@@ -1,7 +1,4 @@
 /** Where a task's dump files are: on the worker's disk or in an object store. */
-import type { World } from "@skein/base";
-import { isUrl, parseObjectUrl } from "../config/object-url.ts";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 
 export interface DumpFolder extends Disposable {
@@ -21,18 +18,6 @@ export interface DumpFolder extends Disposable {
 export interface DumpWriter extends AsyncDisposable {
   append(data: Uint8Array): Promise<void>;
   finish(): Promise<void>;
-}
-
-const blockBytes = 256 * 1024;
-
-export async function openDumpFolder(world: World, config: SubtaskConfig, signal: AbortSignal): Promise<DumpFolder> {
-  const { dir } = config.loader;
-  if (!isUrl(dir)) return diskFolder(world, dir);
-  const url = parseObjectUrl(dir);
-  const prefix = config.mode === "dump" ? `${url.prefix}${config.name}.${config.sourceId}/` : url.prefix;
-  // Loaded on demand: the library is large, and most workers never need it.
-  const { ObjectFolder } = await import("./object-folder.ts");
-  return new ObjectFolder(world, { ...url, prefix }, signal);
 }
 
 /** The files of a dump. Throws unless it is complete and all its rows can be loaded. */
@@ -55,44 +40,4 @@ export async function readWhole(folder: DumpFolder, name: string, bytesMax: numb
     blocks.push(block);
   }
   return Buffer.concat(blocks);
-}
-
-function diskFolder({ disk }: World, path: string): DumpFolder {
-  return {
-    path,
-    async list() {
-      if ((await disk.stat(path)) === null) return null;
-      const sizes = new Map<string, number>();
-      for (const name of await disk.list(path)) sizes.set(name, (await disk.stat(`${path}/${name}`))?.sizeBytes ?? 0);
-      return sizes;
-    },
-    async *read(name, from) {
-      await using file = await disk.open(`${path}/${name}`, { readOnly: true });
-      for (let offset = from; ; ) {
-        const block = await file.read(offset, blockBytes);
-        if (block.length === 0) return;
-        offset += block.length;
-        yield block;
-      }
-    },
-    async write(name, data) {
-      await disk.makeFolder(path);
-      await disk.writeFileAtomic(`${path}/${name}`, data);
-    },
-    async create(name) {
-      await disk.makeFolder(path);
-      const file = await disk.open(`${path}/${name}`, { create: true });
-      let offset = 0;
-      return {
-        async append(data) {
-          await file.write(offset, data);
-          offset += data.length;
-        },
-        finish: () => file.sync(),
-        [Symbol.asyncDispose]: () => file.close(),
-      };
-    },
-    remove: () => disk.remove(path, { recursive: true }),
-    [Symbol.dispose]: () => {},
-  };
 }

@@ -14,7 +14,8 @@ import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
-import { type DumpFolder, type DumpWriter, openDumpFolder } from "./dump-folder.ts";
+import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
+import { openDumpFolder } from "./open-dump-folder.ts";
 import { openSnapshot } from "./snapshot.ts";
 import {
   endOfLog,

@@ -21,7 +21,8 @@ import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
-import { type DumpFolder, listDump, openDumpFolder, readWhole } from "./dump-folder.ts";
+import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
+import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
 import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
