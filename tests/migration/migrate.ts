@@ -104,7 +104,8 @@ export async function untilApplied(cluster: MigrationCluster, source: Endpoint, 
       const subtask = await cluster.subtask(task);
       const error = subtask?.result?.errors[0];
       if (subtask?.stage === "Paused" && error !== undefined) await cluster.dmctl("resume-task", task);
-      return subtask?.unit === "Sync" && subtask.sync?.syncerBinlog === end && subtask.sync.synced;
+      // Even an idle MariaDB appends a checkpoint event shortly after a rotation.
+      return subtask?.unit === "Sync" && subtask.sync?.syncerBinlog === (await position()) && subtask.sync.synced;
     },
     timeoutMs,
   );
