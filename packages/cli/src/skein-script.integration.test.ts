@@ -125,7 +125,7 @@ describe("without installing or writing anything", () => {
     ["setup --all=no", "--all takes no value"],
     ["playground --kill store-1", "./skein playground ctl kill"],
     ["bench copy lag", "unknown option: lag"],
-    ["package *", "unknown package: *; choose from: dm-master"],
+    ["package *", "unknown package: *; choose from: disql dm-master"],
   ])("%s is rejected", async (line, message) => {
     expect(await skein(line)).toMatchObject({ code: 2, stdout: "", stderr: expect.stringContaining(message) });
   });
