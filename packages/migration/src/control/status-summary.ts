@@ -40,7 +40,7 @@ function taskStatus(name: string, parts: readonly Part[]): string {
   for (const { source, subtask } of parts) {
     const relay = source.sourceStatus?.relayStatus;
     if (subtask.stage !== "Running" || subtask.unit !== "Sync" || relay === null || relay === undefined) continue;
-    const stage = String(relay["stage"]);
+    const { stage } = relay;
     const errors = (relay["result"] as { readonly errors?: readonly unknown[] } | null)?.errors ?? [];
     if (errors.length > 0) return `Error - Relay status is Error${suffix}`;
     if (stage === "Paused" || stage === "Stopped") return `Error - Relay status is ${stage}${suffix}`;

@@ -47,7 +47,7 @@ async function checkTargetUnused({ task, servers, request }: RunContext, { equal
     for (const { ledger } of live.tables.values()) ledger.needsScan = true;
     await live.check(signal);
     written = live.open.map(({ pairing }) => pairing.id);
-  } else written = (await live.changesSince((await live.ends(signal)).with(-1, targetMark), signal)).tables;
+  } else written = (await live.changesSince((await live.ends(signal)).with(servers.target.index, targetMark), signal)).tables;
   if (written.length === 0) return;
   const state = `cannot be aborted, because the new side has already been written (${written.join(", ")}): finish the cutover first`;
   throw dmErrors.cutoverState([request.task, state]);

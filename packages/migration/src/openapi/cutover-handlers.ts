@@ -8,7 +8,7 @@ export const cutoverHandlers: Readonly<Record<string, ApiHandler>> = {
   dryRunCutover: async (request, context) => {
     const { run, back = false, allow_skipped: allowSkipped = false } = request.body;
     const wanted = { task: param(request, "task-name"), op: "dry-run", run, back, allowSkipped, takesOver: true };
-    return shown(await ask(context, "Cutover", wanted as Message, request.signal));
+    return shown(await ask(context, "Cutover", wanted, request.signal));
   },
 };
 

@@ -110,7 +110,11 @@ export class AsmNode implements AsyncDisposable {
     const calls = await this.#controlCalls;
     if (calls === undefined) throw asmErrors.notReady();
     if (!Object.hasOwn(calls, name)) throw errors.syntax(name);
-    return await calls[name as keyof ControlCalls](request as never).finally(() => this.#checkLease());
+    try {
+      return await calls[name as keyof ControlCalls](request as never);
+    } finally {
+      await this.#checkLease();
+    }
   }
 
   /** A node that has left the cluster may have a successor already, so its answer must not count. */
