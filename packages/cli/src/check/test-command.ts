@@ -42,6 +42,7 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
   let passed = 0;
   let failed = 0;
   const notRun: { name: string; reason: string }[] = [];
+  const failures: string[] = [];
   for (const suite of suites) {
     signal.throwIfAborted();
     const logFile = join(folder, `${fileName(suite.name)}.log`);
@@ -59,8 +60,11 @@ async function runSuites(context: CommandContext, filters: readonly string[], is
     passed += counts.passed;
     failed += counts.failed;
     notRun.push(...counts.notRun);
+    failures.push(...counts.failedNames.map((name) => `  ${suite.name}: ${name}`));
   }
   if (notRun.length > 0) io.out(`not run on this machine:\n${notRun.map(({ name, reason }) => `  ${name}: ${reason}`).join("\n")}`);
+  // By now an early suite's failures have scrolled out of sight, or out of a truncated log.
+  if (failures.length > 0) io.out(`failed:\n${failures.join("\n")}`);
   io.out(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
