@@ -8,7 +8,7 @@ export interface RegionWork<T> {
   readonly keyOf: (item: T) => Uint8Array;
   /** With it, a region's items are divided into batches of limited size. Without it, they are one batch. */
   readonly sizeOf?: (item: T) => number;
-  /** Batches in flight; 4 to 16 by default. */
+  /** Batches in flight; 2 to 16 by default. */
   readonly concurrencyMax?: number;
   /** Returns the items to send again in the next round. */
   readonly send: (region: CachedRegion, batch: readonly T[]) => Promise<readonly T[]>;
@@ -21,6 +21,7 @@ export const batchedKeys = { ...wholeKeys, sizeOf: (key: Uint8Array) => key.leng
 
 export const batchBytesMax = 64 * 1024;
 export const batchKeysMax = 1024;
+const largeItemBytes = 1024 * 1024;
 
 /** The rounds are limited by `patience`, which the requests in `send` spend. */
 export async function sendByRegion<T>(regions: RegionCache, items: readonly T[], patience: Patience, work: RegionWork<T>): Promise<void> {
@@ -31,7 +32,7 @@ export async function sendByRegion<T>(regions: RegionCache, items: readonly T[],
     const batches = [...(await regions.group(left, keyOf, patience))].flatMap(([region, group]) =>
       (sizeOf === undefined ? [group] : batchesOf(group, sizeOf)).map((batch) => ({ region, batch })),
     );
-    await forEachOf(batches, concurrencyMax ?? batchesInFlight(left.length / batches.length), async ({ region, batch }) => {
+    await forEachOf(batches, concurrencyMax ?? batchesInFlight(left, batches.length, sizeOf), async ({ region, batch }) => {
       for (const item of await send(region, batch)) again.push(item);
     });
     if (afterRound !== undefined) await afterRound();
@@ -39,9 +40,11 @@ export async function sendByRegion<T>(regions: RegionCache, items: readonly T[],
   }
 }
 
-/** About a thousand keys keep the stores busy. More would only wait there, long enough to burden the garbage collector. */
-function batchesInFlight(keysPerBatch: number): number {
-  return Math.max(4, Math.min(16, Math.floor(batchKeysMax / keysPerBatch)));
+function batchesInFlight<T>(items: readonly T[], batchCount: number, sizeOf: RegionWork<T>["sizeOf"]): number {
+  // Many large values at once would all time out on a slow link, and be sent again.
+  if (sizeOf !== undefined && items.some((item) => sizeOf(item) > largeItemBytes)) return 2;
+  // About a thousand keys keep the stores busy. More would only wait there, long enough to burden the garbage collector.
+  return Math.max(4, Math.min(16, Math.floor((batchKeysMax * batchCount) / items.length)));
 }
 
 /** Cuts into batches of at most `batchKeysMax` items and about `batchBytesMax`. */

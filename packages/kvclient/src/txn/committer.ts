@@ -63,7 +63,6 @@ export interface CommitTools {
   readonly background: (work: Promise<void>) => void;
 }
 
-const largeValueBytes = 1024 * 1024;
 const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
 /** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
@@ -117,7 +116,7 @@ export class Committer {
       tools.background(this.rollback());
       throw error;
     }
-    if (plan.mutations.every(({ op }) => op === "CheckNotExists")) return null;
+    if (this.keys().length === 0) return null;
     if (state.onePhaseTs > 0n) return state.onePhaseTs;
     if (state.isAsync) {
       tools.background(this.commitKeys(this.keys(), state.minCommitTs));
@@ -169,8 +168,6 @@ export class Committer {
     const work: RegionWork<Mutation> = {
       keyOf: ({ key }) => key,
       sizeOf,
-      // Many large values at once would all time out on a slow link, and be sent again.
-      ...(plan.mutations.some(({ value }) => value.length > largeValueBytes) ? { concurrencyMax: 2 } : {}),
       send: async (region, batch) => {
         // After a split, the last batch to be retried is alone in its round, but is only a part of the transaction.
         const isWhole = batch.length === plan.mutations.length;
