@@ -13,3 +13,9 @@ test("values cannot get out of their quotes", () => {
   expect(quoteByteString("\x81\x5c'")).toBe("'\x81\\\\'''");
   expect(quoteText("")).toBe("''");
 });
+
+test("long values are escaped like short ones", () => {
+  const everyByte = String.fromCodePoint(...Array.from({ length: 256 }, (_, byte) => byte));
+  expect(quoteByteString(everyByte.repeat(50))).toBe(`'${quoteByteString(everyByte).slice(1, -1).repeat(50)}'`);
+  expect(quoteByteString("\0".repeat(5000))).toBe(`'${"\\0".repeat(5000)}'`);
+});

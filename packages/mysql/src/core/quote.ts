@@ -22,7 +22,26 @@ export function quoteText(text: string): string {
 
 /** A string literal for connections in "bytes" mode; the result is a ByteString too. */
 export function quoteByteString(bytes: ByteString): ByteString {
-  return quoteCharacters(bytes);
+  return bytes.length >= longBytesMin && special.test(bytes) ? quoteLongBytes(bytes) : quoteCharacters(bytes);
+}
+
+const longBytesMin = 1024;
+const [quote, backslash, digitZero] = [0x27, 0x5c, 0x30];
+
+/** `replace` takes seconds for megabytes of zeros, and a worker that is silent for so long loses its source. */
+function quoteLongBytes(bytes: ByteString): ByteString {
+  const from = Buffer.from(bytes, "latin1");
+  const to = Buffer.allocUnsafe(from.length * 2 + 2);
+  let end = 0;
+  to[end++] = quote;
+  for (let at = 0; at < from.length; at++) {
+    const byte = from[at] as number;
+    if (byte === quote) to[end++] = quote;
+    else if (byte === 0 || byte === backslash) to[end++] = backslash;
+    to[end++] = byte === 0 ? digitZero : byte;
+  }
+  to[end++] = quote;
+  return to.toString("latin1", 0, end);
 }
 
 const special = /['\\\0]/;
