@@ -5,6 +5,24 @@ import { Simulation, SimulationStuck } from "./simulation.ts";
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytes = (value: string) => new TextEncoder().encode(value);
 
+test("a frozen node gets its timers and data only when it thaws", async () => {
+  const simulation = new Simulation({ seed: 1 });
+  const [a, b] = [simulation.world("a"), simulation.world("b")];
+  const seen: string[] = [];
+  await b.network.listen({ host: "b", port: 1 }, (stream) => stream.on("data", (part) => seen.push(String(part))));
+  const stream = await simulation.complete(a.network.connect({ host: "b", port: 1 }));
+  simulation.freeze("b");
+  b.clock.timer(10, () => seen.push("timer"));
+  const cancelled = b.clock.timer(20, () => seen.push("cancelled"));
+  stream.write("data");
+  await simulation.pass(100);
+  expect(seen).toEqual([]);
+  cancelled.cancel();
+  simulation.thaw("b");
+  await simulation.pass(1);
+  expect(seen.toSorted()).toEqual(["data", "timer"]);
+});
+
 describe("virtual time", () => {
   test("passes only when nothing else can happen, and events of one moment keep their order", async () => {
     const sim = new Simulation({ seed: 1 });

@@ -25,6 +25,8 @@ interface Node {
   readonly drift: Drift;
   /** Incremented by each crash, so that callbacks from before it never run. */
   life: number;
+  /** While the node is frozen: the timers and messages that wait for it. */
+  overdue: (() => void)[] | undefined;
 }
 
 export class Simulation {
@@ -40,7 +42,7 @@ export class Simulation {
     this.#options = options;
     this.seed = options.seed;
     this.random = seededRandom(options.seed, "simulation");
-    this.network = new VirtualNetwork(this.clock, this.random.fork("network"));
+    this.network = new VirtualNetwork(this.clock, this.random.fork("network"), (name, run) => this.#whenAwake(name, run));
   }
 
   /** The node's current World. Call again after `crash(node)`, which disables the old one. */
@@ -49,7 +51,7 @@ export class Simulation {
     const life = node.life;
     const isDead = () => node.life !== life;
     return {
-      clock: this.clock.forNode({ skewMs: () => node.skewMs, isDead, drift: node.drift }),
+      clock: this.clock.forNode({ skewMs: () => node.skewMs, isDead, drift: node.drift, whenAwake: (run) => this.#whenAwake(name, run) }),
       random: this.random.fork(`${name}/${life}`),
       disk: node.disk.forLife(isDead),
       network: this.network.forNode(name),
@@ -68,6 +70,7 @@ export class Simulation {
         skewMs: 0,
         drift: { rate: 1, sinceMs: this.clock.nowMs, atMs: this.clock.nowMs },
         life: 0,
+        overdue: undefined,
       };
       this.#nodes.set(name, node);
     }
@@ -89,6 +92,19 @@ export class Simulation {
     node.life++;
     this.network.dropNode(name);
     node.disk.crash();
+    this.thaw(name);
+  }
+
+  /** SIGSTOP: the node's timers, and the data that arrives on its streams, wait for `thaw`. */
+  freeze(name: string): void {
+    this.node(name).overdue ??= [];
+  }
+
+  thaw(name: string): void {
+    const node = this.node(name);
+    const { overdue = [] } = node;
+    node.overdue = undefined;
+    for (const run of overdue) run();
   }
 
   /** Called after every event; throws when an invariant does not hold. */
@@ -136,6 +152,12 @@ export class Simulation {
     settled.catch(() => {}); // rethrown below, once the events are through
     await this.run({ until: () => done });
     return settled;
+  }
+
+  #whenAwake(name: string, run: () => void): void {
+    const overdue = this.#nodes.get(name)?.overdue;
+    if (overdue === undefined) run();
+    else overdue.push(run);
   }
 }
 

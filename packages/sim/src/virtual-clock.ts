@@ -52,12 +52,12 @@ export class VirtualClock {
    * The clock as one node sees it. `skewMs` shifts its wall time; `drift` makes its seconds longer or shorter than others'; after
    * `isDead()` nothing of that node ever fires again.
    */
-  forNode(options: { readonly skewMs: () => number; readonly isDead: () => boolean; readonly drift?: Drift }): Clock {
-    const { drift } = options;
+  forNode(options: NodeClockOptions): Clock {
+    const { drift, whenAwake = (run) => run() } = options;
     /** Converts the node's time to global time. */
     const real = (ms: number) => ms / (drift?.rate ?? 1);
     const guarded = (run: () => void) => () => {
-      if (!options.isDead()) run();
+      whenAwake(() => options.isDead() || run());
     };
     return {
       nowMs: () => this.#nowMs + options.skewMs(),
@@ -78,10 +78,31 @@ export class VirtualClock {
           };
           signal?.addEventListener("abort", onAbort, { once: true });
         }),
-      timer: (ms, run) => this.schedule(real(ms), guarded(run)),
+      timer: (ms, run) => {
+        // A frozen node may cancel a timer that is already due, as it catches up.
+        let isCancelled = false;
+        const timer = this.schedule(
+          real(ms),
+          guarded(() => isCancelled || run()),
+        );
+        return {
+          cancel: () => {
+            isCancelled = true;
+            timer.cancel();
+          },
+        };
+      },
       afterTurn: (run) => void this.schedule(0, guarded(run)),
     };
   }
+}
+
+interface NodeClockOptions {
+  readonly skewMs: () => number;
+  readonly isDead: () => boolean;
+  readonly drift?: Drift;
+  /** Runs what is due, now or when the node is no longer frozen. */
+  readonly whenAwake?: (run: () => void) => void;
 }
 
 /** A node's clock runs at `rate` times global time since `sinceMs`, when it showed `atMs`. */

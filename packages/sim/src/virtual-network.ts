@@ -20,10 +20,13 @@ export class VirtualNetwork {
   readonly #listeners = new Map<string, { node: string; accept: (stream: Duplex, peer: { address: string; port: number }) => void }>();
   readonly #cuts = new Set<string>();
   readonly #streams = new Set<{ nodes: readonly [string, string]; ends: readonly [End, End] }>();
+  /** Runs an arrival at a node, now or when it is no longer frozen. */
+  readonly whenAwake: (node: string, arrive: () => void) => void;
   #nextPort = 20_000;
   faults: NetworkFaults = { delayMs: [0, 2] };
 
-  constructor(clock: VirtualClock, random: Random) {
+  constructor(clock: VirtualClock, random: Random, whenAwake: VirtualNetwork["whenAwake"] = (_node, arrive) => arrive()) {
+    this.whenAwake = whenAwake;
     this.#clock = clock;
     this.#random = random;
   }
@@ -98,9 +101,11 @@ export class VirtualNetwork {
     for (const end of stream.ends) end.destroy(systemError("ECONNRESET", "the stream was reset"));
   }
 
-  #pass(_node: string): Promise<void> {
+  #pass(node: string): Promise<void> {
     const [minMs, maxMs] = this.faults.delayMs ?? [0, 0];
-    return new Promise((resolve) => void this.#clock.schedule(minMs + this.#random.float() * (maxMs - minMs), resolve));
+    return new Promise(
+      (resolve) => void this.#clock.schedule(minMs + this.#random.float() * (maxMs - minMs), () => this.whenAwake(node, resolve)),
+    );
   }
 }
 
@@ -145,9 +150,10 @@ class End extends Duplex {
   }
 
   #send(arrive: () => void): void {
+    const arriveAwake = () => this.#network.whenAwake(this.#other, arrive);
     this.#network.deliver(this, () => {
-      if (this.#network.isCut(this.#node, this.#other)) this.#held.push(arrive);
-      else arrive();
+      if (this.#network.isCut(this.#node, this.#other)) this.#held.push(arriveAwake);
+      else arriveAwake();
     });
   }
 }
