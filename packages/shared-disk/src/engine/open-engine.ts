@@ -32,6 +32,7 @@ export async function openEngine(options: EngineOptions): Promise<SharedEngine> 
     cluster,
     changeView: async (view, signal) => {
       await views.enter(view, signal);
+      tools.snapshots.enterView();
       await unlessAborted(cluster.enterView(), signal);
     },
     checkpoint: () => pages.checkpoint(),
@@ -44,12 +45,12 @@ export async function openEngine(options: EngineOptions): Promise<SharedEngine> 
   };
 }
 
-function createTools({ world, seqno, addressOf, cacheBytes, archive, halt }: EngineOptions, file: PageFile): Tools {
+function createTools({ world, seqno, addressOf, cacheBytes, archive, halt, language = "en" }: EngineOptions, file: PageFile): Tools {
   const { clock } = world;
   const mesh = new Mesh({ world, seqno, addressOf, secret: file.secret });
   const locks = new RowLocks(clock, mesh);
   const framesMax = Math.ceil(cacheBytes / file.pageBytes);
-  const pages = new PageStore({ clock, mesh, file, framesMax, archive, halt, beforeGrant: (peer) => locks.announce(peer) });
+  const pages = new PageStore({ clock, mesh, file, framesMax, archive, halt, language, beforeGrant: (peer) => locks.announce(peer) });
   let latestMs = 0;
   const nowMs = (atLeastMs = 0) => {
     latestMs = Math.max(latestMs, atLeastMs, clock.nowMs());
@@ -78,11 +79,11 @@ async function keepTidy(tools: Tools, signal: AbortSignal): Promise<void> {
     await world.clock.sleep(purgeIntervalMs, signal);
     try {
       // Dirty pages that came from peers fill the cache of a node that only reads.
-      if (pages.cache.isOverfull) await pages.checkpoint();
+      if (pages.cache.isOverfull || pages.journal?.isCheckpointDue) await pages.checkpoint();
       await purge(tools);
     } catch (error) {
       signal.throwIfAborted();
-      world.log.warn("cannot purge old versions; retrying", { error });
+      world.log.warn("cannot free redo or old versions; retrying", { error });
     }
   }
 }

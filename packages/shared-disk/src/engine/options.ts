@@ -3,6 +3,7 @@ import type { Cluster, Storage } from "@skein/sql";
 import type { Address } from "../config/address.ts";
 import type { View } from "../dcr/core/view.ts";
 import type { DataFile, LogFile } from "../pages/files.ts";
+import type { Language } from "../text.ts";
 
 export interface EngineOptions {
   readonly world: World;
@@ -13,6 +14,8 @@ export interface EngineOptions {
   /** The redo files of all nodes, by seqno. Asked at the start and for each recovery. The engine closes no files. */
   readonly logs: () => Promise<ReadonlyMap<number, readonly LogFile[]>>;
   readonly cacheBytes: number;
+  /** Of the errors that statements get. Default English. */
+  readonly language?: Language;
   /** Gets redo in order before its space is reused, also that of lost nodes. After a crash, a position may come again. */
   readonly archive?: (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
   /** Answers `askPeers`. A view change may repeat a request. */

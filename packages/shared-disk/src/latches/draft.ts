@@ -1,4 +1,5 @@
-import { type Cell, cellsBytes } from "../pages/page.ts";
+import { pageErrors } from "../pages/errors.ts";
+import { type Cell, cellsBytes, unreadablePage } from "../pages/page.ts";
 import type { Frame } from "./page-cache.ts";
 
 const pageMissing = new Error("a page is not in the cache");
@@ -30,6 +31,7 @@ export class Draft {
     const frame = this.#frames.get(id);
     if (frame === undefined || (isExclusive && !frame.isExclusive)) this.missing.set(id, isExclusive || this.missing.get(id) === true);
     if (frame === undefined) throw pageMissing;
+    if (frame.page === unreadablePage) throw pageErrors.damagedPage(id);
     frame.wasUsed = true;
     if (frame.logged !== undefined && frame.page.lsn > this.#loggedLsn) {
       this.logged = frame.logged;

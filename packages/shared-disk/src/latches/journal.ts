@@ -1,19 +1,16 @@
-import { engineErrors } from "@skein/sql";
 import { Interrupted } from "../link/mesh.ts";
+import { pageErrors } from "../pages/errors.ts";
 import { inParallel } from "../pages/files.ts";
-import type { Archive } from "../redo/log-ring.ts";
+import { unreadablePage } from "../pages/page.ts";
+import { encodeRecord } from "../redo/core/records.ts";
+import { type Archive, checkpointBytes } from "../redo/log-ring.ts";
 import type { LogWriter } from "../redo/log-writer.ts";
-import { encodeRecord } from "../redo/records.ts";
 import type { Draft } from "./draft.ts";
 import type { CacheTools, PageCache } from "./page-cache.ts";
 
 export interface JournalTools extends CacheTools {
   readonly archive: Archive | undefined;
-  readonly halt: (error: unknown) => void;
 }
-
-/** Bounds the time that a recovery takes. */
-const checkpointBytes = 16 * 1024 * 1024;
 
 /** Logs this node's changes to its cache, and takes the checkpoints that free the log. It lasts as long as the cache. */
 export class Journal {
@@ -30,6 +27,11 @@ export class Journal {
     this.log = log;
   }
 
+  get isCheckpointDue(): boolean {
+    const { log } = this;
+    return log.usedBytes() > Math.min(checkpointBytes, log.ring.capacityBytes / 2) || this.#logged.size > this.#tools.framesMax / 2;
+  }
+
   /** Makes all of a draft's changes at once. False if a checkpoint must make room first. */
   apply({ changed, lsn }: Draft): boolean {
     const { cache, log } = this;
@@ -37,7 +39,7 @@ export class Journal {
     const { capacityBytes } = log.ring;
     const records = this.#recordsOf(changed);
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
-    if (bytes > capacityBytes * 0.75) throw engineErrors.transactionTooLarge(capacityBytes * 0.75);
+    if (bytes > capacityBytes * 0.75) throw pageErrors.redoTooLarge(bytes, capacityBytes * 0.75);
     if (log.usedBytes(bytes) > capacityBytes || this.#logged.size > framesMax) return false;
     log.append(records);
     mesh.lsn = lsn;
@@ -48,17 +50,18 @@ export class Journal {
       frame.logged = log.flushed;
       this.#logged.set(id, lsn);
     }
-    if (log.usedBytes() > Math.min(checkpointBytes, capacityBytes / 2) || this.#logged.size > framesMax / 2) void this.checkpoint();
+    if (this.isCheckpointDue) void this.checkpoint();
     return true;
   }
 
-  /** Joins the running checkpoint, if there is one. A failure halts the node. */
+  /** Joins the running checkpoint, if there is one. If the archive fails, the redo stays in the log. Other failures halt the node. */
   checkpoint(): Promise<void> {
     if (this.#checkpoint === undefined) {
       this.#checkpoint = this.#takeCheckpoint().finally(() => {
         this.#checkpoint = undefined;
       });
-      this.#checkpoint.catch((error: unknown) => error instanceof Interrupted || this.#tools.halt(error));
+      // Whoever needs the space later takes another checkpoint, and gets its error.
+      this.#checkpoint.catch(() => {});
     }
     return this.#checkpoint;
   }
@@ -86,12 +89,17 @@ export class Journal {
     const ids = new Set(this.#logged.keys());
     this.#logged.clear();
     for (const [id, { isDirty }] of cache.frames) if (isDirty) ids.add(id);
-    if (ids.size === 0) return;
+    if (ids.size === 0 && checkpoint === log.ring.header.checkpoint) return;
+    const halt = (error: unknown): never => {
+      if (!(error instanceof Interrupted)) this.#tools.halt(error);
+      throw error;
+    };
     await log.flushed;
-    await inParallel([...ids], (id) => this.#writePage(id));
-    await file.sync();
-    await log.ring.advance({ ...log.ring.header, checkpoint, lsn: mesh.lsn }, archive);
+    await inParallel([...ids], (id) => this.#writePage(id)).catch(halt);
+    await file.sync().catch(halt);
     cache.trim(2 * cache.frames.size);
+    await log.ring.archive(checkpoint, archive);
+    await log.ring.advance({ ...log.ring.header, checkpoint, lsn: mesh.lsn }).catch(halt);
   }
 
   /** The pin keeps peers from writing a newer version first. Nodes that share a page write the same bytes. */
@@ -100,7 +108,7 @@ export class Journal {
     try {
       const { page, logged } = frame;
       await logged;
-      await this.#tools.file.write(id, page);
+      if (page !== unreadablePage) await this.#tools.file.write(id, page);
       if (frame.page === page) frame.isDirty = false;
     } finally {
       this.cache.unpin(frame);

@@ -5,8 +5,9 @@
 import { type Clock, Semaphore } from "@skein/base";
 import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
 import { pageErrors } from "../pages/errors.ts";
-import type { Page } from "../pages/page.ts";
+import { type Page, unreadablePage } from "../pages/page.ts";
 import type { PageFile } from "../pages/page-file.ts";
+import { Turns } from "./core/turns.ts";
 
 export interface Frame {
   page: Page;
@@ -30,6 +31,7 @@ export interface CacheTools {
   readonly file: PageFile;
   readonly framesMax: number;
   readonly requests: Requests;
+  readonly halt: (error: unknown) => void;
   readonly takeTurn: Procedure<number, void>;
   readonly endTurn: Procedure<number, void>;
   readonly revoke: Procedure<Revocation, Copy>;
@@ -42,8 +44,7 @@ export class PageCache {
   isRetired = false;
   readonly #tools: CacheTools;
   readonly #fetches = new Map<number, Promise<unknown>>();
-  /** On the control node: who waits for each page that is changing hands. */
-  readonly #turns = new Map<number, PromiseWithResolvers<void>[]>();
+  readonly #turns = new Turns<PromiseWithResolvers<void>>();
   readonly #diskReads = new Semaphore(64);
   #hand = this.frames.entries();
 
@@ -93,25 +94,26 @@ export class PageCache {
       frame.unpinned = undefined;
     }
     frame.isExclusive = false;
-    if (isExclusive) this.frames.delete(id);
-    await frame.logged;
+    if (isExclusive || frame.page === unreadablePage) this.frames.delete(id);
+    // If the redo has failed, the peer gets no answer at all: without this copy, it would use an older one from the disk.
+    await frame.logged?.catch(() => this.retire());
     this.requireCurrent();
-    return hasCopy ? null : [this.#tools.file.encode(id, frame.page), frame.isDirty];
+    return hasCopy || frame.page === unreadablePage ? null : [this.#tools.file.encode(id, frame.page), frame.isDirty];
   }
 
   async takeTurn(id: number): Promise<void> {
     this.requireCurrent();
-    const waiting = this.#turns.get(id);
-    if (waiting === undefined) return void this.#turns.set(id, []);
     const turn = Promise.withResolvers<void>();
-    waiting.push(turn);
-    await turn.promise;
+    if (!this.#turns.take(id, turn)) await turn.promise;
   }
 
   endTurn(id: number): void {
-    const next = this.#turns.get(id)?.shift();
-    if (next === undefined) this.#turns.delete(id);
-    else next.resolve();
+    this.#turns.end(id)?.resolve();
+  }
+
+  /** The next read may be luckier. */
+  dropUnreadable(): void {
+    for (const [id, { page, pins }] of this.frames) if (page === unreadablePage && pins === 0) this.frames.delete(id);
   }
 
   /** Second-chance eviction. Dirty pages stay until a checkpoint. */
@@ -132,7 +134,7 @@ export class PageCache {
 
   retire(): void {
     this.isRetired = true;
-    for (const { reject } of [...this.#turns.values()].flat()) reject(new Interrupted());
+    for (const { reject } of this.#turns.waiters()) reject(new Interrupted());
   }
 
   requireCurrent(): void {
@@ -166,9 +168,13 @@ export class PageCache {
     using _slot = image === undefined ? await this.#diskReads.acquire() : null;
     const page = image === undefined ? await file.read(id) : file.decode(id, image);
     this.requireCurrent();
-    if (page === null) throw pageErrors.damagedPage(id);
+    if (page === null && image !== undefined) {
+      // That may have been the only copy. The recovery that follows finds it in the redo.
+      this.#tools.halt(pageErrors.damagedCopy(id));
+      throw new Interrupted();
+    }
     this.#count(image === undefined ? "diskRead" : "remoteRead", startMs);
-    return page;
+    return page ?? unreadablePage;
   }
 
   #count(kind: keyof Requests, startMs: number): void {

@@ -1,15 +1,18 @@
 /** Runs atomic steps on the database's pages, wherever they are. Steps wait through recoveries. */
 import { engineErrors } from "@skein/sql";
 import { Interrupted } from "../link/mesh.ts";
+import { asSqlError } from "../pages/as-sql-error.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { inParallel } from "../pages/files.ts";
 import type { LogRing } from "../redo/log-ring.ts";
 import { LogWriter } from "../redo/log-writer.ts";
+import type { Language } from "../text.ts";
 import { Draft } from "./draft.ts";
 import { Journal, type JournalTools } from "./journal.ts";
 import { type Frame, PageCache, type Requests, type Revocation } from "./page-cache.ts";
 
 export interface PageStoreOptions extends Pick<JournalTools, "clock" | "mesh" | "file" | "framesMax" | "archive" | "halt"> {
+  readonly language: Language;
   /** What this sends reaches the peer before the latch does. */
   readonly beforeGrant: (peer: number) => void;
 }
@@ -23,13 +26,20 @@ export class PageStore {
   cache: PageCache;
   journal: Journal | undefined;
   readonly #tools: JournalTools;
+  readonly #language: Language;
   #resumed = Promise.withResolvers<void>();
   #isClosed = false;
 
   constructor(options: PageStoreOptions) {
     const { mesh, beforeGrant } = options;
+    this.#language = options.language;
     this.#tools = {
       ...options,
+      // The process takes a while to end, and must neither serve nor answer for pages meanwhile.
+      halt: (error) => {
+        this.cache.retire();
+        options.halt(error);
+      },
       requests: this.requests,
       takeTurn: mesh.define("takeTurn", (id: number) => this.cache.takeTurn(id)),
       endTurn: mesh.define("endTurn", (id: number) => this.cache.endTurn(id)),
@@ -50,9 +60,9 @@ export class PageStore {
     const { mesh, file } = this.#tools;
     let wanted: Map<number, boolean> | undefined;
     for (;;) {
-      const journal = this.#current() ?? (await this.ready());
-      const { cache, log } = journal;
       try {
+        const journal = this.#current() ?? (await this.ready());
+        const { cache, log } = journal;
         const pinned = wanted === undefined ? [] : await pinAll(cache, wanted);
         // Nothing else runs between here and the end of the step.
         for (const frame of pinned) cache.unpin(frame);
@@ -65,7 +75,8 @@ export class PageStore {
         else if (journal.apply(draft)) return await after(log.flushed.catch(throwUndetermined), result);
         else await journal.checkpoint();
       } catch (error) {
-        if (!(error instanceof Interrupted)) throw error;
+        if (pageErrors.damagedPage.is(error)) this.cache.dropUnreadable();
+        if (!(error instanceof Interrupted)) throw asSqlError(error, this.#language);
       }
     }
   }

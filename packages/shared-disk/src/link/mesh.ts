@@ -17,7 +17,7 @@ export interface MeshOptions {
 export interface Procedure<Request, Answer> {
   /** Rejects with `Interrupted` when a recovery begins. */
   call(seqno: number, request: Request): Promise<Answer>;
-  /** Calls all peers, and again if a recovery begins meanwhile. */
+  /** Calls all peers, and again if the view changes meanwhile. */
   gather(request: Request): Promise<Answer[]>;
   /** Expects no answer. */
   tell(seqno: number, request: Request): void;
@@ -59,11 +59,17 @@ export class Mesh implements AsyncDisposable {
     this.#handlers.set(name, handle);
     const call = async (seqno: number, request: Request) =>
       seqno === this.seqno ? handle(request, seqno) : (this.#call(seqno, name, request) as Promise<Answer>);
-    const gather = (request: Request): Promise<Answer[]> =>
-      Promise.all(this.peers.map((peer) => call(peer, request))).catch((error: unknown) => {
-        if (error instanceof Interrupted) return gather(request);
-        throw error;
-      });
+    const gather = async (request: Request): Promise<Answer[]> => {
+      for (;;) {
+        const { peers } = this;
+        try {
+          const answers = await Promise.all(peers.map((peer) => call(peer, request)));
+          if (peers === this.peers) return answers;
+        } catch (error) {
+          if (!(error instanceof Interrupted)) throw error;
+        }
+      }
+    };
     const tell = (seqno: number, request: Request) =>
       seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.send([name, 0, this.lsn, request]);
     return { call, gather, tell };

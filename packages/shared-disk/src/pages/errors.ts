@@ -20,5 +20,17 @@ export const pageErrors = {
       `节点 ${seqno} 的联机日志缺失或已损坏；请检查 dm.ctl 中的日志文件和磁盘`,
     ),
   ),
+  redoTooLarge: defineError(-11904, (bytes: number, bytesMax: number) =>
+    text(
+      `the transaction was rolled back: it needs ${bytes} bytes of redo, and this node's log allows ${bytesMax}; split the transaction`,
+      `事务已回滚: 需要 ${bytes} 字节的联机日志，本节点最多允许 ${bytesMax} 字节；请拆分事务`,
+    ),
+  ),
+  damagedCopy: defineError(-11905, (page: number) =>
+    text(
+      `page ${page} was damaged on its way from another node; check the MAL network, then start this instance again`,
+      `第 ${page} 页在节点间传输时损坏；请检查 MAL 网络，然后重新启动本实例`,
+    ),
+  ),
   closed: defineError(-11903, () => text("this instance is stopping; connect to another node", "本实例正在退出；请连接其他节点")),
 };

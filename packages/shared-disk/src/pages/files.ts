@@ -1,5 +1,3 @@
-import { crc32 } from "@skein/base";
-
 /** A file on the shared disks. Offsets and lengths are multiples of `blockBytes`. The caller guards writes with its lease. */
 export interface BlockFile {
   read(offset: number, length: number): Promise<Uint8Array>;
@@ -16,17 +14,6 @@ export interface DataFile extends BlockFile {
 export interface LogFile extends BlockFile {
   readonly sizeBytes: number;
 }
-
-export const blockBytes = 4096;
-
-/** Puts the checksum of the rest into the first four bytes. The salt tells this use of the space from earlier ones. */
-export function seal(block: Buffer, salt: number): Buffer {
-  block.writeInt32LE(crc32(block.subarray(4)) ^ salt);
-  return block;
-}
-
-export const isSealed = (block: Buffer, salt: number): boolean =>
-  block.length > 4 && block.readInt32LE() === (crc32(block.subarray(4)) ^ salt);
 
 const transfersMax = 32;
 

@@ -1,8 +1,9 @@
 /** The data file: a header, then pages of checksum (4 bytes), id (4), LSN (6), length (2) and cells. */
 import type { Random } from "@skein/base";
 import { pageErrors } from "./errors.ts";
-import { blockBytes, type DataFile, isSealed, seal } from "./files.ts";
+import type { DataFile } from "./files.ts";
 import { bufferOf, type Page, readCells, writeCells } from "./page.ts";
+import { blockBytes, isSealed, seal } from "./seal.ts";
 
 const formatMark = 0x534b_4431;
 const headerBytes = 16;
@@ -49,6 +50,12 @@ export class PageFile {
   /** Null if the page is torn or was never written. */
   async read(id: number): Promise<Page | null> {
     return this.decode(id, await this.#file.read((id + 1) * this.pageBytes, this.pageBytes));
+  }
+
+  /** Trusts the page's header without its checksum. 0 if the page was never written; null if the header is garbage. */
+  async storedLsn(id: number): Promise<number | null> {
+    const header = bufferOf(await this.#file.read((id + 1) * this.pageBytes, blockBytes)).subarray(0, headerBytes);
+    return header.readUInt32LE(4) === id || header.every((byte) => byte === 0) ? header.readUIntLE(8, 6) : null;
   }
 
   write(id: number, page: Page): Promise<void> {

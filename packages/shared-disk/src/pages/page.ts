@@ -19,6 +19,8 @@ export interface Cell {
 
 /** Two lengths of 2 bytes, the stamp and the link. */
 export const cellHeaderBytes = 16;
+/** Stands in the cache for a page that is damaged on the disk. It can only be overwritten. */
+export const unreadablePage: Page = { lsn: 0, cells: [], bytes: 0 };
 const nullMark = 0xffff;
 const chainMark = 0xfffe;
 

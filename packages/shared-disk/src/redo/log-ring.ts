@@ -1,10 +1,9 @@
-/**
- * One node's redo files: two alternating header blocks, then a ring of packages. A package fills whole blocks and counts entirely
- * or not at all: checksum (4 bytes), salt (4), position (6), length (4), records.
- */
+/** One node's redo files: two alternating header blocks, then a ring of packages. */
 import type { World } from "@skein/base";
 import { pageErrors } from "../pages/errors.ts";
-import { blockBytes, isSealed, type LogFile, seal } from "../pages/files.ts";
+import type { LogFile } from "../pages/files.ts";
+import { blockBytes, isSealed, seal } from "../pages/seal.ts";
+import { encodePackage, headOf, logFormatMark, packageBytes, recordsOf } from "./core/packages.ts";
 
 export interface LogHeader {
   /** Replay starts here. Positions grow for ever. */
@@ -16,12 +15,10 @@ export interface LogHeader {
 
 export type Archive = (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
 
-const formatMark = 0x534b_4c31;
+/** A node takes a checkpoint when its log holds this much, which bounds the time that a recovery takes. */
+export const checkpointBytes = 16 * 1024 * 1024;
 const ringOffset = 2 * blockBytes;
-const packageHeaderBytes = 18;
 const readBytes = 1024 * 1024;
-
-export const packageBytes = (recordBytes: number): number => Math.ceil((packageHeaderBytes + recordBytes) / blockBytes) * blockBytes;
 
 export async function formatLog({ random }: World, files: readonly LogFile[]): Promise<void> {
   const header = { checkpoint: 0, lsn: 0, salt: random.u32() };
@@ -47,16 +44,20 @@ export class LogRing {
   static async open(seqno: number, files: readonly LogFile[] = []): Promise<LogRing> {
     const both = Buffer.from((await files[0]?.read(0, ringOffset)) ?? []);
     const [newest] = [both.subarray(0, blockBytes), both.subarray(blockBytes)]
-      .filter((block) => isSealed(block, formatMark))
+      .filter((block) => isSealed(block, logFormatMark))
       .sort((a, b) => b.readUInt32LE(4) - a.readUInt32LE(4));
     if (newest === undefined) throw pageErrors.damagedLog(seqno);
     return new LogRing(seqno, files, newest);
   }
 
+  /** Passes on the redo from the checkpoint to `end`. */
+  async archive(end: number, archive: Archive | undefined): Promise<void> {
+    for (let at = this.header.checkpoint; at < end; at += readBytes)
+      await archive?.(this.seqno, at, await this.#read(at, Math.min(readBytes, end - at)));
+  }
+
   /** Frees the space before the new checkpoint. Both headers are written in turn, so that either may be damaged later. */
-  async advance(header: LogHeader, archive: Archive | undefined): Promise<void> {
-    for (let at = this.header.checkpoint; at < header.checkpoint; at += readBytes)
-      await archive?.(this.seqno, at, await this.#read(at, Math.min(readBytes, header.checkpoint - at)));
+  async advance(header: LogHeader): Promise<void> {
     for (const generation of [++this.#generation, ++this.#generation]) {
       await this.#files[0]?.write((generation % 2) * blockBytes, encodeHeader(generation, header));
       await this.#files[0]?.sync();
@@ -65,11 +66,7 @@ export class LogRing {
   }
 
   async write(position: number, records: readonly Uint8Array[], recordBytes: number): Promise<void> {
-    const block = Buffer.concat([Buffer.alloc(packageHeaderBytes), ...records], packageBytes(recordBytes));
-    block.writeUInt32LE(this.header.salt, 4);
-    block.writeUIntLE(position, 8, 6);
-    block.writeUInt32LE(recordBytes, 14);
-    seal(block, formatMark);
+    const block = encodePackage({ salt: this.header.salt, position, recordBytes }, records);
     for (const { file, offset, from, length } of this.#extents(position, block.length)) {
       await file.write(offset, block.subarray(from, from + length));
       await file.sync();
@@ -82,28 +79,31 @@ export class LogRing {
     let ahead: Buffer = Buffer.alloc(0);
     for (;;) {
       if (ahead.length === 0) ahead = await this.#read(position, readBytes);
-      if (!this.#startsPackage(ahead, position)) break;
-      const recordBytes = ahead.readUInt32LE(14);
-      const bytes = packageBytes(recordBytes);
+      if (!this.#startsPackage(ahead, position)) return this.#requireEnd(position, 0);
+      const bytes = packageBytes(headOf(ahead).recordBytes);
       if (ahead.length < bytes) ahead = await this.#read(position, bytes);
-      if (!isSealed(ahead.subarray(0, bytes), formatMark)) break;
-      apply(ahead.subarray(packageHeaderBytes, packageHeaderBytes + recordBytes));
+      const records = recordsOf(ahead);
+      if (records === null) return this.#requireEnd(position, bytes);
+      apply(records);
       ahead = ahead.subarray(bytes);
       position += bytes;
     }
-    await this.#requireEnd(position, ahead.length + readBytes);
+  }
+
+  /** Packages are written one at a time, so only the last can be torn. One whose length is lost is taken to be of a usual size. */
+  async #requireEnd(position: number, claimedBytes: number): Promise<number> {
+    const searchBytes = Math.min(this.capacityBytes, claimedBytes + checkpointBytes);
+    for (let start = position + blockBytes; start < position + searchBytes; start += readBytes) {
+      const beyond = await this.#read(start, readBytes);
+      for (let at = 0; at < beyond.length; at += blockBytes)
+        if (this.#startsPackage(beyond.subarray(at), start + at)) throw pageErrors.damagedLog(this.seqno);
+    }
     return position;
   }
 
-  /** Packages are written one at a time, so only the last can be torn. */
-  async #requireEnd(position: number, searchBytes: number): Promise<void> {
-    const beyond = await this.#read(position, searchBytes);
-    for (let at = blockBytes; at < beyond.length; at += blockBytes)
-      if (this.#startsPackage(beyond.subarray(at), position + at)) throw pageErrors.damagedLog(this.seqno);
-  }
-
   #startsPackage(block: Buffer, position: number): boolean {
-    return block.readUInt32LE(4) === this.header.salt && block.readUIntLE(8, 6) === position;
+    const head = headOf(block);
+    return head.salt === this.header.salt && head.position === position;
   }
 
   async #read(position: number, bytes: number): Promise<Buffer> {
@@ -131,5 +131,5 @@ function encodeHeader(generation: number, { salt, checkpoint, lsn }: LogHeader):
   block.writeUInt32LE(salt, 8);
   block.writeUIntLE(checkpoint, 12, 6);
   block.writeUIntLE(lsn, 18, 6);
-  return seal(block, formatMark);
+  return seal(block, logFormatMark);
 }

@@ -1,5 +1,6 @@
 import type { Clock } from "@skein/base";
-import { type LogRing, packageBytes } from "./log-ring.ts";
+import { packageBytes } from "./core/packages.ts";
+import type { LogRing } from "./log-ring.ts";
 
 interface OpenPackage {
   readonly records: Uint8Array[];

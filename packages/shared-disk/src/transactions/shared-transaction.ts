@@ -1,5 +1,6 @@
 /** Writes are buffered, and the commit puts them into the pages in one atomic step. So a crash leaves nothing to roll back. */
 import { assert } from "@skein/base";
+import { metaSpace } from "@skein/expression";
 import {
   type CommitOptions,
   type DuplicateError,
@@ -14,6 +15,7 @@ import {
   WriteBuffer,
 } from "@skein/sql";
 import type { Draft } from "../latches/draft.ts";
+import { keepReserve } from "../tree/space.ts";
 import { seek } from "../tree/tree.ts";
 import { valueAt, writeVersion } from "../tree/versions.ts";
 import type { Owner } from "./row-locks.ts";
@@ -132,13 +134,15 @@ export class SharedTransaction implements Transaction {
   async commit({ deadlineMs }: CommitOptions = {}): Promise<void> {
     assert(!this.#owner.isOver, "a transaction commits only once");
     try {
-      const written = this.#writes.changes().map(({ key }) => key);
+      const changes = this.#writes.changes();
+      const written = changes.map(({ key }) => key);
       if (written.length === 0) return;
       await (this.#isOptimistic ? this.#checkConflicts(written) : this.finishStatement());
       // A lock counts as a write for later optimistic commits.
       const keys = [...written, ...this.#owner.keys.filter((key) => this.#writes.get(key)?.isKept !== false)];
       await this.#tools.pages.run((draft) => {
         this.#install(draft, keys);
+        if (changes.some(({ key, value }) => value !== null && !key.startsWith(metaSpace))) keepReserve(draft);
         if (deadlineMs !== undefined && this.#tools.nowMs() > deadlineMs()) throw engineErrors.deadlinePassed();
       });
     } finally {

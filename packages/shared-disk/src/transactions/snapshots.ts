@@ -13,6 +13,7 @@ export class Snapshots {
   readonly #pages: PageStore;
   readonly #lsns: Procedure<null, number>;
   readonly #floors: Procedure<null, number>;
+  readonly #retain: Procedure<null, void>;
   readonly #open = new Map<object, number>();
   /** Peers have been promised that this node reads nothing older. */
   #floor = 0;
@@ -24,6 +25,12 @@ export class Snapshots {
     this.#mesh = mesh;
     this.#lsns = mesh.define("lsn", () => mesh.lsn);
     this.#floors = mesh.define("floor", () => this.#raiseFloor());
+    this.#retain = mesh.define("retain", () => void this.#holdForAWhile());
+  }
+
+  /** Older versions may have been purged before this node's first view. */
+  enterView(): void {
+    this.#floor ||= this.#mesh.lsn;
   }
 
   /** Its versions are kept until `release`. Readers of one turn share a round trip. */
@@ -47,9 +54,11 @@ export class Snapshots {
     this.#open.delete(reader);
   }
 
-  name(): Promise<number> {
-    const timer = this.#clock.timer(namedVersionMs, () => this.release(timer));
-    return this.take(timer);
+  /** A snapshot that every member can read for a while. */
+  async name(): Promise<number> {
+    const reader = this.#holdForAWhile();
+    await this.#retain.gather(null);
+    return this.take(reader);
   }
 
   /** No node reads an older snapshot, now or later. */
@@ -57,8 +66,15 @@ export class Snapshots {
     return Math.min(this.#raiseFloor(), ...(await this.#floors.gather(null)));
   }
 
+  #holdForAWhile(): object {
+    const timer = this.#clock.timer(namedVersionMs, () => this.release(timer));
+    this.hold(timer, this.#mesh.lsn);
+    return timer;
+  }
+
   #raiseFloor(): number {
-    this.#floor = [...this.#open.values()].reduce((a, b) => Math.min(a, b), this.#mesh.lsn);
+    const oldest = [...this.#open.values()].reduce((a, b) => Math.min(a, b), this.#mesh.lsn);
+    this.#floor = Math.max(this.#floor, oldest);
     return this.#floor;
   }
 

@@ -11,6 +11,9 @@ export const nodesMax = 64;
 export const undoAnchorPage = (seqno: number): number => 2 + seqno;
 export const fixedPageCount = undoAnchorPage(nodesMax);
 
+/** Fewer than a full list of free pages. */
+const reservedPages = 128;
+
 export function allocate(draft: Draft, cells: readonly Cell[]): number {
   const list = draft.read(spacePage, true);
   const head = list[0] as Cell;
@@ -27,6 +30,12 @@ export function allocate(draft: Draft, cells: readonly Cell[]): number {
   }
   draft.overwrite(id, cells);
   return id;
+}
+
+/** Makes a step that took pages leave some room in the file, so that rows and tables can be deleted when the disks are full. */
+export function keepReserve(draft: Draft): void {
+  const [head, ...freePages] = draft.changed.get(spacePage)?.cells ?? [];
+  if (head?.link === 0) draft.pageCount = head.stamp + Math.max(0, reservedPages - freePages.length);
 }
 
 export function free(draft: Draft, id: number): void {

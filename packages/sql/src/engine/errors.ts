@@ -31,7 +31,8 @@ export const engineErrors = {
   transactionTooLarge: defineSqlError(
     8004,
     "HY000",
-    (bytesMax: number) => `The transaction needs more than ${bytesMax} bytes. Split it, or raise performance.txn-total-size-limit`,
+    (bytesMax: number) =>
+      `The transaction needs more than ${bytesMax} bytes. Split it, or on tidb-server raise performance.txn-total-size-limit`,
   ),
   entryTooLarge: defineSqlError(
     8025,

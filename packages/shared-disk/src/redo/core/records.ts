@@ -3,7 +3,7 @@
  * One that keeps nothing is a full image. It builds only on records of the same log since its checkpoint, so logs need no merging.
  */
 import { assert } from "@skein/base";
-import { type Cell, cellsBytes, type Page, readCells, writeCells } from "../pages/page.ts";
+import { type Cell, cellsBytes, type Page, readCells, writeCells } from "../../pages/page.ts";
 
 const headerBytes = 16;
 

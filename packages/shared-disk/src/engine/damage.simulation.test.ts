@@ -1,0 +1,92 @@
+import { expect, test } from "vitest";
+import { pageBytes } from "./testing/memory-database.ts";
+import type { MemoryFile } from "./testing/memory-file.ts";
+import { read, rowsOf, write } from "./testing/rows.ts";
+import { type SimulatedNodes, startNodes } from "./testing/simulated-nodes.ts";
+
+const checkpoint = (nodes: SimulatedNodes, seqno: number) => nodes.simulation.complete(nodes.node(seqno).engine.checkpoint());
+const firstLog = (nodes: SimulatedNodes) => nodes.database.logs[0]?.[0] as MemoryFile;
+
+test("a damaged page gives a code, leaves other pages usable, and is read again once it is mended", async () => {
+  const nodes = await startNodes();
+  const rows = new Map([...rowsOf("ta", 50, 300), ["tb", "marked"]]);
+  await write(nodes, 0, rows);
+  await nodes.restart();
+  const at = nodes.database.data.bytes.indexOf("marked");
+  nodes.database.data.flipByte(at);
+  const error = { errno: 11901, message: expect.stringContaining(`page ${Math.floor(at / pageBytes) - 1} `) };
+  for (const seqno of [0, 1]) await expect(read(nodes, seqno)).rejects.toMatchObject(error);
+  await expect(write(nodes, 1, [["tb", "other"]])).rejects.toMatchObject(error);
+  await write(nodes, 1, [["ta", "other"]]);
+  nodes.database.data.flipByte(at);
+  expect(await read(nodes, 0)).toEqual(rows.set("ta", "other"));
+});
+
+test("damaged free pages are simply overwritten", async () => {
+  const nodes = await startNodes();
+  await write(nodes, 0, [["u", "marked".repeat(5000)]]);
+  await nodes.simulation.complete(nodes.node(0).engine.storage.dropSpaces(["u"]));
+  await nodes.simulation.pass(3000);
+  await nodes.restart();
+  const { data } = nodes.database;
+  expect(data.bytes.includes("markedmarked")).toBe(true);
+  for (let at = 0; at < data.bytes.length; at += pageBytes)
+    if (data.bytes.subarray(at, at + pageBytes).includes("marked")) data.flipByte(at);
+  const rows = rowsOf("ta", 3, 30_000);
+  await write(nodes, 1, rows);
+  expect(await read(nodes, 0)).toEqual(rows);
+  await nodes.countPages();
+});
+
+test.each([
+  ["its cells", 100],
+  ["its header", 5],
+])("recovery mends a page from the newest redo, but not from older redo, after damage to %s", async (_, offset) => {
+  const nodes = await startNodes();
+  const damage = (value: string) => {
+    const at = nodes.database.data.bytes.indexOf(value);
+    nodes.database.data.flipByte(at - (at % pageBytes) + offset);
+  };
+  await write(nodes, 0, [["ta", "first"]]);
+  await checkpoint(nodes, 0);
+  await write(nodes, 0, [["ta", "second"]]);
+  damage("first");
+  await nodes.restart();
+  expect(await read(nodes, 1)).toEqual(new Map([["ta", "second"]]));
+
+  await write(nodes, 0, [["ta", "third"]]);
+  await write(nodes, 1, [["ta", "fourth"]]);
+  await checkpoint(nodes, 1);
+  damage("fourth");
+  nodes.cutPower();
+  await nodes.start();
+  await nodes.settle();
+  expect(nodes.node(0).haltedBy).toMatchObject({ errno: 11901 });
+});
+
+test.each([
+  ["a small package", 1, "ta000000"],
+  ["the end of a large package", 700, "ta000699"],
+])("damage to %s in the middle of a log stops the recovery with a code", async (_, rowCount, marker) => {
+  const nodes = await startNodes({ logFileBytes: 8 << 20, cacheBytes: 64 << 20, diskDelayMsMax: 0 });
+  const rows = rowsOf("ta", rowCount, 4000);
+  await write(nodes, 0, rows);
+  await write(nodes, 0, [["tb", "later"]]);
+  const at = firstLog(nodes).bytes.lastIndexOf(marker + marker);
+  firstLog(nodes).flipByte(at);
+  await nodes.restart();
+  expect(nodes.node(0).haltedBy).toMatchObject({ code: -11902 });
+  firstLog(nodes).flipByte(at);
+  await nodes.restart();
+  expect(await read(nodes, 1)).toEqual(rows.set("tb", "later"));
+});
+
+test.each([0, 4096])("a log survives damage to its header at offset %i", async (offset) => {
+  const nodes = await startNodes();
+  await write(nodes, 0, [["ta", "before"]]);
+  await checkpoint(nodes, 0);
+  await write(nodes, 0, [["tb", "after"]]);
+  firstLog(nodes).flipByte(offset + 12);
+  await nodes.restart();
+  expect([...(await read(nodes, 1)).values()]).toEqual(["before", "after"]);
+});

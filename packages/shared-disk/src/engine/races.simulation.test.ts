@@ -1,0 +1,65 @@
+import { expect, test } from "vitest";
+import { read, rowsOf, write } from "./testing/rows.ts";
+import { startNodes } from "./testing/simulated-nodes.ts";
+
+test.each(["redo", "page"])("a process that was frozen in a %s write and wakes up after the recovery changes nothing", async (kind) => {
+  for (let frozenAtMs = 0; frozenAtMs < 30; frozenAtMs += 3) {
+    const nodes = await startNodes({ diskDelayMsMax: 5 });
+    const { simulation, database } = nodes;
+    const victim = nodes.node(1);
+    await write(nodes, 1, [["ta", "old"]]);
+    const transaction = victim.engine.storage.begin({ isOptimistic: true });
+    transaction.put("ta", "late");
+    const work = Promise.allSettled([kind === "redo" ? transaction.commit() : victim.engine.checkpoint()]);
+    await simulation.pass(frozenAtMs);
+    simulation.freeze(victim.name);
+    nodes.expel(victim);
+    await write(nodes, 0, [["ta", "new"]]);
+    await simulation.complete(nodes.node(0).engine.checkpoint());
+    const files = [database.data, ...database.logs.flat()];
+    const before = Buffer.concat(files.map(({ bytes }) => bytes));
+    simulation.thaw(victim.name);
+    await simulation.complete(Promise.race([work, victim.clock.sleep(900)]));
+    expect(Buffer.concat(files.map(({ bytes }) => bytes)).equals(before)).toBe(true);
+    expect(await read(nodes, 0)).toEqual(new Map([["ta", "new"]]));
+  }
+});
+
+test("a node whose redo has failed does not let a peer fall back to an older page", async () => {
+  const nodes = await startNodes();
+  await write(nodes, 1, [["ta", "old"]]);
+  await nodes.simulation.complete(nodes.node(1).engine.checkpoint());
+  await write(nodes, 1, [["ta", "committed"]]);
+  nodes.node(1).isDiskBroken = true;
+  await expect(write(nodes, 1, [["ta", "undetermined"]])).rejects.toMatchObject({ errno: 1180 });
+  const values = Promise.all(
+    [0, 1].map(() =>
+      nodes
+        .node(0)
+        .engine.storage.begin()
+        .lock(["ta"], { waitMs: 0 })
+        .catch(() => []),
+    ),
+  );
+  await nodes.simulation.pass(100);
+  nodes.crash(nodes.node(1));
+  expect((await nodes.simulation.complete(values)).flat()).toEqual(["committed"]);
+});
+
+test("a snapshot that is being agreed on while a node joins hides that node's later commits", async () => {
+  const nodes = await startNodes({ nodeCount: 3 });
+  const { simulation } = nodes;
+  await write(nodes, 0, rowsOf("tb", 50, 300));
+  nodes.crash(nodes.node(2));
+  await write(nodes, 1, [["tz", "1"]]);
+  await nodes.join(2);
+  simulation.network.cut("node0", "node1");
+  const transaction = nodes.node(0).engine.storage.begin();
+  const snapshot = transaction.takeSnapshot();
+  for (const value of ["first", "before"]) await write(nodes, 2, [["ta", value]]);
+  for (let count = 0; count < 20; count++) await write(nodes, 1, [[`tz${count}`, "1"]]);
+  simulation.network.heal();
+  await simulation.complete(snapshot);
+  await write(nodes, 2, [["ta", "after"]]);
+  expect(await simulation.complete(transaction.snapshot().get("ta"))).toBe("before");
+});
