@@ -96,7 +96,8 @@ export type {
   TableOption,
   TypeSpec,
 } from "./ddl/core/ast.ts";
-export { type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
+export { canonicalCharset, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
+export { canonicalDefault } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";
 export {
@@ -128,6 +129,7 @@ export {
   statementSchema,
   statementTables,
   withDefaultSchema,
+  withRenameApart,
 } from "./ddl/core/statement-operations.ts";
 export { type BuildContext, buildTable } from "./ddl/core/table-builder.ts";
 export {

@@ -3,6 +3,7 @@
  * used. Otherwise, or if the target rejects it, one is generated from the definition.
  */
 
+import type { Logger } from "@skein/base";
 import {
   type ByteString,
   isRowStart,
@@ -11,6 +12,7 @@ import {
   mapCollation,
   parseCreateTable,
   quoteIdentifier,
+  quoteTable,
   quoteText,
   type TableDefinition,
   targetCreateTable,
@@ -18,6 +20,7 @@ import {
 import { dmErrors } from "../errors.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
+import { definitionDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { hasStricterKey } from "../target/core/stricter-keys.ts";
@@ -88,6 +91,7 @@ export async function prepareTargetTable(
   route: Route,
   signal: AbortSignal,
   options: StructureSource & {
+    readonly log?: Logger;
     readonly isJsonExact?: boolean;
     readonly lateIndexes?: boolean;
     readonly beforeCreate?: () => Promise<void>;
@@ -97,8 +101,8 @@ export async function prepareTargetTable(
   const name = targetName(route);
   let found = await readTargetTable(target, route, signal);
   const isNew = found === null;
+  const late = options.lateIndexes === true ? lateIndexes(source.definition) : [];
   if (found === null) {
-    const late = options.lateIndexes === true ? lateIndexes(source.definition) : [];
     await options.beforeCreate?.();
     const isMade =
       dialectOf(target) === options.flavor &&
@@ -113,9 +117,10 @@ export async function prepareTargetTable(
       ));
     if (!isMade) {
       const definition = withRoutedKeys(withoutIndexes(source.definition, late), options.router);
-      const { sql } = targetCreateTable(withExtracted({ ...definition, schema: route.schema, name: route.table }, route), {
+      const { sql, notes } = targetCreateTable(withExtracted({ ...definition, schema: route.schema, name: route.table }, route), {
         dialect: dialectOf(target),
       });
+      for (const note of notes) options.log?.warn("the statement differs in the target", { note, table: textOf(name) });
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
       await target.ddl(bytesOf(sql), { signal, schema: route.schema });
     }
@@ -123,6 +128,13 @@ export async function prepareTargetTable(
   }
   if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} was created but is missing from the target`));
   const { definition } = source;
+  if (isNew) {
+    const expected = withExtracted(withoutIndexes(definition, late), route);
+    const differences = definitionDifferences(expected, found.definition, { source: options.flavor, target: dialectOf(target) });
+    const table = quoteTable(definition.schema, definition.name);
+    if (differences.length > 0)
+      options.log?.warn("a table differs in the target", { error: dmErrors.definitionDiffers([table, differences]) });
+  }
   const constants = route.extracted.map(({ column }) => column);
   const takesHistory = target.flavor === "mariadb" && commentVersion(target.serverVersion) >= historySince;
   const keepsRowStart = takesHistory && found.definition.columns.some(isRowStart);

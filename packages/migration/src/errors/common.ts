@@ -3,6 +3,7 @@ import { define } from "@skein/base";
 import { errorClass, functional, syncUnit } from "./error-class.ts";
 
 const database = errorClass("database", "high", "not-set");
+const check = errorClass("task-check", "medium");
 const ha = errorClass("ha", "high");
 const validator = errorClass("validator", "medium", "not-set");
 const tracker = errorClass("schema-tracker", "high");
@@ -105,6 +106,12 @@ export const commonErrors = {
     11129,
     (sql: string) => `DDL ${sql} failed while running in the background`,
     "Please look up the error in TiDB and fix its cause.",
+  ),
+
+  definitionDiffers: check(
+    26107,
+    (table: string, differences: readonly string[]) => `the definition of ${table} differs in the target: ${differences.join("; ")}`,
+    "Unless that is intended, please alter the table in the target before you switch over.",
   ),
 
   metastoreTxn: ha(

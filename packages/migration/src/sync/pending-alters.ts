@@ -1,11 +1,12 @@
 /**
- * The ALTERs, RENAMEs and DROPs that replication has yet to finish. A lagging task needs them to infer past definitions from the source's
+ * The changes to existing tables that replication has yet to finish. A lagging task needs them to infer past definitions from the source's
  * current ones. The binlog is read ahead once, on demand.
  */
 import { isCodedError } from "@skein/base";
 import {
   comparePositions,
   type DdlStatement,
+  outlineStatement,
   type Position,
   parseStatements,
   type QueryEvent,
@@ -34,7 +35,12 @@ export class PendingAlters {
   }
 
   /** In order, with every name qualified. Call it after reading the present structure, so that it covers all that led there. */
-  async list(signal: AbortSignal): Promise<DdlStatement[]> {
+  list(signal: AbortSignal): Promise<DdlStatement[]> {
+    return this.after(this.#options.position(), signal);
+  }
+
+  /** Those of the list that end after this position. */
+  async after(position: Position, signal: AbortSignal): Promise<DdlStatement[]> {
     const from = { ...this.#options.position(), gtidSet: null };
     this.#alters = this.#alters.filter(({ end }) => comparePositions(end, from) > 0);
     const start = this.#readUntil !== null && comparePositions(this.#readUntil, from) > 0 ? this.#readUntil : from;
@@ -46,15 +52,20 @@ export class PendingAlters {
       if (event.endsTransaction) this.#readUntil = end;
       if (event.kind === "query") this.#alters.push(...this.#altersIn(event).map((statement) => ({ end, statement })));
     }
-    return this.#alters.map(({ statement }) => statement);
+    return this.#alters.filter(({ end }) => comparePositions(end, { ...position, gtidSet: null }) > 0).map(({ statement }) => statement);
   }
 
   #altersIn(event: QueryEvent): DdlStatement[] {
-    if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP|REPLACE)\b/i.test(event.sql)) return [];
+    if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP|REPLACE|INDEX)\b/i.test(event.sql)) return [];
     const { flavor, version } = this.#options;
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     try {
-      return parseStatements(event.sql, { flavor, version, sqlMode }).map((statement) => withDefaultSchema(statement, event.schema));
+      const dialect = { flavor, version, sqlMode };
+      // Skips SET STATEMENT … FOR.
+      const outline = outlineStatement(event.sql, dialect);
+      return parseStatements(event.sql.slice(outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart), dialect)
+        .filter((statement) => !statement.kind.startsWith("createTable") || "orReplace" in statement)
+        .map((statement) => withDefaultSchema(statement, event.schema));
     } catch (error) {
       // It may concern a table that is not migrated. If not, replication deals with it when it gets there.
       if (isCodedError(error)) return [];

@@ -25,6 +25,7 @@ import {
   type TrackedChange,
   targetCreateTable,
   withDefaultSchema,
+  withRenameApart,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
@@ -34,14 +35,16 @@ import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
-import { explicitAlter } from "./core/explicit-alter.ts";
+import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
+import { dropImplicitDefaults } from "./generated-create.ts";
 import { onlineStatement } from "./online-store.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
+import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 import { sessionEngine } from "./unlogged-options.ts";
 
@@ -67,21 +70,21 @@ export class RebuiltDdl {
       if (statement.kind === "other") continue;
       const whole = this.#asStored(withDefaultSchema(statement, event.schema));
       this.#checkSwap(whole, event);
-      for (const single of this.#split(whole)) outcomes.push(await this.#single(single, event, signal));
+      for (const single of this.#split(whole, event)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
   }
 
-  /** The clauses of an ALTER can depend on each other, so between families it stays whole unless TiDB or a filter needs its parts. */
-  #split(statement: DdlStatement): readonly DdlStatement[] {
-    const { flavor, eventFilter } = this.#options;
-    const staysWhole =
-      statement.kind === "alterTable" &&
-      this.#dialect !== "tidb" &&
-      this.#dialect !== flavor &&
-      eventFilter.isEmpty &&
-      statementRenames(statement).length === 0;
-    return staysWhole ? [statement] : splitStatement(statement);
+  /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */
+  #split(statement: DdlStatement, event: QueryEvent): readonly DdlStatement[] {
+    const { eventFilter, tracker } = this.#options;
+    const parts = splitStatement(statement);
+    if (statement.kind !== "alterTable" || this.#dialect === "tidb") return parts;
+    const { schema = event.schema, name: table } = statement.table;
+    const isLetPass = (one: DdlStatement) =>
+      eventFilter.decideStatement({ schema, table, eventTypes: ddlEventTypes(one, tracker.table(schema, table)), sql: event.sql })
+        .decision === "do";
+    return eventFilter.isEmpty || [statement, ...parts].every(isLetPass) ? withRenameApart(statement) : parts;
   }
 
   #asStored(statement: DdlStatement): DdlStatement {
@@ -126,7 +129,7 @@ export class RebuiltDdl {
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },
             );
-            for (const single of this.#split(real)) outcomes.push(await this.#real(single, event, signal));
+            for (const single of this.#split(real, event)) outcomes.push(await this.#real(single, event, signal));
           }
         }
         // Deleted together with the checkpoint, since an earlier restart still needs the record.
@@ -268,6 +271,9 @@ export class RebuiltDdl {
     });
     await this.#options.beforeExecute();
     const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
+    // CHARACTER SET DEFAULT means the schema's.
+    if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
+      await this.#learnCharset(statement.table, routed, event, signal);
     if (statement.kind === "alterTable" && this.#dialect !== flavor) {
       await refuseDifferentValues(this.#options, statement, place, event, signal);
       refuseKeyPartitions(statement, before, event);
@@ -275,6 +281,9 @@ export class RebuiltDdl {
     const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
     const adapted = await this.#adapted(routed, before, signal);
     const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
+    if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
+    if (statement.kind === "createTable" && routed.kind === "createTable" && this.#dialect === flavor && outcome !== "wasThere")
+      await dropImplicitDefaults(target, event, { schema: routed.table.schema ?? event.schema, name: routed.table.name }, signal);
     tables.forget();
     if (
       outcome === "wasThere" &&
@@ -337,7 +346,7 @@ export class RebuiltDdl {
     const target = await tables.targetDefinition(to.schema, to.table, signal);
     if (target === null) return routed;
     const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
-    const explicit = routed.kind === "alterTable" ? explicitAlter(routed, table) : routed;
+    const explicit = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
     return flavor === "mariadb" && this.#dialect === "mysql" ? alterForMysql(explicit, table) : explicit;
   }
 
@@ -383,9 +392,9 @@ export class RebuiltDdl {
    * as equal, which would lose rows.
    */
   #print(statement: DdlStatement, routed: DdlStatement, event: QueryEvent, isSpelledOut: boolean): string {
-    const { tracker, router, log, flavor, spellOut } = this.#options;
+    const { tracker, router, log, flavor, spellOut, sourceVersion, target } = this.#options;
     const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
-    if (spellOut || isSpelledOut || this.#dialect !== flavor) {
+    if (spellOut || isSpelledOut || this.#dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion)) {
       if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
         const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
         if (tracked !== undefined) {
@@ -400,11 +409,11 @@ export class RebuiltDdl {
           return sql;
         }
       }
-      if (statement.kind === "createDatabase" && routed.kind === "createDatabase") {
-        const schema = tracker.schema(statement.name);
-        const options = { ...routed.options, ...(schema === undefined ? {} : { charset: schema.charset, collation: schema.collation }) };
-        return printStatement({ ...routed, options }, { dialect: this.#dialect, note });
-      }
+    }
+    if (routed.kind === "createDatabase" || (routed.kind === "alterDatabase" && setsCharset(routed))) {
+      const schema = tracker.schema(statementSchema(statement) ?? event.schema);
+      const options = { ...routed.options, ...(schema === undefined ? {} : { charset: schema.charset, collation: schema.collation }) };
+      return printStatement({ ...routed, options }, { dialect: this.#dialect, note });
     }
     return printStatement(routed, { dialect: this.#dialect, note });
   }
@@ -418,4 +427,10 @@ export class RebuiltDdl {
       throw error;
     }
   }
+}
+
+/** Whether the statement alone determines the defaults of its schema. */
+function setsCharset(statement: DdlStatement): boolean {
+  if (statement.kind === "createDatabase") return statement.ifNotExists !== true;
+  return statement.kind === "alterDatabase" && (statement.options.charset ?? statement.options.collation) !== undefined;
 }

@@ -54,7 +54,11 @@ export class SchemaCharsets {
 
   /** After CREATE, ALTER or DROP DATABASE ran as it was written; `to` is null if the target's schema may be an older one. */
   async note(schema: string, to: string | null, signal: AbortSignal): Promise<void> {
-    const charset = to === null ? null : await this.#ofTarget(to, signal);
+    this.follow(schema, to === null ? null : await this.#ofTarget(to, signal));
+  }
+
+  /** The defaults that a statement has given the source's schema; null if they are unknown. */
+  follow(schema: string, charset: Charset | null): void {
     if (charset === null) this.#followed.delete(schema);
     else this.#followed.set(schema, charset);
   }

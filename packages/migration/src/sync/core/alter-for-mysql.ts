@@ -1,13 +1,11 @@
 /** What MariaDB does implicitly when it changes a table, written out for a MySQL target. */
 
-import { type AlterTable, type DdlStatement, quoteIdentifier, type TableDefinition, withHashedParts } from "@skein/mysql";
+import { type AlterTable, quoteIdentifier, type TableDefinition, withHashedParts } from "@skein/mysql";
 import { type AlteredTable, bare } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
 
-export function alterForMysql(statement: DdlStatement, table: AlteredTable): DdlStatement {
-  if (statement.kind === "createIndex") return { ...statement, index: withHashedParts(statement.index, table.after) };
-  if (statement.kind !== "alterTable") return statement;
+export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
   return {
     ...statement,
     changes: statement.changes.flatMap((change) => [...checkChanges(change, table), ...withHashedKey(change, table.after)]),

@@ -130,7 +130,9 @@ export function sessionFacts(event: QueryEvent, collationNames: ReadonlyMap<numb
     const name = collationNames.get(collation);
     return name === undefined ? [] : [[charset, name]];
   });
+  const serverCollation = collationNames.get(event.serverCollation ?? 0);
   return {
+    ...(serverCollation === undefined ? {} : { serverCollation }),
     ...(event.schema === "" ? {} : { defaultSchema: event.schema }),
     ...(event.explicitDefaultsForTimestamp === null ? {} : { explicitDefaultsForTimestamp: event.explicitDefaultsForTimestamp }),
     collations: Object.fromEntries(collations),

@@ -1,5 +1,13 @@
 /** Spells out the parts of an ALTER that the source inferred, because another server may infer something else. */
-import { type AlterTable, type ColumnDefinition, type ColumnSpec, ignoresForeignKeys, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterTable,
+  type ColumnDefinition,
+  type ColumnSpec,
+  canonicalCharset,
+  type DdlStatement,
+  ignoresForeignKeys,
+  type TableDefinition,
+} from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
 
@@ -19,7 +27,25 @@ export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTabl
     if (references === undefined || !createdForeignKey(spec.name, alter, table)) return [explicit];
     return [explicit, { kind: "addForeignKey", foreignKey: { columns: [spec.name], references } }];
   });
-  return { ...alter, changes };
+  return { ...alter, changes: [...supersededIndexes(alter, table), ...changes] };
+}
+
+/** The source drops the index that it made for a foreign key once another covers it. In the target that index was created by name. */
+function supersededIndexes({ changes }: AlterTable, { before, after, target }: AlteredTable): Change[] {
+  const isMentioned = (name: string) =>
+    changes.some(
+      (change) =>
+        (change.kind === "dropIndex" && isSame(change.name, name)) || (change.kind === "renameIndex" && isSame(change.from, name)),
+    );
+  if (changes.some(({ kind }) => kind === "dropColumn")) return [];
+  return before.indexes
+    .filter(({ generated, name }) => generated === true && named(after.indexes, name)?.generated !== true)
+    .filter(({ name }) => !isMentioned(name) && named(target.indexes, name) !== undefined)
+    .map(({ name }) => ({ kind: "dropIndex", name }));
+}
+
+export function asAlter({ table, index, ifNotExists }: Extract<DdlStatement, { kind: "createIndex" }>): AlterTable {
+  return { kind: "alterTable", table, changes: [{ kind: "addIndex", index, ...(ifNotExists ? { ifNotExists } : {}) }] };
 }
 
 /** An expression without the quotes, brackets and charsets that servers add when they print it. */
@@ -37,7 +63,8 @@ function explicitColumn(spec: ColumnSpec, { after, target }: AlteredTable): Colu
   // MariaDB's JSON is text. MySQL's would reorder the keys and round the numbers.
   if (spec.type.name === "json" && name === "longtext" && named(target.columns, spec.name)?.type.name !== "json")
     return { ...spec, type: { name, charset, collation }, checks: column.check === undefined ? [] : [{ expression: column.check }] };
-  const needsCollation = spec.type.charset === charset && spec.type.collation === undefined && spec.type.binaryCollation === undefined;
+  const needsCollation =
+    canonicalCharset(spec.type.charset ?? "") === charset && spec.type.collation === undefined && spec.type.binaryCollation === undefined;
   return needsCollation ? { ...spec, type: { ...spec.type, collation } } : spec;
 }
 
@@ -54,10 +81,12 @@ function withTimestampDefaults(spec: ColumnSpec, { nullable, defaultSql, onUpdat
 
 function withTableCollation(change: Change, { charset, collation }: TableDefinition): Change {
   if (charset === "binary") return change;
-  if (change.kind === "convertCharset") return change.charset === charset ? { collation, ...change } : change;
+  if (change.kind === "convertCharset")
+    return [charset, "default"].includes(canonicalCharset(change.charset)) ? { collation, ...change, charset } : change;
   if (change.kind !== "options" || change.options.some(({ name }) => name === "COLLATE")) return change;
-  const setsCharset = change.options.some(({ name, value }) => name === "CHARACTER SET" && value === charset);
-  return setsCharset ? { ...change, options: [...change.options, { name: "COLLATE", value: collation }] } : change;
+  const others = change.options.filter(({ name }) => name !== "CHARACTER SET");
+  if (others.length === change.options.length) return change;
+  return { ...change, options: [...others, { name: "CHARACTER SET", value: charset }, { name: "COLLATE", value: collation }] };
 }
 
 /** The index that the source created for a foreign key on these columns, if it needed one. */

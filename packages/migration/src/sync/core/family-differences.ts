@@ -1,5 +1,13 @@
 /** Column changes for which MySQL and MariaDB give existing rows different values. */
-import { type AlterTable, type ByteString, type ColumnSpec, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterTable,
+  type ByteString,
+  type ColumnDefinition,
+  type ColumnSpec,
+  type ServerFlavor,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { dependsOnFamily } from "../../check/core/value-risks.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 
@@ -48,7 +56,7 @@ export function familyDifference(
       problem: `MySQL rounds the last half second of a day in ${old.name} up to the next date, and MariaDB does not`,
     };
   }
-  if (from.includes("time") && (old.type.decimals ?? 0) > 0 && to.endsWith("int")) {
+  if (from.includes("time") && (old.type.decimals ?? 0) > 0 && /int$|^bit$/.test(to)) {
     return {
       condition: `MICROSECOND(${nameLiteral(old.name)}) >= 500000`,
       problem: `MySQL rounds the fractional seconds in ${old.name}, and MariaDB truncates them`,
@@ -60,6 +68,28 @@ export function familyDifference(
       problem: `MySQL and MariaDB disagree on whether a number in ${old.name} is a member's name or its position`,
     };
   }
+  const condition = unportableValues(old, column, table?.charset ?? "utf8mb4");
+  return condition === null
+    ? null
+    : { condition, problem: `MySQL and MariaDB convert some values of ${old.name} from ${from} to ${to} differently` };
+}
+
+/** Conversions in which each family has its own idea of what a value means, or of what replaces one that does not fit. */
+function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: ColumnSpec, tableCharset: string): ByteString | null {
+  const value = nameLiteral(name);
+  const [family, newFamily] = [typeFacts[from.name].family, typeFacts[to.name].family];
+  const isFractional = family === "float" || family === "decimal";
+  const isText = family === "text" || family === "bytes" || family === "members";
+  const matches = (pattern: string) => `CONVERT(${value} USING utf8mb4) REGEXP ${textLiteral(pattern)}`;
+  if (to.name === "year" && family === "temporal") return `${value} IS NOT NULL`;
+  if (to.name === "set" && from.name !== "set") return isText ? matches("^[0-9]+$") : `${value} IS NOT NULL`;
+  if (to.name === "time" && isText) return `NOT ${matches("^-?[0-9]+(:[0-9]+)*([.][0-9]+)?$")}`;
+  if (to.name === "time" && (isFractional || family === "integer")) return `ABS(${value}) > 8385959`;
+  if (newFamily === "temporal" && isText) return matches(":[0-9.]+[-+][0-9]+:[0-9]+$");
+  if (isFractional && (newFamily === "temporal" || newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
+  if (family === "float" && newFamily === "integer") return `ABS(${value}) > 9e18`;
+  if (newFamily === "text" && (family === "bytes" || family === "bit") && /^utf8/.test(to.charset ?? tableCharset))
+    return `NOT CAST(CONVERT(${value} USING utf8mb4) AS BINARY) <=> CAST(${value} AS BINARY)`;
   return null;
 }
 

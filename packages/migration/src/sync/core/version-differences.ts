@@ -23,11 +23,18 @@ export function dependsOnVersion(
   // An older target would skip a versioned comment that the source ran.
   if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
   if (dialect.flavor === "mariadb")
-    return (
-      targetVersion < defaultCollationsSince && defaultCollations.length > 0 && count("CHARSET") + count("CHARACTER") > count("COLLATE")
-    );
+    return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
   if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
   return count("REFERENCES") > count("FOREIGN");
+}
+
+/** Whether this word begins to name a charset that no COLLATE follows. */
+function impliesCollation(keyword: string, at: number, keywords: readonly string[]): boolean {
+  if (/^(?:NATIONAL|NCHAR|NVARCHAR|UNICODE)$/.test(keyword)) return true;
+  if (keyword !== "CHARSET" && !(keyword === "SET" && /^CHAR(?:ACTER)?$/.test(keywords[at - 1] ?? ""))) return false;
+  // Signs have no keyword: the name follows an optional `=`.
+  const next = at + (keywords[at + 1] === "" ? 3 : 2);
+  return keywords[keywords[next] === "DEFAULT" ? next + 1 : next] !== "COLLATE";
 }
 
 function keywordsOf(sql: string, dialect: Dialect, version: number): string[] {

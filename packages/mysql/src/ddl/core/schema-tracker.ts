@@ -32,6 +32,8 @@ export interface SessionFacts {
   readonly explicitDefaultsForTimestamp?: boolean;
   /** Charset → default collation. Replaces the server's mapping. */
   readonly collations?: Readonly<Record<string, string>>;
+  /** `collation_server`, which a new schema inherits. */
+  readonly serverCollation?: string;
 }
 
 export type TrackedChange =
@@ -393,7 +395,8 @@ class Tracker implements SchemaTracker {
     const name = this.#stored(statement.name);
     const known = this.#schemas.get(this.#key(name));
     if (known !== undefined && !statement.orReplace) return [];
-    const server = serverSchema(this.#options, name);
+    const usual = serverSchema(this.#options, name);
+    const server = { name, ...resolveCharset({ collation: session.serverCollation }, usual, this.#context(usual, session)) };
     const schema = { name, ...resolveCharset(statement.options, server, this.#context(server, session)) };
     this.#schemas.set(this.#key(name), { definition: schema, tables: new Map() });
     const dropped: TrackedChange[] = known === undefined ? [] : [{ kind: "schemaDropped", name, tables: [...known.tables.values()] }];

@@ -193,12 +193,23 @@ const splitRanks: Partial<Record<AlterChange["kind"], number>> = {
 
 function splitAlter(alter: AlterTable): readonly DdlStatement[] {
   if (alter.changes.length <= 1) return [alter];
-  if (belongTogether(alter.changes)) return [alter];
+  if (belongTogether(alter.changes)) return withRenameApart(alter);
   const rank = (change: AlterChange) => splitRanks[change.kind] ?? 3;
   return alter.changes
     .map((change, position) => ({ change, position }))
     .sort((a, b) => rank(a.change) - rank(b.change) || a.position - b.position)
     .map(({ change }) => ({ ...alter, changes: [change] }));
+}
+
+/** The other changes in one statement, under the old name, and then the new name. */
+export function withRenameApart(alter: AlterTable): readonly AlterTable[] {
+  const rename = alter.changes.findLast(({ kind }) => kind === "renameTable");
+  const others = alter.changes.filter(({ kind }) => kind !== "renameTable");
+  if (rename === undefined || others.length === 0) return [alter];
+  return [
+    { ...alter, changes: others },
+    { kind: "alterTable", table: alter.table, changes: [rename] },
+  ];
 }
 
 function belongTogether(changes: readonly AlterChange[]): boolean {
@@ -216,6 +227,8 @@ function belongTogether(changes: readonly AlterChange[]): boolean {
   if (columns.some((column) => column.autoIncrement && column.keys === undefined) && has("addIndex")) return true;
   // A key that replaces another one, when a foreign key may need either.
   if (has("dropIndex") && has("addIndex")) return true;
+  // Keys may exchange their names.
+  if (has("renameIndex") && changes.filter(({ kind }) => kind === "renameIndex" || kind === "addIndex").length > 1) return true;
   if (has("convertCharset") && columns.length > 0) return true;
   // Columns take their charset and their first number from options, and values from other columns, anywhere in the statement.
   const options = changes.flatMap((change) => (change.kind === "options" ? change.options : []));

@@ -181,7 +181,8 @@ export function buildColumn(
       if (options.firstTimestamp) column.onUpdateSql = canonicalDefault(now(type), type, context.flavor);
     } else if (column.nullable && (!context.fromServer || printsNoDefault(type, context))) column.defaultSql = "NULL";
   }
-  if (spec.onUpdateSql !== undefined) column.onUpdateSql = canonicalDefault(spec.onUpdateSql, type, context.flavor);
+  // MariaDB accepts ON UPDATE without the column's precision, and uses that precision.
+  if (spec.onUpdateSql !== undefined) column.onUpdateSql = canonicalDefault(now(type), type, context.flavor);
   if (spec.autoIncrement) column.autoIncrement = true;
   if (spec.invisible) column.invisible = true;
   if (spec.comment !== undefined && spec.comment !== "") column.comment = spec.comment;
@@ -235,7 +236,8 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   const foreignKeys: ForeignKeySpec[] = [];
   const checks: CheckSpec[] = [];
   let firstTimestamp = true;
-  for (const written of create.columns) {
+  const isVersionedByColumn = !create.systemVersioning && create.columns.some(({ attributes }) => attributes?.includes(withVersioning));
+  for (const written of create.columns.map((column) => withVersioningSpelledOut(column, isVersionedByColumn))) {
     // Both ends of a period are NOT NULL.
     const inPeriod = create.periods?.some((period) => sameName(period.start, written.name) || sameName(period.end, written.name)) ?? false;
     const spec = inPeriod ? { ...written, nullable: false } : written;
@@ -253,10 +255,20 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   if (create.partitioning !== undefined) draft.partitioning = create.partitioning;
   const extra = [
     ...(create.periods ?? []).map((period) => `PERIOD FOR ${period.name} (${period.start}, ${period.end})`),
-    ...(create.systemVersioning ? ["WITH SYSTEM VERSIONING"] : []),
+    ...(create.systemVersioning || isVersionedByColumn ? [withVersioning] : []),
   ];
   if (extra.length > 0) draft.options = [...(draft.options ?? []), ...extra];
   return draft;
+}
+
+const withVersioning = "WITH SYSTEM VERSIONING";
+
+/** One versioned column makes the table versioned, and the columns that say nothing unversioned. */
+function withVersioningSpelledOut(column: ColumnSpec, isVersionedByColumn: boolean): ColumnSpec {
+  const { attributes = [] } = column;
+  if (attributes.includes(withVersioning)) return { ...column, attributes: attributes.filter((one) => one !== withVersioning) };
+  if (!isVersionedByColumn || column.rowBound !== undefined) return column;
+  return { ...column, attributes: [...new Set([...attributes, "WITHOUT SYSTEM VERSIONING"])] };
 }
 
 /** Skips charsets and the AUTO_INCREMENT counter, which is data. */

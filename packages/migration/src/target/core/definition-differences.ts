@@ -1,0 +1,132 @@
+/**
+ * Compares two definitions that servers have printed, whatever way led to them. What a faithful translation changes (display widths,
+ * the spelling of expressions, generated names of constraints, the nearest collation) is no difference.
+ */
+import {
+  type ColumnDefinition,
+  canonicalDefault,
+  type DdlDialect,
+  type IndexDefinition,
+  isRowEnd,
+  isRowStart,
+  mapCollation,
+  type ServerFlavor,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+
+export interface Families {
+  readonly source: ServerFlavor;
+  readonly target: DdlDialect;
+}
+
+/** Each part of a table by its label, such as "column `a`: type", in a form that is equal where the servers behave alike. */
+type Facts = Map<string, string>;
+
+/** One phrase per difference; empty if there is none. */
+export function definitionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
+  const [ours, theirs] = [factsOf(source, families), factsOf(target, families)];
+  const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
+  return [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
+    const [own, other] = [ours.get(label), theirs.get(label)];
+    if (own === other) return [];
+    if (!label.includes(": ") && (own === undefined || other === undefined))
+      return [`${label} is only in the ${own === undefined ? "target" : "source"}`];
+    return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
+  });
+}
+
+function factsOf(table: TableDefinition, families: Families): Facts {
+  const isSameFamily = families.source === families.target;
+  const facts: Facts = new Map([["table", ""]]);
+  const add = (part: string, details: Readonly<Record<string, string | undefined>> = {}) => {
+    facts.set(part, "");
+    for (const [name, value] of Object.entries(details)) if (value !== undefined) facts.set(`${part}: ${name}`, value);
+  };
+  // Only MariaDB has a place for the bounds of system versioning.
+  const columns = table.columns.filter((column) => isSameFamily || !(isRowStart(column) || isRowEnd(column)));
+  for (const column of columns) add(`column ${column.name}`, columnFacts(column, families));
+  for (const index of table.indexes) add(`index ${index.name}`, { definition: indexText(index, columns, families) });
+  for (const { columns: own, referencedColumns, onDelete, onUpdate } of table.foreignKeys) {
+    const [deletes, updates] = [onDelete, onUpdate].map((action = "RESTRICT") => action.replace("NO ACTION", "RESTRICT"));
+    add(`foreign key ${`(${own.join()}) to (${referencedColumns.join()})`.toLowerCase()} ON DELETE ${deletes} ON UPDATE ${updates}`);
+  }
+  const checks = [
+    ...table.checks.filter(({ enforced }) => enforced).map(({ expression }) => expression),
+    ...columns.flatMap(({ check }) => check ?? []),
+  ];
+  add("table", {
+    "number of checks": String(checks.filter((check) => isSameFamily || !/^\(?json_valid\(/i.test(check)).length),
+    collation: collationOf(table.collation, families),
+    comment: table.comment,
+    engine: families.target === "tidb" ? undefined : table.engine?.replace(/^Aria$/, isSameFamily ? "Aria" : "InnoDB").toLowerCase(),
+    partitioning: partitioningText(table.partitioning ?? "", families),
+    options: isSameFamily ? optionsText(table) : undefined,
+  });
+  facts.set("table: column order", columns.map(({ name }) => name).join());
+  return facts;
+}
+
+function columnFacts(column: ColumnDefinition, families: Families): Record<string, string | undefined> {
+  const { type, generated } = column;
+  const isSameFamily = families.source === families.target;
+  const hasOwnForm = type.name === "json" || typeFacts[type.name].textForm !== undefined;
+  const { name, length } = isSameFamily ? type : (typeFacts[type.name].textForm ?? (type.name === "json" ? longText : type));
+  const size = typeFacts[name].family === "integer" && type.zerofill !== true ? [] : [length, type.decimals || undefined];
+  const parameters = (type.members ?? size).filter((parameter) => parameter !== undefined).join();
+  // These stand for JSON, UUID and INET in a family that lacks them, with whatever collation suits.
+  const isStandIn = !isSameFamily && (hasOwnForm || standIns.has(`${name}${length ?? ""}`));
+  return {
+    type: `${name}${parameters === "" ? "" : `(${parameters})`}${type.unsigned ? " unsigned" : ""}`,
+    collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
+    nullability: generated !== undefined ? undefined : column.nullable ? "NULL" : "NOT NULL",
+    default: defaultText(column, isSameFamily),
+    "automatic value": column.autoIncrement ? "AUTO_INCREMENT" : column.onUpdateSql && "ON UPDATE",
+    generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
+    visibility: column.invisible && families.target !== "tidb" ? "INVISIBLE" : undefined,
+    comment: column.comment,
+    attributes: isSameFamily ? column.attributes?.join(" ") : undefined,
+  };
+}
+
+const longText = { name: "longtext", length: undefined } as const;
+const standIns: ReadonlySet<string> = new Set(["longtext", "char36", "varchar15", "varchar39"]);
+
+function collationOf(collation: string, { source, target }: Families): string {
+  return source === target ? collation : mapCollation(collation, target).name;
+}
+
+/** Literals are compared by value. Each version prints expressions in its own way, so only their presence counts. */
+function defaultText({ defaultSql, type, generated }: ColumnDefinition, isSameFamily: boolean): string | undefined {
+  if (defaultSql === undefined || generated !== undefined || /^\(?NULL\)?$/i.test(defaultSql)) return undefined;
+  const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
+  if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return "an expression";
+  if (/binary$|blob$/.test(type.name) && /^0x|^x'|[^\0-~]/.test(bare)) return "some bytes";
+  return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
+}
+
+function indexText({ kind, parts, invisible }: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
+  const isSameFamily = families.source === families.target;
+  const texts = parts.flatMap(({ column, expression = "", prefixLength, descending }) => {
+    // MySQL keeps a whole TEXT unique by a key on its hash.
+    const name = column ?? /^\(?unhex\(sha2\(.*?`(.*)`/.exec(expression)?.[1] ?? "an expression";
+    if (!isSameFamily && column !== null && !columns.some((one) => one.name === column)) return [];
+    const prefix = prefixLength === undefined || kind === "spatial" ? "" : `(${prefixLength})`;
+    return [`${name.toLowerCase()}${prefix}${descending && families.target !== "tidb" ? " DESC" : ""}`];
+  });
+  return `${kind} (${texts.join()})${invisible ? " invisible" : ""}`;
+}
+
+/** The method and the names of the partitions. Those of system versioning come and go with each server's own history. */
+function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
+  if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
+  const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
+  const names = [...partitioning.matchAll(/\bPARTITION `?([^\s`]+)`? VALUES\b/g)].map(([, name]) => name);
+  return method && [method.trim(), ...names].join(" ").toLowerCase();
+}
+
+/** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */
+function optionsText({ options = [], rowFormat }: TableDefinition): string {
+  const kept = options.filter((option) => !/^(?:\w+ DIRECTORY|UNION|PAGE_CHECKSUM|TABLESPACE)\b/.test(option));
+  return [...kept, ...(rowFormat === undefined ? [] : [`ROW_FORMAT=${rowFormat}`])].sort().join(" ");
+}
