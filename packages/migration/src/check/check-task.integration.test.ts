@@ -191,7 +191,9 @@ describe.each([
       "fail online ddl checker: a gh-ost or pt-online-schema-change run is in progress: `shop`.`_ord_gho`",
     );
     expect((await problemsOf(subtask({ onlineDdl: false }))).join("\n")).not.toContain("online");
-    await server.sql("DROP TABLE shop._ord_gho");
+    await server.sql("RENAME TABLE shop._ord_gho TO shop._items_new");
+    expect((await problemsOf(subtask())).join("\n")).not.toContain("online");
+    await server.sql("DROP TABLE shop._items_new");
   });
 
   test("names that differ by case only are 26001, unless case counts", async () => {

@@ -16,7 +16,7 @@ import {
 } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
-import { logsCascades } from "../copy/source.ts";
+import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
@@ -26,6 +26,7 @@ import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detai
 import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { jsonRisks, valueRisks } from "./core/value-risks.ts";
+import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedSchemas, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
@@ -101,7 +102,7 @@ async function runChecks(world: World, subtasks: readonly SubtaskConfig[], start
   const items = [
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
-    ...sources.flatMap((source) => sourceItems(world, source, startTime, signal)),
+    ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
     ...structureItems(sources, target, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
@@ -215,7 +216,7 @@ function targetItems(sources: readonly Source[], target: Connection, signal: Abo
   return items;
 }
 
-function sourceItems(world: World, source: Source, startTime: string, signal: AbortSignal): Item[] {
+function sourceItems(world: World, source: Source, target: Connection, startTime: string, signal: AbortSignal): Item[] {
   const { subtask, connection, grants } = source;
   const address = addressOf(source);
   const items: Item[] = [];
@@ -286,12 +287,9 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
     add(
       "binlog_row_image",
       "mysql_binlog_row_image",
-      "check that the binlog has full row images",
-      "Set `binlog_row_image = FULL` at the source.",
-      async () => {
-        const value = await variable(connection, "binlog_row_image", signal);
-        return value === "" || value.toUpperCase() === "FULL" ? [] : fail(`binlog_row_image is ${value}, and should be FULL`);
-      },
+      "check that the binlog has the columns that the task needs",
+      "Set `binlog_row_image = FULL` at the source, or remove the cause.",
+      () => checkRowImages(connection, subtask, () => readTablePairs(source, target, signal), signal),
     );
     add(
       "replication_privilege",
@@ -309,7 +307,7 @@ function sourceItems(world: World, source: Source, startTime: string, signal: Ab
       "online_ddl",
       "online ddl checker",
       "check that no online DDL is in progress",
-      "Wait until gh-ost or pt-online-schema-change is done.",
+      "Wait until gh-ost or pt-online-schema-change is done. If the table is your own, set `online-ddl: false`.",
       () =>
         source.shadowTables.length === 0
           ? []
@@ -374,7 +372,8 @@ async function dumpPrivilegeProblems(
   signal: AbortSignal,
 ): Promise<readonly CheckProblem[]> {
   const { consistency } = parseExtraArguments(subtask.dumper.extraArgs);
-  const facts = { flavor: connection.flavor, consistency, tables, logsCascades: await logsCascades(connection, signal) };
+  const rowImage = doesSync(subtask) ? await leanestRowImage(connection, signal) : "FULL";
+  const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsCascades(connection, signal) };
   const lacking = lackingForCopy(grants, facts);
   return lacking.length === 0 ? [] : fail(lacking.join(""));
 }

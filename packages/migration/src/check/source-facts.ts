@@ -59,9 +59,11 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   const names: { readonly schema: string; readonly table: string }[] = [];
   for (const [schema, table] of rows as [string, string][]) {
     const { kind, realTable } = online?.classify(table) ?? { kind: "real", realTable: table };
-    if (!filter.tableAllowed(schema, realTable)) continue;
-    if (kind === "real") names.push({ schema, table });
-    else if (kind === "shadow") shadowTables.push(quoteTable(schema, table));
+    // Without the real table, no tool is at work and the name is the user's own.
+    const isShadow = kind === "shadow" && rows.some(([of, name]) => of === schema && name === realTable);
+    if (!filter.tableAllowed(schema, isShadow ? realTable : table)) continue;
+    if (isShadow) shadowTables.push(quoteTable(schema, table));
+    else names.push({ schema, table });
   }
   if (!subtask.caseSensitive) {
     const seen = new Map<string, string>();

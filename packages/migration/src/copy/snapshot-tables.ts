@@ -1,5 +1,5 @@
 /**
- * Tables that are read at one position: those joined by cascading foreign keys, those without a key, and all when a consistent
+ * Tables that are read at one position: those joined by cascading foreign keys, those without a key or with partial row images, and all when a consistent
  * snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a connection is
  * lost, or when a table was changed since, is planned again with its whole group.
  */
@@ -9,12 +9,13 @@ import { readGrants } from "../check/source-facts.ts";
 import { type CopyRun, type CopyTable, move, referenceKey, sharing } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
+import { isLoggedInPart } from "./core/row-image.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
 import { sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
-import { logsCascades, openSource, readDefinition, type SourceDefinition } from "./source.ts";
+import { leanestRowImage, logsCascades, openSource, readDefinition, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import { targetHasStricterKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
@@ -44,6 +45,7 @@ export async function planSnapshots(
 ): Promise<SnapshotPlan[]> {
   const present = run.tables.filter(({ kind, row }) => kind === "table" && row.state !== "gone");
   const keysMatter = consistency !== "none" && !(await sourceWork(() => logsCascades(connection, signal), signal));
+  const rowImage = run.config.mode === "full" ? "FULL" : await sourceWork(() => leanestRowImage(connection, signal), signal);
   const facts: (TableFacts & { readonly of: CopyTable; readonly isLocked: boolean })[] = [];
   for (const [table, source] of await readDefinitions(present, connection, signal)) {
     if (source === null) continue;
@@ -51,7 +53,9 @@ export async function planSnapshots(
       run.referenced.add(referenceKey(key.referencedSchema ?? table.schema, key.referencedTable, key.referencedColumns[0]));
     const isLocked = consistency !== "none" && ignoresSnapshots(source.definition);
     const own = factsOf(table, source, keysMatter);
-    const isAlone = own.isAlone || (consistency === null && (await replayMayCollide(run, table, source, connection, signal)));
+    const cannotReplay = async () =>
+      (isUnread(table) && isLoggedInPart(source.definition, rowImage)) || (await replayMayCollide(run, table, source, connection, signal));
+    const isAlone = own.isAlone || (consistency === null && (await cannotReplay()));
     facts.push({ ...own, isAlone, of: table, isLocked });
   }
   const isOpen = ({ state }: CopyTable) => state.kind !== "finished";
@@ -136,12 +140,17 @@ async function replayMayCollide(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { row, route } = table;
-  if (row.isTargetOurs || table.state.kind === "finished" || (row.state === "copying" && row.high === null)) return false;
+  if (row.isTargetOurs || !isUnread(table)) return false;
   if (!(await targetHasStricterKey(run.target, definition, route, signal))) return false;
   if (sharing(run, table).length > 0 || (await run.store.hasOtherSource(route.schema, route.table, signal))) return false;
   if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);
   return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !ignoresSnapshots(definition));
+}
+
+/** Neither finished nor begun outside a snapshot. */
+function isUnread({ row, state }: CopyTable): boolean {
+  return state.kind !== "finished" && !(row.state === "copying" && row.high === null);
 }
 
 /** All are copied, at the same position. */

@@ -202,6 +202,19 @@ export async function logsCascades(connection: Connection, signal: AbortSignal):
   return rows[0]?.[1] !== "ON";
 }
 
+/** The most reduced `binlog_row_image` of the server and, where the account can see them, of its sessions. */
+export async function leanestRowImage(connection: Connection, signal: AbortSignal): Promise<string> {
+  const { rows: global } = await connection.query("SHOW GLOBAL VARIABLES LIKE 'binlog_row_image'", signal);
+  const { rows: sessions } = await connection
+    .query("SELECT DISTINCT VARIABLE_VALUE FROM performance_schema.variables_by_thread WHERE VARIABLE_NAME = 'binlog_row_image'", signal)
+    .catch((error: unknown) => {
+      if (error instanceof MysqlServerError) return { rows: [] };
+      throw error;
+    });
+  const images = [...global, ...sessions].map((row) => row.at(-1)?.toUpperCase());
+  return ["MINIMAL", "NOBLOB"].find((image) => images.includes(image)) ?? "FULL";
+}
+
 /** Reference systems of spatial columns by name. MySQL has them in SHOW CREATE TABLE. */
 export async function referenceSystems(
   connection: Connection,

@@ -3,6 +3,7 @@
  * were equal, so neither sees the other's writes.
  */
 import { MysqlServerError, quoteTable } from "@skein/mysql";
+import { checkRowImages } from "../check/row-image-check.ts";
 import { listTables, type Pairing } from "../compare/catalog.ts";
 import { hasCompleteLog, logEnd } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
@@ -26,7 +27,8 @@ export async function checkWayBack(run: RunContext, pairings: readonly Pairing[]
     say(`Warning: there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
     return false;
   }
-  const why = irreversible ?? whyNameTaken(run) ?? (await whyNotReadable(run, signal)) ?? (await whyNotWritable(run, pairings, signal));
+  const why =
+    irreversible ?? whyNameTaken(run) ?? (await whyNotReadable(run, pairings, signal)) ?? (await whyNotWritable(run, pairings, signal));
   if (why !== null) throw dmErrors.noWayBack([why]);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;
@@ -67,7 +69,9 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   const config = request.back ? forward : reverseSubtask(forward, pairings, await listTables(servers.target, signal));
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
-  return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta: { binlogName: file, binlogPos: offset, binlogGtid } });
+  const meta = { binlogName: file, binlogPos: offset, binlogGtid };
+  // The position is exact, so nothing is replayed.
+  return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta, syncer: { ...config.syncer, safeMode: false } });
 }
 
 /** Safe to repeat: a subtask that has been started keeps its checkpoint. */
@@ -111,11 +115,23 @@ function whyNameTaken(run: RunContext): string | null {
   return host === to.host && port === to.port ? null : `another server is registered as source ${source}`;
 }
 
-async function whyNotReadable({ master, servers }: RunContext, signal: AbortSignal): Promise<string | null> {
+async function whyNotReadable(
+  { master, servers, task }: RunContext,
+  pairings: readonly Pairing[],
+  signal: AbortSignal,
+): Promise<string | null> {
   if (!(await hasCompleteLog(master.world, servers.target, signal)))
     return "the new side has no unfiltered binlog, or its account lacks REPLICATION SLAVE and REPLICATION CLIENT";
-  const { rows } = await servers.target.pool.query("SELECT @@GLOBAL.binlog_format, @@GLOBAL.binlog_row_image", signal);
-  return rows[0]?.join() === "ROW,FULL" ? null : "the new side needs binlog_format = ROW and binlog_row_image = FULL";
+  const { rows } = await servers.target.pool.query("SELECT @@GLOBAL.binlog_format", signal);
+  if (rows[0]?.[0] !== "ROW") return "the new side needs binlog_format = ROW";
+  using lease = await servers.target.pool.acquire(signal);
+  // The way back writes to the old side's tables, and has no filters.
+  const tables = pairings.flatMap(({ table }) =>
+    table === null ? [] : table.sources.map(({ definition }) => ({ source: table.target.definition, target: definition, extracted: [] })),
+  );
+  const problems = await checkRowImages(lease.connection, { ...task.subtasks[0], expressionFilters: [] }, async () => tables, signal);
+  const failure = problems.find(({ severity }) => severity === "fail");
+  return failure === undefined ? null : `on the new side, ${failure.short_error}`;
 }
 
 async function whyNotWritable({ servers }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<string | null> {

@@ -231,6 +231,19 @@ export const unitErrors = {
     "Please set the table's structure with `binlog-schema update` (`--from-target` if both sides match), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
     { scope: "upstream" },
   ),
+  rowImageLacking: syncUnit(
+    36107,
+    (table: string, problem: string) => `the binlog has too few columns for a change of ${table}: ${problem}`,
+    "Please set `binlog_row_image = FULL` for all sessions of the source. Then remove the table with `update-task`, empty it in the target, and add it again.",
+    { scope: "upstream" },
+  ),
+  replayNotPossible: syncUnit(
+    36108,
+    (table: string) =>
+      `the target may already contain a change to a key or JSON document of ${table}, and its partial row image cannot be applied twice`,
+    'If the task started exactly where the target\'s data ends, turn `safe-mode` off with `update-task`. Otherwise copy again, with `extra-args: "--consistency auto"` in `mydumpers`.',
+    { scope: "upstream" },
+  ),
   transactionGone: syncUnit(
     36103,
     (what: string) => `the rows of ${what} were in a binlog file that the source has purged`,

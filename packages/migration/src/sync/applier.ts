@@ -8,13 +8,15 @@
  * once record their position in the same transaction.
  */
 import type { World } from "@skein/base";
-import { type Connection, MysqlServerError, type Position, type Row } from "@skein/mysql";
+import { type Connection, MysqlServerError, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { NetChanges } from "./core/net-changes.ts";
+import type { PartialChange } from "./core/partial-rows.ts";
+import { failedCheckErrno } from "./core/partial-statements.ts";
 import { type BatchLimits, type Lane, planBatch, type SourceTable } from "./core/plan-batch.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -50,8 +52,14 @@ export interface BatchPlace {
   readonly gtid: string | null;
   /** Number of the rows event in its transaction. */
   readonly rowsEvent: number;
-  /** Changes of that transaction so far in tables without a key, by `keyOf`. */
+  /** Changes of that transaction so far, by `keyOf`. The reader goes on counting in this map. */
   readonly changes: ReadonlyMap<string, number>;
+}
+
+export interface RowFacts {
+  readonly isSafe: boolean;
+  readonly sizeBytes: number;
+  readonly committedMs: number;
 }
 
 interface Batch {
@@ -129,16 +137,9 @@ export class Applier {
     return this.#inFlight ?? Promise.resolve();
   }
 
-  addRows(
-    action: "insert" | "update" | "delete",
-    plan: TablePlan,
-    rows: readonly Row[],
-    facts: { readonly isSafe: boolean; readonly sizeBytes: number; readonly committedMs: number },
-  ): void {
+  addRows(action: "insert" | "update" | "delete", plan: TablePlan, rows: readonly Row[], facts: RowFacts): void {
     const changes = this.#changes;
-    this.#isPartial = true;
-    this.#oldestMs ??= facts.committedMs;
-    this.#bytes += facts.sizeBytes;
+    this.#note(facts);
     switch (action) {
       case "insert":
         for (const row of rows) changes.insert(plan, row, facts.isSafe);
@@ -150,6 +151,18 @@ export class Applier {
         for (let at = 0; at + 1 < rows.length; at += 2) changes.update(plan, rows[at] as Row, rows[at + 1] as Row, facts.isSafe);
         return;
     }
+  }
+
+  /** For row images that lack columns. */
+  addPartialRows(plan: TablePlan, changes: readonly PartialChange[], facts: RowFacts): void {
+    this.#note(facts);
+    for (const change of changes) this.#changes.addPartial(plan, change, facts.isSafe);
+  }
+
+  #note({ committedMs, sizeBytes }: RowFacts): void {
+    this.#isPartial = true;
+    this.#oldestMs ??= committedMs;
+    this.#bytes += sizeBytes;
   }
 
   /** Records an accepted event. `isBoundary` means that it completes a transaction. */
@@ -174,7 +187,7 @@ export class Applier {
     }
     const batch: Batch = {
       changes: this.#changes,
-      place: this.#place,
+      place: { ...this.#place, changes: new Map(this.#place.changes) },
       boundary: this.#boundary,
       isPartial: this.#isPartial,
     };
@@ -315,7 +328,15 @@ const duplicateEntry = 1062;
 /** The server reports only the duplicate value. Add the reason and the remedy. */
 function explained(error: unknown, lanes: readonly Lane[]): unknown {
   const cause = error instanceof Error ? error.cause : undefined;
-  if (!(cause instanceof MysqlServerError) || cause.errno !== duplicateEntry) return error;
+  if (!(cause instanceof MysqlServerError)) return error;
+  if (cause.errno === failedCheckErrno) {
+    const sources = lanes.flatMap(({ onceTables }) => onceTables.map(({ schema, table }) => quoteTable(schema, table)));
+    return dmErrors.rowImageLacking(
+      [sources.join(" or "), "its columns match several target rows, or the target cannot edit its JSON"],
+      error,
+    );
+  }
+  if (cause.errno !== duplicateEntry) return error;
   const tables = [...new Set(lanes.flatMap(({ stricterTables }) => stricterTables))];
   return tables.length === 0 ? error : dmErrors.stricterKey([tables.map(textOf).join(", "), cause.message], cause);
 }

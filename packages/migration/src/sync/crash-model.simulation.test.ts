@@ -34,7 +34,8 @@ const plans: Readonly<Record<string, TablePlan>> = {
   t: planTable(definitions.t, definitions.t),
   k: planTable(definitions.k, definitions.k),
 };
-const decoder: RowDecoder = { columnNames: null, decode: (event) => [...(event as MemoryRowsEvent).rows] };
+const decode: RowDecoder["decode"] = (event) => [...(event as MemoryRowsEvent).rows];
+const decoder: RowDecoder = { columnNames: null, decode, decodePartial: decode, isComplete: () => true };
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Worker {

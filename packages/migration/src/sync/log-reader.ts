@@ -12,9 +12,9 @@ import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { Applier } from "./applier.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
+import { guardedFilter, lacksComputedColumn, partialChanges, withDefaults } from "./core/partial-rows.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { presentChanges } from "./core/present-rows.ts";
-import { keyOf } from "./core/table-key.ts";
 import type { TablePlaces } from "./core/table-places.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
 import { type LogHistory, type TransactionEnd, xidOf } from "./log-history.ts";
@@ -62,8 +62,8 @@ interface Transaction {
   heldBytes: number;
   /** Looked up in advance, because the transaction was too large to buffer. */
   knownEnd: TransactionEnd | null;
-  /** Changes so far in tables without a key, by `keyOf`. */
-  changes: ReadonlyMap<string, number>;
+  /** Changes so far, by `keyOf`. */
+  readonly changes: Map<string, number>;
 }
 
 const noChanges: ReadonlyMap<string, number> = new Map();
@@ -234,7 +234,7 @@ export class LogReader {
       held: [],
       heldBytes: 0,
       knownEnd: null,
-      changes: noChanges,
+      changes: new Map(),
     };
     return this.#transaction;
   }
@@ -349,28 +349,31 @@ export class LogReader {
     if (rows === null) return null;
     if (action === "insert" ? rows.ignoresInsert : action === "update" ? rows.ignoresUpdate : rows.ignoresDelete) return null;
     guard.observe(at, event.timestamp);
-    let changes: readonly Row[] = rows.decoder.decode(event);
-    if (rows.plan.identity === null || rows.plan.hasStricterKey) {
-      const key = keyOf(state.schema, state.table);
-      const perChange = action === "update" ? 2 : 1;
-      const before = transaction.changes.get(key) ?? 0;
-      const count = changes.length / perChange;
-      transaction.changes = new Map(transaction.changes).set(key, before + count);
-      const passed = places.passed(key, { event: at, rowsEvent: number, before, count });
-      if (passed > 0) changes = changes.slice(passed * perChange);
-    }
+    const isPartial = !rows.decoder.isComplete(event) || lacksComputedColumn(rows.plan, event);
+    let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
+    const { sourceKey } = rows.plan;
+    const perChange = action === "update" ? 2 : 1;
+    const before = transaction.changes.get(sourceKey) ?? 0;
+    const count = changes.length / perChange;
+    transaction.changes.set(sourceKey, before + count);
+    const passed = places.passed(sourceKey, { event: at, rowsEvent: number, before, count });
+    if (passed > 0) changes = changes.slice(passed * perChange);
     if (this.#committedMs === 0) this.#committedMs = event.timestamp * 1000;
     const isSafe = guard.isSafe || (state.safeUntil !== null && order.isWithin(at, state.safeUntil));
     const facts = { isSafe, sizeBytes: event.sizeBytes, committedMs: this.#committedMs };
     // With foreign_key_checks = 0 the source cascaded nothing.
     const plan = rows.plan.cascades && !event.foreignKeyChecks && action !== "insert" ? { ...rows.plan, cascades: false } : rows.plan;
+    const filter = isPartial && rows.filter !== null ? guardedFilter(plan, rows.filter) : rows.filter;
     let isEmpty = true;
     for (const run of rows.periodEnd === null ? [{ action, rows: changes }] : presentChanges({ action, rows: changes }, rows.periodEnd)) {
-      const kept = rows.filter === null ? run.rows : keptRows(run.action, run.rows, rows.filter);
+      const kept = filter === null ? run.rows : keptRows(run.action, run.rows, filter);
       if (kept.length === 0) continue;
       isEmpty = false;
       progress.rows += run.action === "update" ? kept.length / 2 : kept.length;
-      applier.addRows(run.action, plan, kept, facts);
+      if (isPartial) {
+        const mayBeApplied = (state.safeUntil !== null && order.wasLogged(at, state.safeUntil)) || guard.overlaps(at);
+        applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);
+      } else applier.addRows(run.action, plan, kept, facts);
     }
     if (isEmpty) return null;
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);

@@ -14,6 +14,7 @@ import {
 } from "@skein/mysql";
 import type { Router } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
+import { defaultValue } from "./core/column-defaults.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { Tables } from "./tables.ts";
@@ -149,9 +150,16 @@ function hasSameColumns(one: TableDefinition, other: TableDefinition): boolean {
     one.columns.length === other.columns.length &&
     one.columns.every((column, index) => {
       const twin = other.columns[index];
-      return twin !== undefined && column.name.toLowerCase() === twin.name.toLowerCase() && factsOf(column) === factsOf(twin);
+      if (twin === undefined || column.name.toLowerCase() !== twin.name.toLowerCase()) return false;
+      return factsOf(column) === factsOf(twin) && hasSameDefault(column, twin);
     })
   );
+}
+
+/** Partial row images omit constant defaults, so the source's must stay known. */
+function hasSameDefault(source: ColumnDefinition, target: ColumnDefinition): boolean {
+  const value = defaultValue(source);
+  return value === undefined || value === defaultValue(target) || target.defaultSql?.startsWith("(") === true;
 }
 
 /** A whole number's display width says nothing, and not every server prints it. */

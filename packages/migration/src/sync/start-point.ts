@@ -45,6 +45,15 @@ export async function findStartPoint(facts: StartPointFacts, signal: AbortSignal
   return { position: await withGtid(facts, position, signal), safeUntil };
 }
 
+/** Up to where the target may contain changes that this task did not apply. Safe mode at its first start says that there may be some. */
+export function overlapEndOf(
+  { config, options, copy, stored, master }: Pick<StartPointFacts, "config" | "options" | "copy" | "stored" | "master">,
+  safeUntil: Position | null,
+): Position | null {
+  if (copy !== null || !(config.syncer.safeMode || options.safeModeDurationMs !== null || safeUntil !== null)) return null;
+  return stored === null || isAtStartTime(options, copy) ? master : (stored.overlapEnd ?? null);
+}
+
 async function timePoint({ world, log, config, source, options }: StartPointFacts, signal: AbortSignal): Promise<Position> {
   const { startTime } = options;
   const at = { connection: source, endpoint: endpointOf(config.from), serverId: config.serverId };

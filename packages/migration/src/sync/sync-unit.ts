@@ -46,7 +46,7 @@ import { Progress } from "./progress.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
 import { differInDefaults, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
 import { SourceLink, sourceSeconds } from "./source-link.ts";
-import { findStartPoint, isAtStartTime } from "./start-point.ts";
+import { findStartPoint, isAtStartTime, overlapEndOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
@@ -226,8 +226,11 @@ class Syncer implements SyncUnit {
       signal,
     );
     const durationMs = startOptions.safeModeDurationMs;
+    const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
+    store.keepOverlap(overlapEnd);
     const guard = new PositionGuard({
       order,
+      overlapEnd,
       always: syncer.safeMode,
       safeUntil,
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,

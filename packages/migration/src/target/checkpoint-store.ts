@@ -17,6 +17,8 @@ export interface GlobalCheckpoint {
   readonly horizon: Position | null;
   /** The server that the positions refer to; null if it was not recorded. */
   readonly server: string | null;
+  /** The source's end when the task first started in safe mode: the target may have contained earlier changes already. */
+  readonly overlapEnd?: Position;
 }
 
 export interface TableCheckpoint {
@@ -48,7 +50,14 @@ export interface CheckpointStore {
   clearStatement(): string;
   /** Whether the global row is at this position, or the table's at this one with this rows event: for a COMMIT without an answer. */
   isRecorded(connection: Connection, at: { readonly position: Position } | Omit<TableCheckpoint, "tableInfo">): Promise<boolean>;
+  /** Stores `overlapEnd` with every later global checkpoint. */
+  keepOverlap(end: Position | null): void;
   save(global: Omit<GlobalCheckpoint, "server"> | null, statements: readonly string[], signal?: AbortSignal): Promise<void>;
+}
+
+interface StoredFacts {
+  readonly server?: string;
+  readonly overlap?: readonly [file: string, offset: string, gtids: string] | undefined;
 }
 
 /** `server`: the source at hand, to be kept with its positions. */
@@ -80,7 +89,12 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     return { file: textOf(file ?? ""), offset: Number(offset ?? 0), gtidSet };
   };
 
+  let overlap: StoredFacts["overlap"];
+
   const store: CheckpointStore = {
+    keepOverlap(end) {
+      overlap = end === null ? undefined : [end.file, String(end.offset), end.gtidSet?.toString() ?? ""];
+    },
     async load(signal) {
       await target.ensure(createCheckpointTables(target.metaSchema, target.task), signal);
       const { rows } = await target.query(
@@ -93,9 +107,14 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         const position = positionOf(file ?? null, offset ?? null, gtid ?? null);
         if (isGlobal === "1") {
           const hasHorizon = safeFile !== null && safeFile !== undefined && safeFile !== "";
-          const facts = JSON.parse(textOf(info ?? "null")) as { readonly server?: string } | null;
+          const facts = JSON.parse(textOf(info ?? "null")) as StoredFacts | null;
           const horizon = hasHorizon ? positionOf(safeFile, safeOffset ?? null, safeGtid ?? null) : null;
-          global = { position, horizon, server: facts?.server ?? null };
+          global = {
+            position,
+            horizon,
+            server: facts?.server ?? null,
+            ...(facts?.overlap && { overlapEnd: positionOf(...facts.overlap) }),
+          };
         } else {
           const text = info === null || info === undefined || info === "null" ? null : textOf(info);
           const [placeGtid = "", changes = "0"] = textOf(safeGtid ?? "").split("#");
@@ -114,7 +133,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     },
     globalStatement: ({ position, horizon }) => {
       const safe = horizon === null ? { file: "", offset: 0, gtid: "" } : { ...horizon, gtid: horizon.gtidSet?.toString() ?? "" };
-      return upsert("", "", position, safe, server === null ? null : JSON.stringify({ server }), true);
+      return upsert("", "", position, safe, server === null ? null : JSON.stringify({ server, overlap }), true);
     },
     tableStatement: ({ schema, table: name, position, rowsEvent, gtid, changes, tableInfo }) =>
       upsert(schema, name, position, { file: "", offset: rowsEvent, gtid: gtid === null ? "" : `${gtid}#${changes}` }, tableInfo, false),

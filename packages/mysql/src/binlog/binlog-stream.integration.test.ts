@@ -258,7 +258,7 @@ describe.each(families)("%s's binlog as a stream", (family, start) => {
     await connection.execute("UPDATE d.made SET a = 30");
     await connection.execute("SET SESSION binlog_row_image = FULL");
     const [event] = (await collect({ start: minimal })).filter(({ kind }) => kind === "rows") as RowsEvent[];
-    expect(() => createRowDecoder((event as RowsEvent).table, null).decode(event as RowsEvent)).toThrow(/binlog_row_image must be FULL/);
+    expect(() => createRowDecoder((event as RowsEvent).table, null).decode(event as RowsEvent)).toThrow(/lack column/);
   });
 
   test("queries carry the session: charset, mode, checks", async () => {

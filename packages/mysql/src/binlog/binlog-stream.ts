@@ -15,7 +15,7 @@ import { isEof, parseErr } from "../core/result-packets.ts";
 import { binlogErrors } from "../errors.ts";
 import { MariadbGtidSet } from "../gtid/mariadb-gtid-set.ts";
 import { MysqlGtidSet } from "../gtid/mysql-gtid-set.ts";
-import { BinlogDecoder } from "./core/decoder.ts";
+import { BinlogDecoder, eventType } from "./core/decoder.ts";
 import type { BinlogEvent } from "./core/events.ts";
 import { MalformedBinlogError } from "./core/malformed.ts";
 import { firstOffset, type Position } from "./core/position.ts";
@@ -30,7 +30,7 @@ export interface BinlogStreamOptions {
   readonly by?: "gtid" | "position";
   /** The server that the start's file and offset belong to, as `logOwner` names it. Default: the one that answers first. */
   readonly owner?: string | undefined;
-  /** Asks MariaDB for the statements that annotate rows, which it otherwise leaves out. */
+  /** Asks MariaDB for the statements that annotate rows from the start. Otherwise they are requested once a partial row image needs them. */
   readonly withAnnotations?: boolean;
   /** How often an idle source sends a heartbeat. Default 10 s. */
   readonly heartbeatMs?: number;
@@ -77,10 +77,11 @@ export async function* openBinlogStream(
   const retryCountMax = options.retryCountMax ?? 20;
   const backoff = new Backoff({ minMs: 100, maxMs: 5000 }, () => world.random.float());
   let failures = 0;
+  let asked = options;
   for (;;) {
     options.signal?.throwIfAborted();
     try {
-      for await (const events of streamOnce(world, endpoint, options, progress, byGtid)) {
+      for await (const events of streamOnce(world, endpoint, asked, progress, byGtid)) {
         const fresh = progress.take(events);
         if (fresh.length === 0) continue;
         failures = 0;
@@ -92,6 +93,11 @@ export async function* openBinlogStream(
       throw new MysqlConnectionError("ECONNRESET", endpoint, "the source ended the stream, as it does when it shuts down");
     } catch (error) {
       options.signal?.throwIfAborted();
+      if (error instanceof AnnotationsNeeded) {
+        asked = { ...options, withAnnotations: true };
+        progress.reconnect();
+        continue;
+      }
       if (error instanceof MalformedBinlogError) throw binlogErrors.getEvent([error.message], error);
       const canHelp = error instanceof MysqlConnectionError || (error instanceof MysqlServerError && passingErrors.has(error.errno));
       if (!canHelp) {
@@ -105,6 +111,8 @@ export async function* openBinlogStream(
     }
   }
 }
+
+class AnnotationsNeeded extends Error {}
 
 function serverText(error: MysqlServerError): string {
   return `ERROR ${error.errno} (${error.sqlState}): ${error.serverMessage}`;
@@ -205,6 +213,9 @@ async function* streamOnce(
     for (const packet of packets) {
       const event = decoder.decode(packet);
       if (isFar && decoder.position.file === restart.file && decoder.position.offset <= restart.offset) continue;
+      if (event.kind === "rows" && event.omittedColumns === "unknown" && options.withAnnotations !== true) throw new AnnotationsNeeded();
+      // Left out, so that a transaction has the same events on every connection.
+      if (packet[4] === eventType.annotateRows) continue;
       if (event.kind !== "payload") {
         batch.push(event);
         continue;

@@ -2,6 +2,7 @@
 import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import { chunkKey } from "../../copy/core/chunk-plan.ts";
 import type { Consistency } from "../../copy/core/extra-args.ts";
+import { isLoggedInPart } from "../../copy/core/row-image.ts";
 import { needsOneMoment } from "../../copy/core/row-rules.ts";
 import type { Grants } from "./grants.ts";
 
@@ -13,11 +14,13 @@ interface CopyFacts {
   readonly consistency: Consistency | null;
   /** The binlog includes the rows changed by cascades. */
   readonly logsCascades: boolean;
+  /** `binlog_row_image`; FULL by default. */
+  readonly rowImage?: string;
   readonly tables: readonly { readonly schema: string; readonly table: string; readonly definition: TableDefinition | null }[];
 }
 
 /** One sentence per problem; empty if the account may copy. */
-export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascades, tables }: CopyFacts): string[] {
+export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascades, rowImage = "FULL", tables }: CopyFacts): string[] {
   const lacking: string[] = [];
   const unreadable = tables.filter(({ schema, table }) => !grants.has("SELECT", schema, table));
   if (unreadable.length > 0)
@@ -28,7 +31,7 @@ export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascad
   if (flavor === "mysql" && !mayFlush && !grants.has("PROCESS")) lacking.push("lack of PROCESS global (*.*) privilege; ");
   if (consistency === "none") return lacking;
 
-  const ofOneMoment = consistency === null ? tables.filter(({ definition }) => needsSnapshot(definition, logsCascades)) : tables;
+  const ofOneMoment = consistency === null ? tables.filter(({ definition }) => needsSnapshot(definition, logsCascades, rowImage)) : tables;
   const schemas = [...new Set(ofOneMoment.map(({ schema }) => schema))].filter((schema) => !grants.has("LOCK TABLES", schema));
   // MariaDB reports the positions of snapshots, and can do without a lock.
   const doesWithoutLock = flavor === "mariadb" && (consistency === null || consistency === "auto");
@@ -40,11 +43,11 @@ export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascad
   return lacking;
 }
 
-function needsSnapshot(definition: TableDefinition | null, logsCascades: boolean): boolean {
+function needsSnapshot(definition: TableDefinition | null, logsCascades: boolean, rowImage: string): boolean {
   if (definition === null) return false;
   const carries = (action: string | undefined) => /^(?:CASCADE|SET NULL|SET DEFAULT)$/i.test(action ?? "");
   const isJoined = definition.foreignKeys.some(({ onDelete, onUpdate }) => carries(onDelete) || carries(onUpdate));
-  return (isJoined && !logsCascades) || needsOneMoment(definition, chunkKey(definition) !== null);
+  return (isJoined && !logsCascades) || isLoggedInPart(definition, rowImage) || needsOneMoment(definition, chunkKey(definition) !== null);
 }
 
 const listed = (names: readonly string[]) => `${names.slice(0, namesMax).join(", ")}${names.length > namesMax ? ", …" : ""}`;

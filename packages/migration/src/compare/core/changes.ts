@@ -118,11 +118,10 @@ function loggedKeys(watcher: Watcher, event: RowsEvent): RowKey[] | null {
   const { side } = watcher;
   const { table } = watcher.pairing;
   if (side === null || table === null) return null;
-  const image = event.beforeColumns ?? event.afterColumns;
-  const isLogged = (index: number) => index < 0 || ((image?.[index >> 3] ?? 0) & (1 << (index & 7))) !== 0;
-  if (!table.key.every((at) => isLogged((side.columns[at] as SideColumn).index))) return null;
-  const rows = unlessCoded(() => decoderOf(watcher, side, event.table).decode(event));
-  return rows?.map((row) => loggedKey(table, side, row)) ?? null;
+  const rows = unlessCoded(() => decoderOf(watcher, side, event.table).decodePartial(event));
+  const indexes = table.key.map((at) => (side.columns[at] as SideColumn).index);
+  if (rows === null || rows.some((row) => indexes.some((index) => index >= 0 && row[index] === undefined))) return null;
+  return rows.map((row) => loggedKey(table, side, row));
 }
 
 function decoderOf(watcher: Watcher, side: Side, map: TableMap): RowDecoder {

@@ -81,6 +81,14 @@ export class LogOrder {
     return this.by === "file" || position.gtidSet === null ? position : { ...position, gtidSet: withCommitting(position.gtidSet) };
   }
 
+  /** Like `isWithin` for a result of `seenUntil`, but only if the event had really been logged by then. */
+  wasLogged(event: EventPlace, until: Position): boolean {
+    if (!this.isWithin(event, until)) return false;
+    const { gtid, start } = event;
+    if (this.by === "file" || gtid === null || until.gtidSet?.flavor !== "mysql" || comparePositions(start, until) < 0) return true;
+    return gtidSetContains(until.gtidSet, gtidSetAhead(until.gtidSet, gtid, committingMax));
+  }
+
   /** A horizon that covers both. */
   further(a: Position | null, b: Position | null): Position | null {
     if (a === null || b === null) return a ?? b;

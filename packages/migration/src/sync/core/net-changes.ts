@@ -9,12 +9,13 @@
  * as "remove, then put" (`planBatch`), and the order of a key's changes is kept by there being only one (SPEC.md S1, S2).
  */
 import type { Row } from "@skein/mysql";
+import { hasAll, type PartialChange, patched } from "./partial-rows.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 export interface Entry {
   /** Before the batch; null if the row was not there. */
   readonly before: { readonly row: Row; readonly plan: TablePlan } | null;
-  /** After the batch; null if the row is not there. */
+  /** After the batch; null if the row is not there. With partial row images, it may be a patch. */
   after: { readonly row: Row; readonly plan: TablePlan } | null;
   /** An image of the row, for its key. */
   readonly image: Row;
@@ -68,6 +69,9 @@ export class NetChanges {
   readonly #counted = new Map<TablePlan, Counted>();
   /** Includes every plan. A rebuilt plan for the same rows shares the first one's counts. */
   readonly #countedOf = new Map<TablePlan, Counted>();
+  /** Target tables whose remaining changes keep their order, because one with a partial row image had to. */
+  readonly #ordered = new Set<string>();
+  #hasPatches = false;
   #lastTarget = "";
   #lastTable: { entries: Map<string | number, Entry>; isSafe: boolean } | undefined;
   #changes = 0;
@@ -86,6 +90,9 @@ export class NetChanges {
     for (const { entries } of this.#tables.values()) count += entries.size;
     return count;
   }
+  get hasPatches(): boolean {
+    return this.#hasPatches;
+  }
   get tables(): ReadonlyMap<string, TableChanges> {
     return this.#tables;
   }
@@ -99,26 +106,29 @@ export class NetChanges {
 
   insert(plan: TablePlan, row: Row, isSafe: boolean): void {
     this.#changes++;
-    if (plan.countsRows) this.#count(plan, row, 1, isSafe);
-    else if (plan.identity === null) this.#serial.push({ plan, before: null, after: row, isSafe });
+    const isOrdered = this.#isOrdered(plan);
+    if (plan.countsRows && !isOrdered) this.#count(plan, row, 1, isSafe);
+    else if (plan.identity === null || isOrdered) this.#serial.push({ plan, before: null, after: row, isSafe });
     else this.#put(this.#table(plan, isSafe), plan.identity(row), plan, row);
   }
 
   delete(plan: TablePlan, row: Row, isSafe: boolean): void {
     this.#changes++;
-    if (plan.countsRows) this.#count(plan, row, -1, isSafe);
-    else if (plan.identity === null) this.#serial.push({ plan, before: row, after: null, isSafe });
+    const isOrdered = this.#isOrdered(plan);
+    if (plan.countsRows && !isOrdered) this.#count(plan, row, -1, isSafe);
+    else if (plan.identity === null || isOrdered) this.#serial.push({ plan, before: row, after: null, isSafe });
     else this.#remove(this.#table(plan, isSafe), plan.identity(row), plan, row);
   }
 
   update(plan: TablePlan, before: Row, after: Row, isSafe: boolean): void {
     this.#changes++;
-    if (plan.countsRows) {
+    const isOrdered = this.#isOrdered(plan);
+    if (plan.countsRows && !isOrdered) {
       this.#count(plan, before, -1, isSafe);
       this.#count(plan, after, 1, isSafe);
       return;
     }
-    if (plan.identity === null) {
+    if (plan.identity === null || isOrdered) {
       this.#serial.push({ plan, before, after, isSafe });
       return;
     }
@@ -130,6 +140,28 @@ export class NetChanges {
     if (entry !== undefined) entry.after = { row: after, plan };
     else if (from === to) entries.set(to, { before: { row: before, plan }, after: { row: after, plan }, image: after, plan });
     else entries.set(to, { before: null, after: { row: after, plan }, image: after, plan });
+  }
+
+  addPartial(plan: TablePlan, { before, after, needsOrder }: PartialChange, isSafe: boolean): void {
+    if (needsOrder) this.#ordered.add(plan.target);
+    if (before === null) this.insert(plan, after as Row, isSafe);
+    else if (after === null) this.delete(plan, before, isSafe);
+    else if (plan.identity === null || this.#isOrdered(plan) || hasAll(plan, after)) this.update(plan, before, after, isSafe);
+    else this.#patch(plan, plan.identity(before), before, after, isSafe);
+  }
+
+  #patch(plan: TablePlan, key: string | number, before: Row, patch: Row, isSafe: boolean): void {
+    const entries = this.#table(plan, isSafe);
+    const entry = entries.get(key);
+    if (entry?.after != null && entry.after.plan !== plan) return this.addPartial(plan, { before, after: patch, needsOrder: true }, isSafe);
+    this.#changes++;
+    this.#hasPatches = true;
+    if (entry === undefined) entries.set(key, { before: { row: before, plan }, after: { row: patch, plan }, image: before, plan });
+    else if (entry.after !== null) entry.after = { row: patched(entry.after.row, patch), plan };
+  }
+
+  #isOrdered({ target }: TablePlan): boolean {
+    return this.#ordered.size > 0 && this.#ordered.has(target);
   }
 
   #count(plan: TablePlan, row: Row, by: 1 | -1, isSafe: boolean): void {

@@ -10,6 +10,7 @@ import type { ByteString, Row } from "@skein/mysql";
 import { advanceCounter } from "./advance-counter.ts";
 import { countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
+import { hasAll } from "./partial-rows.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { serialStatements } from "./serial-statements.ts";
 import { StatementGroups, type StatementLimits } from "./statement-groups.ts";
@@ -57,6 +58,8 @@ type PassingRow = Pick<Entry, "plan" | "image">;
 interface Item {
   readonly entry: Entry;
   readonly isSafe: boolean;
+  /** Only some of the row's columns are known. */
+  readonly isPatch: boolean;
 }
 
 export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
@@ -72,7 +75,7 @@ export function planBatch(changes: NetChanges, limits: BatchLimits): Lane[] {
         passing.see(entry);
         if (!isSafe) continue; // came and went
       } else if (entry.after !== null) passing.put(entry.after.plan, entry.after.row);
-      items.push({ entry, isSafe });
+      items.push({ entry, isSafe, isPatch: changes.hasPatches && entry.after !== null && !hasAll(entry.after.plan, entry.after.row) });
       // A replay could hit a unique value that has since moved to another row, which looks like a real collision.
       isOnce ||= entry.plan.hasStricterKey;
       uniques ||= entry.plan.uniques.length;
@@ -163,8 +166,9 @@ function partOf({ items, serial, counted, passing }: LaneWork, isTransactional: 
 function sourceTables({ items, serial, counted }: LaneWork): SourceTable[] {
   const plans = new Set(counted.keys());
   for (const { plan } of serial) plans.add(plan);
+  const serialTargets = new Set([...plans].map(({ target }) => target));
   for (const { entry } of items) {
-    if (entry.plan.hasStricterKey) plans.add(entry.plan).add(entry.after?.plan ?? entry.plan);
+    if (entry.plan.hasStricterKey || serialTargets.has(entry.plan.target)) plans.add(entry.plan).add(entry.after?.plan ?? entry.plan);
   }
   const found = new Map<string, SourceTable>();
   for (const { sourceSchema: schema, sourceTable: table } of plans) found.set(keyOf(schema, table), { schema, table });
@@ -264,12 +268,14 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
   const isRepeat = form === "repeat";
   const removals = new StatementGroups(limits);
   const puts = new StatementGroups(limits);
-  for (const { entry, isSafe } of items) {
+  const patches: SerialChange[] = [];
+  for (const { entry, isSafe, isPatch } of items) {
     const { before, after } = entry;
     const safe = isSafe || isRepeat;
     if (after === null) {
       removals.add("delete", entry.plan, entry.image, "");
-    } else if (after.plan.plainInserts) {
+    } else if (isPatch) patches.push({ plan: after.plan, before: entry.image, after: after.row, isSafe });
+    else if (after.plan.plainInserts) {
       if (safe && after.plan.key !== null) removals.add("delete", after.plan, after.row, "");
       if (before !== null && before.plan.key !== null) removals.add("delete", before.plan, before.row, "");
       puts.add("insert", after.plan, after.row, "");
@@ -286,7 +292,7 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
       if (changed !== "") puts.add("update", after.plan, after.row, changed);
     }
   }
-  const rest = [...removals.statements(), ...puts.statements(), ...serialStatements(serial, limits, isRepeat)];
+  const rest = [...removals.statements(), ...puts.statements(), ...serialStatements([...patches, ...serial], limits, isRepeat)];
   const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
   return [...countedInserts(counted, limits), ...rest, ...seen];
 }

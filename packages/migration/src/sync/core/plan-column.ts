@@ -14,6 +14,7 @@ import {
 import { dmErrors } from "../../errors.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { changesValue, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
+import { defaultSqlFor } from "./column-defaults.ts";
 import { lacksCharset } from "./first-structure.ts";
 
 export interface PlanColumn {
@@ -26,6 +27,8 @@ export interface PlanColumn {
   readonly sourceIndex: number;
   /** To be stored. */
   readonly literal: (value: Value) => ByteString;
+  /** To be stored when an insert's row image omits the column; null if the value is unknown. */
+  readonly defaultSql: ByteString | null;
   /** To be compared with the column, so that its index and its collation are used. */
   readonly comparable: (value: Value) => ByteString;
   /** ` = 'x'`, ` IS NULL`: for rows that have no key. */
@@ -109,6 +112,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
     isTouched: target?.onUpdateSql !== undefined,
     sourceIndex,
     literal,
+    defaultSql: defaultSqlFor(source, target),
     comparable,
     matches: (value) => {
       if (value === null) return " IS NULL";

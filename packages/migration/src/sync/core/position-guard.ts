@@ -15,19 +15,23 @@ export interface PositionGuardOptions {
   readonly safeUntil: Position | null;
   /** By the source's clock. */
   readonly safeUntilSeconds: number | null;
+  /** The target may have contained changes up to here before the task began. */
+  readonly overlapEnd?: Position | null;
 }
 
 export class PositionGuard {
   readonly #order: LogOrder;
   readonly #always: boolean;
+  readonly #overlapEnd: Position | null;
   #safeUntil: Position | null;
   #isWithin: boolean;
   #safeUntilSeconds: number | null;
   #horizon: Position | null = null;
 
-  constructor({ order, always, safeUntil, safeUntilSeconds }: PositionGuardOptions) {
+  constructor({ order, always, safeUntil, safeUntilSeconds, overlapEnd = null }: PositionGuardOptions) {
     this.#order = order;
     this.#always = always;
+    this.#overlapEnd = overlapEnd;
     this.#safeUntil = safeUntil;
     this.#isWithin = safeUntil !== null;
     this.#safeUntilSeconds = safeUntilSeconds;
@@ -35,6 +39,10 @@ export class PositionGuard {
 
   get isSafe(): boolean {
     return this.#always || this.#isWithin || this.#safeUntilSeconds !== null;
+  }
+
+  overlaps(event: EventPlace): boolean {
+    return this.#overlapEnd !== null && this.#order.isCovered(event, this.#overlapEnd);
   }
 
   /** To be called with each event before it is applied. */

@@ -1,5 +1,6 @@
 /** Rows as parts of statements. */
 import { type ByteString, quoteByteString, type Row, type Value } from "@skein/mysql";
+import { hasKey, isKnown } from "./partial-rows.ts";
 import { isMarked, type PlanColumn } from "./plan-column.ts";
 import type { TablePlan } from "./table-plan.ts";
 
@@ -28,7 +29,7 @@ export function keyText(plan: TablePlan, row: Row): ByteString {
   return `(${key
     .map((part) => {
       const column = plan.columns[part] as PlanColumn;
-      return `${column.sqlName}=${column.comparable(valueOf(column, row))}${sameBytes(plan, column, row)}`;
+      return `${column.sqlName}=${column.comparable(valueOf(column, row))}${plan.hasStricterKey ? sameBytes(column, row) : ""}`;
     })
     .join(" AND ")})`;
 }
@@ -39,20 +40,22 @@ export function isValueList({ key, hasStricterKey }: TablePlan): boolean {
 }
 
 /** Comparing by collation can use an index but may match another row, so compare the bytes as well. */
-function sameBytes({ key, hasStricterKey }: TablePlan, column: PlanColumn, row: Row): ByteString {
+function sameBytes(column: PlanColumn, row: Row): ByteString {
   const { comparison, image } = column;
   const value = valueOf(column, row);
-  if ((key !== null && !hasStricterKey) || value === null || image === null || comparison === null || comparison.dropsBlanks) return "";
+  if (value === null || image === null || comparison === null || comparison.dropsBlanks) return "";
   return ` AND ${image.sql} = ${image.literal(value)}`;
 }
 
-/** The key, or every column of a table that has none. */
+/** The key, or every logged column if the table or the row image has none. */
 export function whereText(plan: TablePlan, row: Row, large: LargeValues | null = null): ByteString {
-  const columns = plan.key === null ? plan.columns : plan.key.map((part) => plan.columns[part] as PlanColumn);
+  const key = hasKey(plan, row) ? plan.key : null;
+  const columns = key?.map((part) => plan.columns[part] as PlanColumn) ?? plan.columns.filter((column) => isKnown(column, row));
+  const comparesBytes = key === null || plan.hasStricterKey;
   return columns
     .map((column) => {
       const value = valueOf(column, row);
-      return column.sqlName + (large?.matched(column, value) ?? column.matches(value) + sameBytes(plan, column, row));
+      return column.sqlName + (large?.matched(column, value) ?? column.matches(value) + (comparesBytes ? sameBytes(column, row) : ""));
     })
     .join(" AND ");
 }

@@ -1,6 +1,8 @@
 /** Changes applied in source order. Consecutive inserts into one table share statements. */
-import type { ByteString, Row } from "@skein/mysql";
+import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
+import { hasAll, hasKey, patched } from "./partial-rows.ts";
+import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
 import { LargeValues, valueOf, valuesText, whereText } from "./row-text.ts";
 import { packetBytesSpare, type StatementLimits } from "./statement-groups.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
@@ -9,8 +11,10 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
   const writer = new SerialWriter(limits);
   for (const { plan, before, after, isSafe } of changes) {
     const safe = (isSafe || isRepeat) && !plan.plainInserts;
+    if (before !== null) writer.run(singleRowChecks(plan, before));
     if (before === null) writer.put(plan, after as Row, safe);
     else if (after === null) writer.remove(plan, before);
+    else if (!hasAll(plan, after)) writer.patch(plan, before, after);
     else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
       writer.remove(plan, before);
       writer.put(plan, after, safe);
@@ -44,9 +48,13 @@ class SerialWriter {
   put(plan: TablePlan, row: Row, isSafe: boolean): void {
     const isReplace = isSafe && !plan.hasStricterKey;
     // Like REPLACE, without cascading to other tables.
-    if (isSafe && !isReplace && plan.key !== null) this.#change(plan, (large) => removal(plan, row, large), false);
+    if (isSafe && !isReplace && plan.key !== null && hasKey(plan, row)) this.#change(plan, (large) => removal(plan, row, large), false);
     const { statementRowsMax, statementBytesMax, multipleRows, packetBytesMax } = this.#limits;
     const verb = isReplace ? "REPLACE" : "INSERT";
+    if (!hasAll(plan, row)) {
+      if (plan.isSequence) this.run([readSettings(plan)]);
+      return this.#change(plan, (large) => insertStatement(plan, verb, row, large), false);
+    }
     const text = valuesText(plan, row);
     const isFull = !multipleRows || this.#rows >= statementRowsMax || this.#text.length + text.length > statementBytesMax;
     if (plan !== this.#plan || verb !== this.#verb || isFull) this.#close();
@@ -79,6 +87,17 @@ class SerialWriter {
       },
       plan.cascades,
     );
+  }
+
+  patch(plan: TablePlan, before: Row, patch: PartialRow): void {
+    this.#change(plan, (large) => patchStatement(plan, before, patch, large), plan.cascades);
+    if (patch.jsonEdits !== undefined) this.run(documentChecks(plan, patched(before, patch), patch));
+  }
+
+  run(statements: readonly ByteString[]): void {
+    if (statements.length === 0) return;
+    this.#close();
+    this.#statements.push(...statements);
   }
 
   end(): ByteString[] {

@@ -1,7 +1,7 @@
 /**
  * How far single tables are ahead of the checkpoint.
  *
- * Changes of a table without a key are right only when they are applied once. Where the checkpoint cannot move with
+ * Changes of a table without a key, and some with a partial row image, are right only when they are applied once. Where the checkpoint cannot move with
  * them, because their transaction is larger than a batch, their place is written in the same target transaction, into the
  * table's own row of the checkpoint; a restart leaves out what is at or before it (SPEC.md S15).
  *
@@ -18,7 +18,7 @@ export interface TablePlace {
   readonly position: Position;
   /** Number of the rows event in its transaction, from 1 on: events of a compressed transaction all end where it ends. 0: of none. */
   readonly rowsEvent: number;
-  /** That transaction's GTID; null if there is none or positions are compared by file. */
+  /** That transaction's GTID; null if there is none. */
   readonly gtid: string | null;
   /** Changes of the table in that transaction so far. */
   readonly changes: number;
@@ -51,6 +51,8 @@ export class TablePlaces {
     if (this.#places.size === 0) return 0;
     const place = this.#places.get(key);
     if (place === undefined) return 0;
+    // Within a transaction, MariaDB 11's offsets depend on whether the stream includes annotations.
+    if (this.#order.by === "file" && place.gtid !== null && event.gtid === place.gtid) return rowsEvent <= place.rowsEvent ? count : 0;
     if (this.#order.by === "file" || place.gtid === null) {
       if ((comparePositions(event.end, place.position) || rowsEvent - place.rowsEvent) <= 0) return count;
       // Written by an earlier version. It is meaningless once passed, and on any other server.

@@ -13,20 +13,24 @@ import {
   type Row,
   type TableDefinition,
   typeFacts,
+  type Value,
 } from "@skein/mysql";
 import { ignoresSnapshots } from "../../copy/core/row-rules.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
 import { strictMode, takesSameValues } from "../../target/core/strictness.ts";
+import { defaultValue } from "./column-defaults.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
 import { type PlanColumn, planColumn, withExactJson, withShortTimestamps } from "./plan-column.ts";
+import { keyOf } from "./table-key.ts";
 
 export interface UniqueKey {
   /** Null if computed by the target from what is not known here, so any change of the row may change it. */
   readonly columns: readonly number[] | null;
   /**
    * A text that is equal whenever the target would treat two rows' keys as equal (it may be equal more often); `null`: a NULL in
-   * it, so it conflicts with nothing; `undefined`: the collation's rules are not known here, so it may equal any other.
+   * it, so it conflicts with nothing; `undefined`: a value was not logged or the collation's rules are not known here, so it may equal
+   * any other.
    */
   readonly fold: (row: Row) => string | null | undefined;
 }
@@ -35,6 +39,13 @@ export interface TablePlan {
   /** Of the source. */
   readonly sourceSchema: string;
   readonly sourceTable: string;
+  /** Both names, joined by `keyOf`. */
+  readonly sourceKey: string;
+  readonly sourceColumns: readonly ColumnDefinition[];
+  /** For each of `sourceColumns`; undefined where only a server can work it out. */
+  readonly defaults: readonly (Value | undefined)[];
+  /** Indexes of the source's generated columns that the target stores as plain ones. */
+  readonly computedColumns: readonly number[];
   /** Quoted. */
   readonly target: ByteString;
   readonly targetSchema: string;
@@ -56,6 +67,9 @@ export interface TablePlan {
    * extra columns, or if only the server can compare a column.
    */
   readonly countsRows: boolean;
+  /** A row that is removed and put again loses nothing. */
+  readonly isWhole: boolean;
+  readonly isSequence: boolean;
   /** The target may find rows by their values without scanning the table. */
   readonly hasIndex: boolean;
   /** Every scan of the target table returns rows in the same order, with concurrent inserts last. */
@@ -137,6 +151,7 @@ export function planTable(
       isTouched: false,
       sourceIndex: -1,
       literal: constant,
+      defaultSql: literal,
       comparable: constant,
       matches: () => ` = ${literal}`,
       introducer: "",
@@ -165,9 +180,14 @@ export function planTable(
   const counterIndex = columns.find((_, at) => targetOf[at]?.autoIncrement === true)?.sourceIndex ?? -1;
   // Without REPLACE, a short-lived row can advance the counter only at its own time, when no other row is in its way.
   const keepsOrder = role !== "none" || (counterIndex >= 0 && (hasPeriodKey || (keepsRowStart && uniques.length > 1)));
+  const isWhole = isRewritable(target, position);
   return {
     sourceSchema: source.schema,
     sourceTable: source.name,
+    sourceKey: keyOf(source.schema, source.name),
+    sourceColumns: source.columns,
+    defaults: source.columns.map(defaultValue),
+    computedColumns: columns.map(({ sourceIndex }) => sourceIndex).filter((index) => source.columns[index]?.generated !== undefined),
     target: `${nameLiteral(target.schema)}.${nameLiteral(target.name)}`,
     targetSchema: target.schema,
     targetTable: target.name,
@@ -175,8 +195,9 @@ export function planTable(
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
     cascades: role === "cascades",
-    countsRows:
-      keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole(target, position),
+    countsRows: keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
+    isWhole,
+    isSequence,
     hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
     scansInOrder:
       dialect !== "tidb" &&
@@ -211,8 +232,7 @@ export function planTable(
   };
 }
 
-/** A row that is removed and put again loses nothing. */
-function isWhole(target: TableDefinition, planned: ReadonlyMap<string, number>): boolean {
+function isRewritable(target: TableDefinition, planned: ReadonlyMap<string, number>): boolean {
   // A MERGE table would insert it into another of its parts.
   if (/^mrg_/i.test(target.engine ?? "")) return false;
   return target.columns.every((column) => column.generated !== undefined || isRowEnd(column) || planned.has(column.name.toLowerCase()));
@@ -274,7 +294,7 @@ function foldPart(sourceIndex: number, column: ColumnDefinition | undefined, pre
       isExact,
       read: (row) => {
         const value = row[sourceIndex];
-        if (value === null || value === undefined) return null;
+        if (value === null || value === undefined) return value;
         const text = String(value);
         return prefixLength === undefined ? text : text.slice(0, prefixLength);
       },
@@ -285,7 +305,7 @@ function foldPart(sourceIndex: number, column: ColumnDefinition | undefined, pre
     isExact: false,
     read: (row) => {
       const value = row[sourceIndex];
-      if (value === null || value === undefined) return null;
+      if (value === null || value === undefined) return value;
       let text = String(value);
       // Every character has at least one byte, so the first N bytes always lie within an N-character prefix.
       if (prefixLength !== undefined) text = text.slice(0, prefixLength);

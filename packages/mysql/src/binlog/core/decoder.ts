@@ -14,6 +14,7 @@ import { decodeMysqlGtidSet, MysqlGtidSet } from "../../gtid/mysql-gtid-set.ts";
 import type { BinlogEvent, EventFacts, RowsEvent } from "./events.ts";
 import { parseMariadbGtidEvent, parseMysqlGtid, parseTaggedGtid } from "./gtid-event.ts";
 import { MalformedBinlogError } from "./malformed.ts";
+import { lacksColumns, omittedBy } from "./omitted-columns.ts";
 import { firstOffset, type Position } from "./position.ts";
 import { parseQuery } from "./query-event.ts";
 import { parseTableMap, type TableMap } from "./table-map.ts";
@@ -83,6 +84,8 @@ const ignorableFlag = 0x80;
 const dummyTableId = 0xff_ffff;
 /** Table maps that are remembered. */
 const tablesMax = 4096;
+/** Enough for the comments and the table name that a statement starts with. */
+const annotationLengthMax = 16 * 1024;
 
 /** A compressed transaction. The caller unpacks it and passes its events to `decodeInner`. */
 export interface Payload {
@@ -118,6 +121,8 @@ export class BinlogDecoder {
   #serverVersion = "";
   /** For the query event that follows. */
   #insertId: bigint | null = null;
+  /** The statement behind the rows events that follow. */
+  #annotation: string | null = null;
   #tableIdBytes: 4 | 6 = 6;
   readonly #tables = new Map<number, { readonly body: Buffer; readonly map: TableMap }>();
 
@@ -314,7 +319,8 @@ export class BinlogDecoder {
         // The first byte is the length, cut to 8 bits: the rest of the event is the text.
         return { kind: "rowsQuery", sql: body.toString("utf8", 1), ...this.#facts(context, false) };
       case eventType.annotateRows:
-        return { kind: "rowsQuery", sql: body.toString("utf8"), ...this.#facts(context, false) };
+        this.#annotation = body.toString("utf8");
+        return { kind: "rowsQuery", sql: this.#annotation, ...this.#facts(context, false) };
       case eventType.heartbeat:
       case eventType.heartbeatV2:
         return this.#heartbeat(body, context);
@@ -388,6 +394,8 @@ export class BinlogDecoder {
       if (extra < 2) throw new MalformedBinlogError("a rows event in an unknown format");
       reader.skip(extra - 2);
     }
+    const annotation = this.#annotation;
+    if ((flags & 1) !== 0) this.#annotation = null;
     if (tableId === dummyTableId) return { kind: "other", type, ...this.#facts(context, false) };
     const table = this.#tables.get(tableId)?.map;
     if (table === undefined) throw new MalformedBinlogError(`rows of table number ${tableId} without a preceding table map`);
@@ -410,6 +418,10 @@ export class BinlogDecoder {
       beforeColumns: action === "insert" ? null : first,
       afterColumns: action === "insert" ? first : second,
       isPartial: type === eventType.partialUpdateRows,
+      omittedColumns:
+        second !== null && this.#flavor === "mariadb" && lacksColumns(first, second, count)
+          ? omittedBy(annotation?.slice(0, annotationLengthMax) ?? null, table)
+          : "unchanged",
       rowBytes,
       ...this.#facts(context, false),
     };

@@ -1,5 +1,6 @@
 /** Decoded binlog events. */
 import type { GtidSet } from "../../gtid/gtid-set.ts";
+import type { OmittedColumns } from "./omitted-columns.ts";
 import type { Position } from "./position.ts";
 import type { TableMap } from "./table-map.ts";
 
@@ -124,6 +125,7 @@ export interface RowsEvent extends EventFacts {
   readonly afterColumns: Uint8Array | null;
   /** The after images may hold JSON as differences. */
   readonly isPartial: boolean;
+  readonly omittedColumns: OmittedColumns;
   /** The images; `createRowDecoder` reads them. */
   readonly rowBytes: Buffer;
 }

@@ -224,7 +224,7 @@ function quoted(text: ByteString): ByteString {
   return `"${text.replace(toEscape, (character) => shortEscapes[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)}"`;
 }
 
-/** One step of a path: an object's key, or an array's index. */
+/** One step of a path: an object's key, or an array's index. The index of the last item can also be -1. */
 export type JsonPathStep = { readonly key: ByteString } | { readonly index: number };
 
 /** Paths of partial updates: `$.name[3]."odd key"`. */
@@ -235,9 +235,9 @@ export function parseJsonPath(path: ByteString): JsonPathStep[] {
   while (at < path.length) {
     if (path[at] === "[") {
       const close = path.indexOf("]", at);
-      const index = path.slice(at + 1, close);
-      if (close === -1 || !/^\d{1,10}$/.test(index)) throw new MalformedBinlogError("a JSON path has an index in an unknown format");
-      steps.push({ index: Number(index) });
+      const [whole, index, beforeLast = "0"] = /^(?:(\d{1,10})|last(?:-(\d{1,10}))?)$/.exec(path.slice(at + 1, close)) ?? [];
+      if (close === -1 || whole === undefined) throw new MalformedBinlogError("a JSON path has an index in an unknown format");
+      steps.push({ index: index === undefined ? -1 - Number(beforeLast) : Number(index) });
       at = close + 1;
     } else if (path[at] === "." && path[at + 1] === '"') {
       let close = at + 2;
@@ -253,6 +253,10 @@ export function parseJsonPath(path: ByteString): JsonPathStep[] {
     } else throw new MalformedBinlogError("a JSON path in an unknown format");
   }
   return steps;
+}
+
+export function printJsonPath(path: readonly JsonPathStep[]): ByteString {
+  return `$${path.map((step) => ("key" in step ? `.${quoted(step.key)}` : `[${step.index < 0 ? `last-${-1 - step.index}` : step.index}]`)).join("")}`;
 }
 
 function unquoted(text: ByteString): ByteString {
@@ -288,11 +292,12 @@ export function applyJsonDifference(document: JsonNode, difference: JsonDifferen
   }
   // A scalar counts as an array of itself in paths.
   if (parent.kind !== "array") throw new MalformedBinlogError("a JSON difference for a document of another shape");
-  if (difference.operation === "insert") parent.items.splice(Math.min(last.index, parent.items.length), 0, difference.value);
+  const index = last.index < 0 ? parent.items.length + last.index : last.index;
+  if (difference.operation === "insert") parent.items.splice(Math.max(0, index), 0, difference.value);
   else {
-    if (last.index >= parent.items.length) throw new MalformedBinlogError("a JSON difference for a document of another shape");
-    if (difference.operation === "remove") parent.items.splice(last.index, 1);
-    else parent.items[last.index] = difference.value;
+    if (index < 0 || index >= parent.items.length) throw new MalformedBinlogError("a JSON difference for a document of another shape");
+    if (difference.operation === "remove") parent.items.splice(index, 1);
+    else parent.items[index] = difference.value;
   }
   return document;
 }
@@ -304,7 +309,7 @@ function childOf(parent: JsonNode, step: JsonPathStep): JsonNode {
         ? parent.members.get(step.key)
         : undefined
       : parent.kind === "array"
-        ? parent.items[step.index]
+        ? parent.items.at(step.index)
         : undefined;
   if (child === undefined) throw new MalformedBinlogError("a JSON difference for a document of another shape");
   return child;

@@ -22,10 +22,23 @@ import type { ByteString, Row, Value } from "../../core/value.ts";
 import { binlogErrors } from "../../errors.ts";
 import type { RowsEvent } from "./events.ts";
 import { hiddenColumnCount, isHiddenHash } from "./hidden-columns.ts";
-import { applyJsonDifference, type JsonNode, jsonText, parseJsonDocument, parseJsonPath, printJson } from "./json.ts";
+import { applyJsonDifference, type JsonDifference, jsonText, parseJsonDocument, parseJsonPath, printJson, printJsonPath } from "./json.ts";
 import { MalformedBinlogError } from "./malformed.ts";
 import { columnType, type MappedColumn, type TableMap } from "./table-map.ts";
 import type { BinlogTools } from "./tools.ts";
+
+/** A row image that may lack columns, which read as undefined. */
+export type PartialRow = Row & {
+  /** By column: changes to JSON documents that the event does not contain. */
+  jsonEdits?: ReadonlyMap<number, readonly JsonEdit[]>;
+};
+
+export interface JsonEdit {
+  readonly operation: "replace" | "addMember" | "addItem" | "remove";
+  readonly path: ByteString;
+  /** JSON text; null for a removal. */
+  readonly value: ByteString | null;
+}
 
 export interface RowDecoder {
   /** Column names in order; null if neither the log nor a definition has them. */
@@ -37,6 +50,10 @@ export interface RowDecoder {
    * and must not be used to find a row. Throws 36069.
    */
   decode(event: RowsEvent): Row[];
+  /** Whether the event has every column that `decode` needs. */
+  isComplete(event: RowsEvent): boolean;
+  /** Like `decode`, for any row image. An after image still takes its unchanged columns from the before image. */
+  decodePartial(event: RowsEvent): PartialRow[];
 }
 
 // Numbers of the compiled steps; the switch in `readValue` is over these.
@@ -114,6 +131,8 @@ class CompiledDecoder implements RowDecoder {
   readonly #columns: readonly CompiledColumn[];
   readonly #tools: BinlogTools;
   readonly #all: readonly number[];
+  /** The bitmap of the columns that a complete image has. */
+  readonly #needed: Uint8Array;
   readonly #empty: Value[];
   readonly #jsonColumns: readonly number[];
   readonly #setTexts: Map<number | bigint, ByteString>[] = [];
@@ -128,13 +147,31 @@ class CompiledDecoder implements RowDecoder {
     this.columnNames = names;
     this.#tools = tools;
     this.#all = columns.map((_, index) => index);
+    this.#needed = Uint8Array.from({ length: (columns.length + 7) >> 3 }, (_, at) =>
+      columns.slice(8 * at, 8 * at + 8).reduce((bits, { isGenerated }, bit) => (isGenerated ? bits : bits | (1 << bit)), 0),
+    );
     this.#empty = columns.map(() => undefined as unknown as Value);
     this.#jsonColumns = table.columns.flatMap(({ type }, index) => (type === columnType.json ? [index] : []));
   }
 
   decode(event: RowsEvent): Row[] {
+    return this.#checked(event, false);
+  }
+
+  decodePartial(event: RowsEvent): PartialRow[] {
+    return this.#checked(event, true);
+  }
+
+  isComplete(event: RowsEvent): boolean {
+    const bits = event.beforeColumns ?? event.afterColumns;
+    const needed = this.#needed;
+    for (let at = 0; at < needed.length; at++) if (((needed[at] as number) & ~(bits?.[at] ?? 0)) !== 0) return false;
+    return true;
+  }
+
+  #checked(event: RowsEvent, allowsGaps: boolean): Row[] {
     try {
-      return this.#decode(event);
+      return this.#decode(event, allowsGaps);
     } catch (error) {
       if (error instanceof MalformedBinlogError) throw binlogErrors.getEvent([error.message], error);
       // These errors indicate a read past the end.
@@ -143,12 +180,18 @@ class CompiledDecoder implements RowDecoder {
     }
   }
 
-  #decode(event: RowsEvent): Row[] {
+  #decode(event: RowsEvent, allowsGaps: boolean): Row[] {
     const bytes = event.rowBytes;
     const end = bytes.length;
     const before = event.beforeColumns === null ? null : this.#present(event.beforeColumns);
     const after = event.afterColumns === null ? null : this.#present(event.afterColumns);
     const rows: Row[] = [];
+    // An insert of nothing but defaults has no bytes at all, so nothing says how many rows it has.
+    if (before?.length === 0 || (before === null && after?.length === 0)) {
+      throw new MalformedBinlogError(
+        `rows of ${this.#table.schema}.${this.#table.table} were logged without any column, which binlog_row_image = FULL prevents`,
+      );
+    }
     this.#at = 0;
     this.#text = end <= eventTextBytesMax ? latin1(bytes, 0, end) : "";
     while (this.#at < end) {
@@ -157,12 +200,13 @@ class CompiledDecoder implements RowDecoder {
       if (before !== null) {
         if (event.isPartial) jsonStarts = [];
         old = this.#image(bytes, before, jsonStarts);
-        if (before.length < this.#columns.length) this.#complete(old, null);
+        if (before.length < this.#columns.length && !allowsGaps) this.#complete(old, null, false);
         rows.push(old);
       }
       if (after !== null) {
         const row = event.isPartial ? this.#partialImage(bytes, after, old, jsonStarts ?? []) : this.#image(bytes, after, null);
-        if (after.length < this.#columns.length) this.#complete(row, old);
+        const kept = allowsGaps && event.omittedColumns === "defaults" ? null : old;
+        if (after.length < this.#columns.length) this.#complete(row, kept, allowsGaps);
         rows.push(row);
       }
       if (this.#at > end) throw new MalformedBinlogError(`a row of ${this.#table.schema}.${this.#table.table} ends too early`);
@@ -173,20 +217,20 @@ class CompiledDecoder implements RowDecoder {
   /** The numbers of the columns whose bit is set. */
   #present(bits: Uint8Array): readonly number[] {
     const present = this.#all.filter((index) => (((bits[index >> 3] ?? 0) >> (index & 7)) & 1) === 1);
-    if (present.length === 0) throw new MalformedBinlogError(`rows of ${this.#table.schema}.${this.#table.table} without columns`);
     return present.length === this.#all.length ? this.#all : present;
   }
 
   /** Fills in omitted columns: unchanged ones in an after image, generated ones in a before image. */
-  #complete(row: Value[], other: Value[] | null): void {
+  #complete(row: Value[], other: Value[] | null, allowsGaps: boolean): void {
     for (let index = 0; index < this.#columns.length; index++) {
       if (row[index] !== undefined) continue;
       const value = other?.[index];
       if (value !== undefined) row[index] = value;
+      else if (allowsGaps) continue;
       else if (this.#columns[index]?.isGenerated === true) row[index] = null;
       else {
         throw new MalformedBinlogError(
-          `rows of ${this.#table.schema}.${this.#table.table} do not hold column ${this.columnNames?.[index] ?? index}: binlog_row_image must be FULL`,
+          `rows of ${this.#table.schema}.${this.#table.table} lack column ${this.columnNames?.[index] ?? index}`,
         );
       }
     }
@@ -229,21 +273,35 @@ class CompiledDecoder implements RowDecoder {
     const row = this.#empty.slice();
     const nulls = this.#at;
     this.#at += (present.length + 7) >> 3;
+    const jsonEdits = new Map<number, JsonEdit[]>();
     present.forEach((index, bit) => {
       if ((((bytes[nulls + (bit >> 3)] as number) >> (bit & 7)) & 1) === 1) row[index] = null;
       else if (!partial.has(index)) row[index] = this.#value(bytes, this.#columns[index] as CompiledColumn, index);
-      else row[index] = this.#patched(bytes, index, old, jsonStarts[index]);
+      else if (old?.[index] === undefined) jsonEdits.set(index, this.#edits(bytes, index));
+      else row[index] = this.#patched(bytes, index, jsonStarts[index]);
     });
-    return row;
+    return jsonEdits.size === 0 ? row : Object.assign(row, { jsonEdits });
   }
 
-  #patched(bytes: Buffer, index: number, old: Value[] | null, start: number | undefined): ByteString {
-    if (start === undefined || old?.[index] === null || old?.[index] === undefined) {
-      throw new MalformedBinlogError("a JSON difference without the document that it changes");
-    }
+  #patched(bytes: Buffer, index: number, start: number | undefined): ByteString {
+    if (start === undefined) throw new MalformedBinlogError("a JSON difference without the document that it changes");
     const width = (this.#columns[index] as CompiledColumn).meta;
     const length = bytes.readUIntLE(start, width);
-    let document: JsonNode = parseJsonDocument(bytes, start + width, start + width + length);
+    const document = parseJsonDocument(bytes, start + width, start + width + length);
+    return printJson(this.#differences(bytes).reduce(applyJsonDifference, document), this.#columns[index]?.isExactJson);
+  }
+
+  #edits(bytes: Buffer, index: number): JsonEdit[] {
+    return this.#differences(bytes).map((difference) => {
+      const path = printJsonPath(difference.path);
+      if (difference.operation === "remove") return { operation: "remove", path, value: null };
+      const operation = difference.operation === "replace" ? "replace" : path.endsWith("]") ? "addItem" : "addMember";
+      return { operation, path, value: printJson(difference.value, this.#columns[index]?.isExactJson) };
+    });
+  }
+
+  #differences(bytes: Buffer): JsonDifference[] {
+    const differences: JsonDifference[] = [];
     const size = bytes.readUInt32LE(this.#at);
     this.#at += 4;
     const end = this.#at + size;
@@ -254,16 +312,16 @@ class CompiledDecoder implements RowDecoder {
       const path = parseJsonPath(`$${bytes.toString("latin1", this.#at, this.#at + pathLength).replace(/^\$/, "")}`);
       this.#at += pathLength;
       if (operation === undefined) throw new MalformedBinlogError("a JSON difference of an unknown kind");
-      if (operation === "remove") document = applyJsonDifference(document, { operation, path });
+      if (operation === "remove") differences.push({ operation, path });
       else {
         const valueLength = this.#packedLength(bytes);
         if (this.#at + valueLength > end) throw new MalformedBinlogError("a JSON difference ends too early");
-        document = applyJsonDifference(document, { operation, path, value: parseJsonDocument(bytes, this.#at, this.#at + valueLength) });
+        differences.push({ operation, path, value: parseJsonDocument(bytes, this.#at, this.#at + valueLength) });
         this.#at += valueLength;
       }
     }
     if (this.#at !== end) throw new MalformedBinlogError("a JSON difference ends too early");
-    return printJson(document, this.#columns[index]?.isExactJson);
+    return differences;
   }
 
   #packedLength(bytes: Buffer): number {

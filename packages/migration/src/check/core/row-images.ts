@@ -1,0 +1,107 @@
+/** What a task cannot do, or cannot promise, if its source logs partial row images. */
+import { type ColumnDefinition, isRowStart, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { isBlob, isLoggedInPart } from "../../copy/core/row-image.ts";
+import { dmErrors } from "../../errors.ts";
+import { createExpressionFilter } from "../../expression/core/expression-filter.ts";
+import { defaultSqlFor, defaultValue, mayBeRounded } from "../../sync/core/column-defaults.ts";
+import type { CheckProblem } from "./report.ts";
+
+export interface RowImageFacts {
+  /** MINIMAL, NOBLOB, or anything else for complete images. */
+  readonly rowImage: string;
+  readonly subtask: SubtaskConfig;
+  readonly flavor: ServerFlavor;
+  /** False only for MariaDB with `binlog_annotate_row_events` off. */
+  readonly showsReplaces: boolean;
+  /** MariaDB's triggers and functions that contain a REPLACE statement. */
+  readonly replacingPrograms: readonly string[];
+  readonly tables: readonly TablePair[];
+}
+
+export interface TablePair {
+  readonly source: TableDefinition;
+  /** Null if the task creates it. */
+  readonly target: TableDefinition | null;
+  /** Columns that the route fills. */
+  readonly extracted: readonly string[];
+}
+
+export function rowImageProblems(facts: RowImageFacts): CheckProblem[] {
+  const { rowImage, subtask, showsReplaces, replacingPrograms, tables } = facts;
+  const affected = tables.filter(({ source }) => isLoggedInPart(source, rowImage));
+  if (affected.length === 0) return [];
+  const failures = affected.flatMap((pair) => tableFailures(pair, facts));
+  const warnings = affected.flatMap((pair) => tableWarnings(pair, rowImage));
+  if (!showsReplaces) failures.push("binlog_annotate_row_events is OFF, so a REPLACE cannot be told from an UPDATE");
+  for (const name of replacingPrograms)
+    warnings.push(`a REPLACE in ${name} is logged like an UPDATE, so the target keeps the columns that it resets to their defaults`);
+  if (subtask.mode === "incremental" && subtask.syncer.safeMode)
+    warnings.push("safe mode cannot replay changes to keys or JSON documents: one from before the task's start stops it with 36108");
+  return [
+    ...failures.map((text) => ({ severity: "fail" as const, short_error: `binlog_row_image is ${rowImage}: ${text}` })),
+    ...warnings.map((text) => ({ severity: "warn" as const, short_error: `binlog_row_image is ${rowImage}: ${text}` })),
+  ];
+}
+
+function tableFailures({ source, target }: TablePair, { rowImage, subtask, flavor }: RowImageFacts): string[] {
+  const logged = loggedColumns(source, rowImage);
+  const failures = filtersLackingColumns({ ...source, columns: logged }, subtask).map(
+    (rule) => `expression filter ${rule} needs a column of ${nameOf(source)} that updates and deletes do not log`,
+  );
+  if (rowImage === "NOBLOB" && (target ?? source).columns.some(isRowStart))
+    failures.push(`${nameOf(source)} has a row start column, so its rows can only be written whole`);
+  for (const column of source.columns) {
+    const there = columnNamed(target ?? source, column.name);
+    if (there === undefined || there.generated !== undefined || (rowImage === "NOBLOB" && !isBlob(column))) continue;
+    const isConstant = column.defaultSql?.startsWith("'") === true && defaultValue(column) === undefined;
+    // MySQL logs a generated column whenever it may have changed.
+    if ((column.generated !== undefined && flavor === "mariadb") || (isConstant && defaultSqlFor(column, there) === null))
+      failures.push(`the target cannot work out ${nameOf(source)}.${quoteIdentifier(column.name)} when the binlog omits it`);
+  }
+  return failures;
+}
+
+function tableWarnings({ source, target, extracted }: TablePair, rowImage: string): string[] {
+  const warnings: string[] = [];
+  const logged = loggedColumns(source, rowImage);
+  const known = new Set([...logged.map(({ name }) => name), ...extracted].map((name) => name.toLowerCase()));
+  const hasKey = uniqueKeys(target ?? source).some((names) => names.every((name) => known.has(name.toLowerCase())));
+  if (!hasKey && logged.length < source.columns.length)
+    warnings.push(`the logged columns of ${nameOf(source)} are no key in the target: a change that matches several rows stops with 36107`);
+  for (const { name, type, defaultSql = "" } of rowImage === "MINIMAL" ? source.columns : []) {
+    if (type.name === "float" && mayBeRounded(defaultSql))
+      warnings.push(`rows that omit ${nameOf(source)}.${quoteIdentifier(name)} may get its default rounded to ${defaultSql}`);
+  }
+  return warnings;
+}
+
+/** The columns of a before image. */
+function loggedColumns(table: TableDefinition, rowImage: string): readonly ColumnDefinition[] {
+  const key = uniqueKeys(table).find((names) => names.every((name) => columnNamed(table, name)?.nullable === false));
+  if (key === undefined) return table.columns;
+  return table.columns.filter((column) => key.includes(column.name) || (rowImage === "NOBLOB" && !isBlob(column)));
+}
+
+/** The names of the rules that do not compile for a table with only these columns. */
+function filtersLackingColumns(table: TableDefinition, { expressionFilters, caseSensitive }: SubtaskConfig): string[] {
+  return expressionFilters.flatMap((rule) => {
+    try {
+      createExpressionFilter([{ ...rule, insertValueExpr: "" }], { caseSensitive, timezone: "", nowMs: () => 0 }).forTable(table);
+      return [];
+    } catch (error) {
+      if (dmErrors.expressionGrammar.is(error)) return [rule.name];
+      throw error;
+    }
+  });
+}
+
+function uniqueKeys({ indexes }: TableDefinition): string[][] {
+  return indexes.filter(({ kind }) => kind === "primary" || kind === "unique").map(({ parts }) => parts.map(({ column }) => column ?? ""));
+}
+
+function columnNamed({ columns }: TableDefinition, name: string): ColumnDefinition | undefined {
+  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+const nameOf = ({ schema, name }: TableDefinition) => quoteTable(schema, name);

@@ -1,0 +1,39 @@
+/**
+ * MariaDB may log a REPLACE as an update. In a partial row image, it then omits the columns that it reset to their defaults, just as an
+ * UPDATE omits those that it kept. Only the statement that annotates the rows tells the two apart.
+ */
+
+/** What the columns that an update's after image lacks now hold. */
+export type OmittedColumns = "unchanged" | "defaults" | "unknown";
+
+const comments = /\/\*(?!M?!)[\s\S]*?\*\/|\/\*M?!\d*|\*\/|(?:--\s|#).*/.source;
+const quotedText = /'(?:[^'\\]|\\.)*'/.source;
+const name = /`(?:[^`]|``)+`|"(?:[^"]|"")+"|[\w$\u0080-\uffff]+/.source;
+const replaceHead = new RegExp(
+  String.raw`^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:REPLACE(?:\s+(?:LOW_PRIORITY|DELAYED))?(?:\s+INTO)?|LOAD\s.*?\bREPLACE\s+INTO\s+TABLE)\b\s*(?:(${name})\s*\.\s*)?(${name})`,
+  "is",
+);
+const skipped = new RegExp(`(${name})|${quotedText}|${comments}`, "g");
+
+export function omittedBy(statement: string | null, table: { readonly schema: string; readonly table: string }): OmittedColumns {
+  if (statement === null) return "unknown";
+  const [, schema, replaced] = replaceHead.exec(statement.replaceAll(skipped, (_, word?: string) => word ?? " ")) ?? [];
+  // Rows of other tables come from its triggers.
+  const isReplaced = replaced !== undefined && isSame(replaced, table.table) && (schema === undefined || isSame(schema, table.schema));
+  return isReplaced ? "defaults" : "unchanged";
+}
+
+function isSame(written: string, logged: string): boolean {
+  const [quote = ""] = /^[`"]/.exec(written) ?? [];
+  const plain = quote === "" ? written : written.slice(1, -1).replaceAll(quote + quote, quote);
+  return plain.toLowerCase() === logged.toLowerCase();
+}
+
+/** Whether one of the columns is in neither image. */
+export function lacksColumns(before: Uint8Array, after: Uint8Array, count: number): boolean {
+  for (let at = 0; at < before.length; at++) {
+    const all = 0xff >> Math.max(0, 8 * (at + 1) - count);
+    if ((((before[at] as number) | (after[at] as number)) & all) !== all) return true;
+  }
+  return false;
+}
