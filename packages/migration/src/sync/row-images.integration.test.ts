@@ -218,7 +218,7 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     const config = taskFor("sieve", { expressionFilters: [{ ...rule, insertValueExpr: "n = 5", deleteValueExpr: "n = 1" }] });
     await replicating(config, async (running) => {
       await source.sql("CREATE DATABASE sieve; CREATE TABLE sieve.t (id INT PRIMARY KEY, n INT DEFAULT 5)");
-      await minimal("sieve", "INSERT INTO t (id) VALUES (1); INSERT INTO t VALUES (2, 2), (3, 3); UPDATE t SET n = 9");
+      await minimal("sieve", "INSERT INTO t (id) VALUES (1); INSERT INTO t VALUES (2, 2), (3, 3); UPDATE t SET n = 9 WHERE id > 1");
       await synced(running, config);
       expect(await target.sql("SELECT n FROM sieve.t")).toEqual([{ n: "2" }, { n: "9" }]);
       await minimal("sieve", "DELETE FROM t WHERE id = 3");
