@@ -133,7 +133,7 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
         await synced(dying, config).catch((error: unknown) => expect(String(error)).toContain("died"));
         await dying.kill();
       }
-      await replicating(config, async () => void expect(await expectEqual(source, target, schema)).toBe(4096));
+      await replicating(config, async () => expect(await expectEqual(source, target, schema)).toBe(4096));
     },
   );
 
@@ -242,7 +242,7 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
       const { error } = await start({ ...config, syncer: { ...config.syncer, safeMode: true } }, worker).ended;
       expect(error).toMatchObject({ code: 36108 });
     }
-    await replicating(config, async () => void expect(await expectEqual(source, target, "again")).toBe(1));
+    await replicating(config, async () => expect(await expectEqual(source, target, "again")).toBe(1));
   });
 
   if (startSource !== startMariadb) return;
