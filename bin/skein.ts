@@ -2,7 +2,8 @@
 
 import { compareCommand } from "../packages/cli/src/compare/compare-command.ts";
 import { demoCommand } from "../packages/cli/src/demo/demo-command.ts";
+import { dscCommand } from "../packages/cli/src/dsc/dsc-command.ts";
 import { playgroundCommand } from "../packages/cli/src/playground/playground-command.ts";
 import { runSkein } from "../packages/cli/src/run-skein.ts";
 
-await runSkein([demoCommand, compareCommand(process.env), playgroundCommand]);
+await runSkein([demoCommand, compareCommand(process.env), dscCommand(process), playgroundCommand]);

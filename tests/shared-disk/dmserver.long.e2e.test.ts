@@ -140,7 +140,8 @@ test("every acknowledged commit survives kill -9 of all processes", async () => 
 
 test("formatting the DCR and the voting disk again keeps the data", async () => {
   await cluster[Symbol.asyncDispose]();
-  await first.run("dmasmcmd RET_FLAG=1", (await first.read("/home/data/asmcmd.txt")).replaceAll(/^create.*/gm, ""));
+  const script = (await first.read("/home/data/asmcmd.txt")).replaceAll(/^create.*/gm, "").replaceAll("dmdcr_cfg", "dmdcr_cfg_bak");
+  await first.run("dmasmcmd RET_FLAG=1", script);
   for (const type of groupTypes) await cluster.startGroup(type);
   await expectServing(...cluster.nodes);
 });

@@ -19,16 +19,18 @@ export async function sharedDiskCluster(options: Omit<LocalClusterOptions, "fold
   const running = starting.move();
   afterAll(() => running.disposeAsync());
   beforeEach(() => onTestFailed(() => printLogs(folder)));
+  return { cluster, ledger, expectServing: servingCheck(ledger) };
+}
 
-  /** Waits for further commits through each node, and checks that each sees all acknowledged ones. */
-  async function expectServing(...nodes: LocalNode[]): Promise<void> {
+/** The check waits for further commits through each node, and that each sees all acknowledged ones. */
+export function servingCheck(ledger: Ledger) {
+  return async (...nodes: Pick<LocalNode, "seqno" | "connect">[]): Promise<void> => {
     for (const node of nodes) {
       const commits = () => ledger.figures.get(node.seqno)?.commits ?? 0;
       await expect.poll(commits, patiently).toBeGreaterThan(commits() + 2);
       expect(await ledger.check(node)).toMatchObject({ lost: 0, totalOffBy: 0 });
     }
-  }
-  return { cluster, ledger, expectServing };
+  };
 }
 
 /** Each row as its values with blanks between them. */

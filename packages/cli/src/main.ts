@@ -3,8 +3,17 @@ import { benchCommand } from "./bench/bench-command.ts";
 import { testCommand } from "./check/test-command.ts";
 import { compareCommand } from "./compare/compare-command.ts";
 import { demoCommand } from "./demo/demo-command.ts";
+import { dscCommand } from "./dsc/dsc-command.ts";
 import { packageCommand } from "./package/package-command.ts";
 import { playgroundCommand } from "./playground/playground-command.ts";
 import { runSkein } from "./run-skein.ts";
 
-await runSkein([demoCommand, compareCommand(process.env), playgroundCommand, testCommand, benchCommand, packageCommand]);
+await runSkein([
+  demoCommand,
+  compareCommand(process.env),
+  dscCommand(process),
+  playgroundCommand,
+  testCommand,
+  benchCommand,
+  packageCommand,
+]);

@@ -1,3 +1,5 @@
+export { type HostSession, type HostSessionOptions, thisMachine, withHostSession } from "./commands/host-session.ts";
+export type { Surroundings } from "./commands/run-operator.ts";
 export { tiupErrors } from "./errors/tiup-errors.ts";
 export { lockFile } from "./home/file-lock.ts";
 export { sha256Of } from "./home/files.ts";
@@ -5,3 +7,5 @@ export { isVersion } from "./home/version.ts";
 export { editMirror, initMirror, isMirror } from "./mirror/editor.ts";
 export { writeInstaller } from "./mirror/installer.ts";
 export { localPlatform } from "./mirror/repository.ts";
+export { type Job, type Plan, type ShellStep, type Stage, shell, type Target } from "./plan/plan.ts";
+export { quote } from "./remote/quote.ts";

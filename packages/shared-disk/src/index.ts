@@ -1,4 +1,13 @@
-export { type GroupType, groupTypes, nodesMax } from "./dcr/core/cluster-config.ts";
+export { type FileContent, iniOf } from "./addition/ini-file.ts";
+export { type NodeFiles, readNodeFiles } from "./addition/node-files.ts";
+export { type Addition, type AdditionRequest, planAddition } from "./addition/plan-addition.ts";
+export { formatAddress } from "./config/address.ts";
+export { dcrIniOf } from "./config/dcr-ini.ts";
+export { parseIni } from "./config/ini.ts";
+export { parseControlText } from "./database/control-text.ts";
+export { dmIniOf } from "./database/dm-ini.ts";
+export { type ClusterConfig, type GroupType, groupOf, groupTypes, hostOf, nodesMax } from "./dcr/core/cluster-config.ts";
+export { parseConfig } from "./dcr/core/parse-config.ts";
 export { Ledger } from "./local/ledger.ts";
 export { LocalCluster, type LocalClusterOptions, monitorLine, startLocalCluster } from "./local/local-cluster.ts";
 export type { LocalNode } from "./local/local-node.ts";

@@ -5,6 +5,7 @@ umask 022
 image=$1 folder=$2 group=$3
 mount -t tmpfs tmpfs /run
 mkdir /run/image /run/group
+mkdir -m 777 "$folder/shared"
 mount --bind "$image" /run/image
 mount --bind "$group" /run/group
 # systemd-nspawn gives its containers the kind of hierarchy that it finds here.
@@ -53,5 +54,6 @@ umount /run/base/root
 
 while read -r number; do
   [ -d "/run/host$number" ] || create "$number"
-  (join_group "$number" && nspawn -M "host$number" -D "/run/host$number/root" --network-namespace-path="/run/netns/host$number" -b) >&2 &
+  (join_group "$number" && nspawn -M "host$number" -D "/run/host$number/root" --network-namespace-path="/run/netns/host$number" \
+    --bind="$folder/shared:/mnt/shared" -b) >&2 &
 done

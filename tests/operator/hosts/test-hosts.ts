@@ -15,7 +15,7 @@ export interface TestHosts extends Inside, AsyncDisposable {
   /** The key and the password work for `root`, and for `admin`, whose sudo asks for the password. */
   readonly keyFile: string;
   readonly password: string;
-  /** Scratch space that is removed with the hosts. */
+  /** Scratch space that is removed with the hosts. All of them have its folder `shared` as /mnt/shared. */
   readonly folder: string;
   /** For `nsenter --net=`. */
   readonly namespace: string;

@@ -4,7 +4,7 @@ import type { World } from "@skein/base";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { describeBatch, describeStep } from "../plan/describe.ts";
 import type { Job, ShellStep, Step, Target } from "../plan/plan.ts";
-import type { Host } from "../remote/host.ts";
+import type { Host, RunOptions } from "../remote/host.ts";
 import { parseMeta } from "../topology/meta.ts";
 import { type Cluster, type ClusterStore, keyFileOf, nextKeyFileOf } from "./cluster-store.ts";
 import type { MemberSteps } from "./member-steps.ts";
@@ -43,12 +43,12 @@ export async function performJob(tools: Tools, { steps, target }: Job, report: R
   }
 }
 
-/** One round trip. The marks in the output show which step failed. */
-async function runShellSteps(host: Host, steps: readonly ShellStep[], options: { sudo: boolean; timeoutMs: number }): Promise<void> {
+/** One round trip; returns the output. The marks in the output show which step failed. */
+export async function runShellSteps(host: Host, steps: readonly ShellStep[], options: RunOptions): Promise<string> {
   const script = ["set -e; umask 022; exec 2>&1", ...steps.map((step) => `echo ${stepMark}\n(\n${step.script}\n)`)].join("\n");
   const { code, stdout } = await host.run(script, options);
-  if (code === 0) return;
   const outputs = stdout.split(`${stepMark}\n`);
+  if (code === 0) return outputs.join("");
   const about = steps[outputs.length - 2]?.about ?? "run a script";
   throw operationErrors.stepFailed([`${about} on ${host.label}`, outputs.at(-1)?.trim().slice(-2000) || `exit code ${code}`]);
 }

@@ -11,17 +11,17 @@ export interface ExampleLayout {
 
 export const example = { user: "SYSDBA", password: "DMdba_123", port: 5236, oguid: 63635, dcrIni: "/home/data/dmdcr.ini" } as const;
 
+export const controlPath = "+DMDATA/data/dsc/dm.ctl";
+
 export const innerHost = (seqno: number): string => `10.0.2.${101 + seqno}`;
 export const outerHost = (seqno: number): string => `192.168.56.${101 + seqno}`;
 export const configFolder = (seqno: number): string => `/home/data/dsc${seqno}_config`;
-export const logPaths = (seqno: number): string[] => [1, 2].map((file) => `+DMLOG/log/DSC${seqno}_log0${file}.log`);
+const logPaths = (seqno: number): string[] => [1, 2].map((file) => `+DMLOG/log/DSC${seqno}_log0${file}.log`);
 export const seqnosUpTo = (count: number): number[] => Array.from({ length: count }, (_, seqno) => seqno);
 
 const cssPort = (seqno: number) => [9341, 9343][seqno] ?? 9500;
 const asmPort = (seqno: number) => [9349, 9351][seqno] ?? 9501;
-const dcrPath = ({ isMirrored }: ExampleLayout) => (isMirrored ? "/dev/raw" : "/dev/raw/raw1");
-
-export const dcrDisks = ({ isMirrored }: ExampleLayout): string[] => (isMirrored ? [1, 2, 5] : [1]).map((each) => `/dev/raw/raw${each}`);
+export const dcrPath = ({ isMirrored }: ExampleLayout) => (isMirrored ? "/dev/raw" : "/dev/raw/raw1");
 
 /** The sizes of raw1, raw2 and so on. */
 export const diskSizesMb = ({ isMirrored }: ExampleLayout): number[] => [64, 64, 4096, 4096, ...(isMirrored ? [64, 4096, 4096] : [])];
@@ -76,12 +76,11 @@ export function diskGroupScript({ isMirrored }: ExampleLayout): string {
   return `create diskgroup 'DMLOG' ${disks(3)}\ncreate diskgroup 'DMDATA' ${disks(4)}\n`;
 }
 
-export function malIni(group: "ASM" | "DSC", seqnos: readonly number[]): string {
-  const firstPort = group === "ASM" ? 7236 : 9340;
+export function asmMalIni(seqnos: readonly number[]): string {
   const section = (seqno: number) => `[MAL_INST${seqno + 1}]
-MAL_INST_NAME = ${group}${seqno}
+MAL_INST_NAME = ASM${seqno}
 MAL_HOST = ${innerHost(seqno)}
-MAL_PORT = ${firstPort + seqno}
+MAL_PORT = ${7236 + seqno}
 `;
   return seqnos.map(section).join("");
 }
@@ -113,7 +112,7 @@ roll = +DMDATA/data/dsc/roll.dbf
 roll_size = 128
 main = +DMDATA/data/dsc/main.dbf
 main_size = 128
-ctl_path = +DMDATA/data/dsc/dm.ctl
+ctl_path = ${controlPath}
 ctl_size = 8
 log_size = ${layout.logSizeMb}
 dcr_path = ${dcrPath(layout)}

@@ -10,19 +10,24 @@ export interface WriterFigures {
   slowestMs: number;
 }
 
+type Node = Pick<LocalNode, "seqno" | "connect">;
+
 const pauseMs = 20;
 const reconnectMs = 250;
 
 export class Ledger implements AsyncDisposable {
   /** By seqno. */
   readonly figures = new Map<number, WriterFigures>();
+  /** The longest time between two commits, on whichever nodes. */
+  longestSilenceMs = 0;
   readonly #clock: Clock;
   readonly #writers = new TaskGroup();
   /** The transactions that are running or have failed. All others up to `#lastId` were acknowledged. */
   readonly #inDoubt = new Set<number>();
   #lastId = 0;
+  #lastCommitMs = Number.POSITIVE_INFINITY;
 
-  static async create(clock: Clock, node: LocalNode): Promise<Ledger> {
+  static async create(clock: Clock, node: Node): Promise<Ledger> {
     await using connection = await node.connect();
     await connection.execute("CREATE TABLE test.entries (id BIGINT PRIMARY KEY, node INT NOT NULL, KEY (node))");
     await connection.execute("CREATE TABLE test.total (id INT PRIMARY KEY, entries BIGINT NOT NULL)");
@@ -35,7 +40,7 @@ export class Ledger implements AsyncDisposable {
   }
 
   /** Writes through this node whenever it accepts connections. */
-  addWriter(node: LocalNode): void {
+  addWriter(node: Node): void {
     if (this.figures.has(node.seqno)) return;
     const figures = { commits: 0, failures: 0, lastFailure: "", slowestMs: 0 };
     this.figures.set(node.seqno, figures);
@@ -53,7 +58,7 @@ export class Ledger implements AsyncDisposable {
   }
 
   /** Reads through `node` while the writers continue. `lost` and `totalOffBy` must be 0. */
-  async check(node: LocalNode): Promise<{ readonly acknowledged: number; readonly lost: number; readonly totalOffBy: number }> {
+  async check(node: Node): Promise<{ readonly acknowledged: number; readonly lost: number; readonly totalOffBy: number }> {
     await using connection = await node.connect();
     const acknowledged = this.#lastId - this.#inDoubt.size;
     const { rows } = await connection.query(`SELECT
@@ -76,7 +81,10 @@ export class Ledger implements AsyncDisposable {
       await connection.execute("COMMIT", signal);
       this.#inDoubt.delete(id);
       figures.commits++;
-      figures.slowestMs = Math.max(figures.slowestMs, this.#clock.monotonicMs() - startMs);
+      const nowMs = this.#clock.monotonicMs();
+      figures.slowestMs = Math.max(figures.slowestMs, nowMs - startMs);
+      this.longestSilenceMs = Math.max(this.longestSilenceMs, nowMs - this.#lastCommitMs);
+      this.#lastCommitMs = nowMs;
     }
   }
 }

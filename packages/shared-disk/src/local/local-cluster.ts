@@ -1,7 +1,11 @@
 /** A cluster of real processes on one machine: files are its disks, and loopback addresses its hosts. */
 import { join } from "node:path";
 import { assert, skeinFolder, type World } from "@skein/base";
+import { type Addition, nextSeqno, planAddition } from "../addition/plan-addition.ts";
+import { parseIni } from "../config/ini.ts";
+import { parseControlText } from "../database/control-text.ts";
 import { type GroupType, groupTypes, nodesMax } from "../dcr/core/cluster-config.ts";
+import { parseConfig } from "../dcr/core/parse-config.ts";
 import { localErrors } from "./errors.ts";
 import * as files from "./example-files.ts";
 import { LocalNode } from "./local-node.ts";
@@ -74,8 +78,12 @@ export class LocalCluster implements AsyncDisposable {
       await using disk = await this.#world.disk.open(first.realPath(`/dev/raw/raw${index + 1}`), { create: true });
       await disk.truncate(sizeMb * 1024 * 1024);
     }
-    await this.#writeClusterFiles(this.#seqnos);
-    for (const node of this.nodes) await node.write(files.example.dcrIni, files.nodeDcrIni(this.layout, node.seqno));
+    await first.write("/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, this.#seqnos));
+    for (const node of this.nodes) {
+      await node.write(files.example.dcrIni, files.nodeDcrIni(this.layout, node.seqno));
+      await node.write("/home/data/dmasvrmal.ini", files.asmMalIni(this.#seqnos));
+      await node.write(monitorIni, files.monitorIni(this.#seqnos));
+    }
     await first.write("/home/data/asmcmd.txt", files.formatScript(this.layout));
     await first.run(`dmasmcmd${this.#suffix} SCRIPT_FILE=/home/data/asmcmd.txt RET_FLAG=1`);
   }
@@ -99,19 +107,13 @@ export class LocalCluster implements AsyncDisposable {
 
   /** Does everything that precedes `extend node`. */
   async prepareNode(): Promise<LocalNode> {
-    const first = this.servingNode;
-    const added = this.node(this.#hosts.findIndex(({ seqno }) => !this.#seqnos.includes(seqno)));
-    const seqnos = [...this.#seqnos, added.seqno].toSorted((a, b) => a - b);
-    const logs = files.logPaths(added.seqno).map((path) => `'${path}' size ${this.layout.logSizeMb}`);
-    await this.#execute(`alter database add node logfile ${logs.join(", ")}`);
-    const folder = files.configFolder(added.seqno);
-    await first.copyFolder(files.configFolder(first.seqno), added, folder);
-    await added.edit(`${folder}/dm.ini`, (ini) => ini.replace(/\b(dsc)\d/gi, (_, name: string) => `${name}${added.seqno}`));
-    await added.write(files.example.dcrIni, files.nodeDcrIni(this.layout, added.seqno));
-    await this.#writeClusterFiles(seqnos);
-    for (const seqno of seqnos) await this.node(seqno).write(`${files.configFolder(seqno)}/dmmal.ini`, files.malIni("DSC", seqnos));
-    const disks = `${this.layout.isMirrored ? "dcrvdisk" : "dcrdisk"} '${files.dcrDisks(this.layout).join("','")}'`;
-    await first.run(`dmasmcmd${this.#suffix} RET_FLAG=1`, `extend ${disks} from '/home/data/dmdcr_cfg.ini'\n`);
+    const { model, addition } = await this.#planAddition();
+    const added = this.node(addition.seqno);
+    if (addition.logStatement !== null) await this.#execute(addition.logStatement);
+    const changes = [[added.seqno, addition.ownFiles] as const, ...addition.peerFiles, ...addition.monitorFiles];
+    for (const [seqno, changed] of changes) for (const { path, bytes } of changed) await this.node(seqno).write(path, bytes);
+    await model.write(addition.registryFile.path, addition.registryFile.bytes);
+    await this.#asmcmd(`extend dcrdisk '${files.dcrPath(this.layout)}' from '${addition.registryFile.path}'`);
     return added;
   }
 
@@ -146,12 +148,23 @@ export class LocalCluster implements AsyncDisposable {
     await connection.execute(statement);
   }
 
-  async #writeClusterFiles(seqnos: readonly number[]): Promise<void> {
-    await this.servingNode.write("/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, seqnos));
-    for (const seqno of seqnos) {
-      await this.node(seqno).write("/home/data/dmasvrmal.ini", files.malIni("ASM", seqnos));
-      await this.node(seqno).write(monitorIni, files.monitorIni(seqnos));
-    }
+  async #asmcmd(...lines: string[]): Promise<void> {
+    await this.servingNode.run(`dmasmcmd${this.#suffix} RET_FLAG=1`, `${lines.join("\n")}\n`);
+  }
+
+  async #planAddition(): Promise<{ readonly model: LocalNode; readonly addition: Addition }> {
+    const node = this.servingNode;
+    const [disk, exported, converted] = [files.dcrPath(this.layout), "/home/data/dmdcr_cfg_bak.ini", "/home/data/dmctl.txt"];
+    // An earlier attempt may have been refused.
+    await this.#asmcmd(`extend dcrdisk '${disk}' cancel`, `export dcrdisk '${disk}' to '${exported}'`);
+    await node.run(`dmctlcvt TYPE=1 SRC=${files.controlPath} DEST=${converted} DCR_INI=${files.example.dcrIni}`);
+    const { config } = parseConfig(parseIni(await node.read(exported), exported));
+    const control = parseControlText(await node.read(converted), converted);
+    const nodes = await Promise.all(this.nodes.map((each) => each.files()));
+    const seqno = nextSeqno(config, control);
+    const place = { host: files.innerHost(seqno), serviceHost: files.outerHost(seqno) };
+    const addition = planAddition({ config, control, nodes, modelSeqno: node.seqno, logSizeMb: this.layout.logSizeMb, ...place });
+    return { model: node, addition };
   }
 }
 

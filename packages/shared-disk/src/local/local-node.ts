@@ -1,6 +1,7 @@
 import { dirname, join } from "node:path";
 import { Secret, skeinFolder, splitWords, type World } from "@skein/base";
 import { type Connection, type MysqlEndpoint, openConnection } from "@skein/mysql";
+import { type NodeFiles, readNodeFiles } from "../addition/node-files.ts";
 import { hostMapper, pathMapper } from "../config/mapped-world.ts";
 import type { GroupType } from "../dcr/core/cluster-config.ts";
 import { localErrors } from "./errors.ts";
@@ -44,7 +45,13 @@ export class LocalNode implements AsyncDisposable {
     return new TextDecoder().decode(await this.#world.disk.readFile(this.realPath(path)));
   }
 
-  async write(path: string, content: string): Promise<void> {
+  files(): Promise<NodeFiles> {
+    const { disk } = this.#world;
+    const read = async (path: string) => ((await disk.stat(this.realPath(path))) === null ? null : disk.readFile(this.realPath(path)));
+    return readNodeFiles(read, { dcrIni: example.dcrIni, dmIni: `${configFolder(this.seqno)}/dm.ini` });
+  }
+
+  async write(path: string, content: string | Uint8Array): Promise<void> {
     await this.#world.disk.makeFolder(dirname(this.realPath(path)));
     await this.#world.disk.writeFileAtomic(this.realPath(path), content);
   }
