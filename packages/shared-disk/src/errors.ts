@@ -38,6 +38,13 @@ export function failureOf(error: unknown): Failure {
   return error instanceof DscError ? { code: error.code, text: error.text } : { code: -1, text: text(causeText(error)) };
 }
 
+export function joinFailures(first: Failure, second: Failure): DscError {
+  return new DscError({
+    code: first.code,
+    text: text(`${first.text.en}. Also: ${second.text.en}`, `${first.text.zh}。另外: ${second.text.zh}`),
+  });
+}
+
 export const errors = {
   badArgument: defineError(-101, (word: string) =>
     text(`unknown or repeated argument ${word}; run the program with HELP`, `未知或重复的参数 ${word}，请使用 HELP 查看用法`),

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { type HostSession, quote, type Target } from "@skein/operator";
 import type { Addition } from "@skein/shared-disk";
-import { asmWord, exportFunction, type Installation, toolStep } from "./scripts.ts";
+import { asmWord, exportFunction, type Installation, noServerRuns, toolStep } from "./scripts.ts";
 import { type Member, readFile, type SurveyedCluster } from "./survey.ts";
 
 export type NewHost = Omit<Member, "files">;
@@ -17,7 +17,7 @@ export async function checkNewHost(session: HostSession, target: Target, cluster
   await look(
     target,
     "check the new host",
-    `[ -z "$(pids_of 'dmcss|dmasmsvrm?|dmserver')" ] || fail 'a dmcss, dmasmsvr or dmserver already runs there'`,
+    `${noServerRuns} || fail 'a dmcss, dmasmsvr or dmserver already runs there'`,
     ...addition.neededPaths.map((path) => `[ -r ${quote(path)} ] || fail ${quote(`the settings name ${path}, which is missing there`)}`),
     `for folder in ${[...new Set(addition.ownFiles.map(({ path }) => quote(posix.dirname(path))))].join(" ")}; do`,
     '  while [ ! -e "$folder" ]; do folder=$(dirname "$folder"); done',

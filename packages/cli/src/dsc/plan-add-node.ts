@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { type Job, type Plan, quote, type ShellStep, type Stage } from "@skein/operator";
 import type { Addition, FileContent, GroupType } from "@skein/shared-disk";
 import type { NewHost } from "./check-new-host.ts";
-import { asmWord, replaceFunction, replaceLine, toolStep } from "./scripts.ts";
+import { asmWord, noServerRuns, replaceFunction, replaceLine, toolStep } from "./scripts.ts";
 import type { SurveyedCluster } from "./survey.ts";
 
 interface Scene {
@@ -11,8 +11,6 @@ interface Scene {
   readonly newHost: NewHost;
   readonly addition: Addition;
 }
-
-const servers = "dmcss|dmasmsvrm?|dmserver";
 
 export function planAddNode(cluster: SurveyedCluster, newHost: NewHost, addition: Addition): Plan {
   const scene = { cluster, newHost, addition };
@@ -78,7 +76,7 @@ const requireRemoved = "if is_admitted; then fail 'the node is still in the clus
 
 function ownFilesStage(scene: Scene): Stage {
   const { newHost, addition } = scene;
-  const awaitExit = `for _ in $(seq 100); do [ -n "$(pids_of '${servers}')" ] || break; sleep 0.1; done`;
+  const awaitExit = `for _ in $(seq 100); do ${noServerRuns} && break; sleep 0.1; done`;
   const removeFolder = `rmdir ${quote(posix.dirname(addition.dmIni))} 2>/dev/null || true`;
   const [write, restore] = fileSteps(scene, newHost, addition.ownFiles, requireRemoved, awaitExit);
   const undo = restore.map((step) => ({ ...step, script: `${step.script}\n${removeFolder}` }));
@@ -125,11 +123,13 @@ function startStage(scene: Scene, type: GroupType): Stage {
     `cd ${quote(folder)}; mkdir -p log; console=log/${quote(name)}.out`,
     // With auto restart, dmcss may have started it already.
     `if [ -z "$(pids_of '${program}m?')" ]; then`,
+    '  : >"$console"',
     `  setsid env -u LANG -u LC_ALL ${newHost.environment.map(quote).join(" ")} "$run" ${words.map(quote).join(" ")} >"$console" 2>&1 </dev/null 9<&- &`,
     "  child=$!",
+    `  while kill -0 "$child" 2>/dev/null && ! grep -qsE 'DMCSS IS READY|EP REAL OPEN' "$console"; do sleep 0.1; done`,
     "fi",
     `until monitor show; grep -qE ${quote(` ${name.replaceAll("$", "[$]")} .* OPEN +WORKING +OK +TRUE`)} <<<"$out"; do`,
-    `  kill -0 "$child" 2>/dev/null || [ -n "$(pids_of '${program}m?')" ] || fail "it has exited: $(tail -n 3 "$console")"`,
+    `  [ -n "$(pids_of '${program}m?')" ] || fail "it has exited: $(tail -n 3 "$console")"`,
     "  sleep 0.3",
     "done",
   );

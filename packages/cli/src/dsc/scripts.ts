@@ -14,6 +14,8 @@ export const passwordVariable = "dba_password";
 /** `pids_of PROGRAM` lists the processes of one of Skein's programs. */
 export const pidsFunction = `pids_of() { grep -slzE "/(bin/($1)\\.ts|lib/($1)\\.mjs)\\$" /proc/[0-9]*/cmdline | cut -d/ -f3; }`;
 
+export const noServerRuns = `[ -z "$(pids_of 'dmcss|dmasmsvrm?|dmserver')" ]`;
+
 /** Makes text one word of a dmasmcmd statement. */
 export const asmWord = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 

@@ -12,7 +12,6 @@ export interface WriterFigures {
 
 type Node = Pick<LocalNode, "seqno" | "connect">;
 
-const pauseMs = 20;
 const reconnectMs = 250;
 
 export class Ledger implements AsyncDisposable {
@@ -21,21 +20,23 @@ export class Ledger implements AsyncDisposable {
   /** The longest time between two commits, on whichever nodes. */
   longestSilenceMs = 0;
   readonly #clock: Clock;
+  readonly #pauseMs: number;
   readonly #writers = new TaskGroup();
   /** The transactions that are running or have failed. All others up to `#lastId` were acknowledged. */
   readonly #inDoubt = new Set<number>();
   #lastId = 0;
   #lastCommitMs = Number.POSITIVE_INFINITY;
 
-  static async create(clock: Clock, node: Node): Promise<Ledger> {
+  static async create(clock: Clock, node: Node, { pauseMs = 20 } = {}): Promise<Ledger> {
     await using connection = await node.connect();
     await connection.execute("CREATE TABLE test.entries (id BIGINT PRIMARY KEY, node INT NOT NULL, KEY (node))");
     await connection.execute("CREATE TABLE test.total (id INT PRIMARY KEY, entries BIGINT NOT NULL)");
     await connection.execute("INSERT INTO test.total VALUES (1, 0)");
-    return new Ledger(clock);
+    return new Ledger(clock, pauseMs);
   }
 
-  private constructor(clock: Clock) {
+  private constructor(clock: Clock, pauseMs: number) {
+    this.#pauseMs = pauseMs;
     this.#clock = clock;
   }
 
@@ -72,7 +73,7 @@ export class Ledger implements AsyncDisposable {
   }
 
   async #write(connection: Connection, seqno: number, figures: WriterFigures, signal: AbortSignal): Promise<never> {
-    for (; ; await this.#clock.sleep(pauseMs, signal)) {
+    for (; ; await this.#clock.sleep(this.#pauseMs, signal)) {
       const id = ++this.#lastId;
       const startMs = this.#clock.monotonicMs();
       this.#inDoubt.add(id);

@@ -14,7 +14,7 @@ import { seqnosOf } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
 import { openEngine } from "../engine/open-engine.ts";
 import type { EngineStatus, SharedEngine } from "../engine/options.ts";
-import { DscError, type Failure } from "../errors.ts";
+import { DscError, type Failure, failureOf, joinFailures } from "../errors.ts";
 import type { Member, MemberHealth } from "../member/member.ts";
 import { serverErrors } from "./errors.ts";
 import { type Peers, readPeers, requireUnmoved } from "./peers.ts";
@@ -145,9 +145,13 @@ export class Instance implements AsyncDisposable {
 
   prepareResize({ kind, seqno, config }: Resize): Promise<{ readonly malDigest: string }> {
     return this.#withControlLock(async () => {
-      const peers = await readPeers(this.setup.tool, this.setup.ini, config, this.setup.dcrIni.seqno);
+      const noLogs = kind === "extend" && logSetOf(this.control, seqno) === undefined ? serverErrors.noLogSet(seqno) : null;
+      const peers = await readPeers(this.setup.tool, this.setup.ini, config, this.setup.dcrIni.seqno).catch((error: unknown) => {
+        // A node has one row in the table of checks, and the operator should learn of both problems at once.
+        throw noLogs === null ? error : joinFailures(failureOf(error), noLogs);
+      });
       requireUnmoved(this.peers, peers);
-      if (kind === "extend" && logSetOf(this.control, seqno) === undefined) throw serverErrors.noLogSet(seqno);
+      if (noLogs !== null) throw noLogs;
       if (this.status !== "OPEN") this.admit("write");
       this.#resize = { seqno, peers };
       return { malDigest: peers.malDigest };

@@ -1,4 +1,5 @@
 /** Real dmcss, dmcssm, dmasmcmd and member agents on simulated hosts, around model servers. Processes go by their endpoints' names. */
+import { posix } from "node:path";
 import { assert, type Disk, type Processes, type World } from "@skein/base";
 import { Simulation } from "@skein/sim";
 import { runDmasmcmd } from "../../asmcmd/dmasmcmd.ts";
@@ -20,6 +21,8 @@ export interface ClusterOptions extends Partial<files.ExampleLayout> {
   readonly seed?: number;
   /** More lines for every dmdcr.ini. */
   readonly dcrIni?: string;
+  /** In place of the model servers. */
+  readonly servers?: Readonly<Record<MemberType, Program>>;
 }
 
 export async function formattedCluster(options: ClusterOptions = {}): Promise<SimulatedCluster> {
@@ -47,36 +50,38 @@ export class SimulatedCluster {
   readonly unplugged = new Set<number>();
   isPowerSwitchBroken = false;
   /** Called as a write reaches a shared disk. If it kills the writer, the write is torn. */
-  onWrite: (writer: SimulatedProcess) => void = () => {};
-  readonly #layout: files.ExampleLayout;
+  onWrite: (writer: SimulatedProcess, path: string) => void = () => {};
+  readonly layout: files.ExampleLayout;
   readonly #storage = new SimulatedStorage();
   readonly #processes: SimulatedProcess[] = [];
   readonly #servers = new Map<ModelServer, SimulatedProcess>();
   readonly #violations: string[] = [];
   readonly #boots = new Map<number, number>();
+  readonly #programs: Readonly<Record<MemberType, Program>>;
   #groups = this.#newGroups();
 
   constructor(options: ClusterOptions) {
-    this.#layout = { nodes: 2, isMirrored: false, diskCheckSeconds: 10, logSizeMb: 64, restartSeconds: 0, ...options };
-    this.names = namesOf(files.seqnosUpTo(this.#layout.nodes));
+    this.layout = { nodes: 2, isMirrored: false, diskCheckSeconds: 10, logSizeMb: 64, restartSeconds: 0, ...options };
+    this.#programs = options.servers ?? { ASM: (tool) => this.#runServer(tool, "ASM"), DB: (tool) => this.#runServer(tool, "DB") };
+    this.names = namesOf(files.seqnosUpTo(this.layout.nodes));
     this.simulation = new Simulation({ seed: options.seed ?? 1, timeMaxMs: 120_000 });
     this.simulation.check(() => assert(this.#violations.length === 0, this.#violations.join("\n")));
     this.simulation.network.isCut = (a, b) => this.#isCut(this.#byPid(Number(a)), this.#byPid(Number(b)));
   }
 
   async format(dcrIni: string): Promise<void> {
-    const seqnos = files.seqnosUpTo(this.#layout.nodes);
-    for (const index of files.diskSizesMb(this.#layout).keys()) this.#storage.disks.set(`/dev/raw/raw${index + 1}`, new Map());
-    for (const host of allSeqnos) await this.#write(host, files.example.dcrIni, files.nodeDcrIni(this.#layout, host) + dcrIni);
-    await this.#write(0, "/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.#layout, seqnos));
-    await this.#write(0, "/home/data/dmcssm.ini", files.monitorIni(seqnos));
-    const output = await this.asmcmd(...files.formatScript(this.#layout).split("\n"));
+    const seqnos = files.seqnosUpTo(this.layout.nodes);
+    for (const index of files.diskSizesMb(this.layout).keys()) this.#storage.disks.set(`/dev/raw/raw${index + 1}`, new Map());
+    for (const host of allSeqnos) await this.write(host, files.example.dcrIni, files.nodeDcrIni(this.layout, host) + dcrIni);
+    await this.write(0, "/home/data/dmdcr_cfg.ini", files.dcrConfigIni(this.layout, seqnos));
+    await this.write(0, "/home/data/dmcssm.ini", files.monitorIni(seqnos));
+    const output = await this.asmcmd(...files.formatScript(this.layout).split("\n"));
     assert(!output.includes("failed"), output);
   }
 
   start(...names: string[]): void {
     for (const name of names) {
-      const program = name.startsWith("CSS") ? runDmcss : (tool: Tool) => this.#runServer(tool, name.startsWith("ASM") ? "ASM" : "DB");
+      const program = name.startsWith("CSS") ? runDmcss : this.#programs[name.startsWith("ASM") ? "ASM" : "DB"];
       this.#spawn(name, Number(name.at(-1)), program, { argv: [files.example.dcrIni] });
     }
   }
@@ -190,7 +195,7 @@ export class SimulatedCluster {
 
   async extendLine(seqnos: readonly number[], change = (ini: string) => ini): Promise<string> {
     const path = `/home/data/nodes${seqnos.join("")}.ini`;
-    await this.#write(0, path, change(files.dcrConfigIni(this.#layout, seqnos)));
+    await this.write(0, path, change(files.dcrConfigIni(this.layout, seqnos)));
     return `extend dcrdisk '/dev/raw/raw1' from '${path}'`;
   }
 
@@ -203,11 +208,21 @@ export class SimulatedCluster {
   }
 
   async edit(host: number, path: string, change: (content: string) => string): Promise<void> {
-    await this.#write(host, path, change(await this.read(host, path)));
+    await this.write(host, path, change(await this.read(host, path)));
   }
 
-  async #write(host: number, path: string, content: string): Promise<void> {
-    await this.#localDisk(host).makeFolder("/home/data");
+  /** The World of a client on the first host. */
+  clientWorld(): World {
+    return this.#spawn("client", 0, () => new Promise(() => {}), {}).world();
+  }
+
+  /** Runs a tool on the first host, and returns what it prints. */
+  run(program: Program, options: TestToolOptions): Promise<string> {
+    return this.#outputOf(this.#spawn("tool", 0, program, options));
+  }
+
+  async write(host: number, path: string, content: string): Promise<void> {
+    await this.#localDisk(host).makeFolder(posix.dirname(path));
     await this.#localDisk(host).writeFileAtomic(path, content);
   }
 
@@ -261,8 +276,8 @@ export class SimulatedCluster {
 
   #worldOf(process: SimulatedProcess): World {
     const world = process.world();
-    const survivesWrite = () => {
-      this.onWrite(process);
+    const survivesWrite = (path: string) => {
+      this.onWrite(process, path);
       return process.isRunning;
     };
     const systemFile = (path: string) => this.#systemFile(process, path);

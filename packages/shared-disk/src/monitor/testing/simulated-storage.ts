@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import type { Disk, DiskFile, World } from "@skein/base";
+import { blockBytes, wholeBlocks } from "../../dcr/checked-record.ts";
 
 export interface Attachment {
   /** The host's own files. */
@@ -7,13 +8,12 @@ export interface Attachment {
   /** Files under /proc and /etc. */
   readonly systemFile: (path: string) => string | undefined;
   /** Called as a write reaches the disk. False if the writer died, which tears the write. */
-  readonly survivesWrite: () => boolean;
+  readonly survivesWrite: (path: string) => boolean;
 }
 
 const folder = "/dev/raw";
-const blockBytes = 4096;
 const sectorBytes = 512;
-const diskBytes = 64 * 1024 * 1024;
+const diskBytes = 1024 * 1024 * 1024;
 
 /** The disks that all simulated hosts share. I/O waits on the caller's clock, so the write of a frozen process arrives late. */
 export class SimulatedStorage {
@@ -41,7 +41,7 @@ export class SimulatedStorage {
     return new Proxy(local, { get: (_, name: keyof Disk) => overrides[name] ?? local[name].bind(local) });
   }
 
-  #open({ clock, random }: World, path: string, survivesWrite: () => boolean): DiskFile {
+  #open({ clock, random }: World, path: string, survivesWrite: Attachment["survivesWrite"]): DiskFile {
     const nothing = async () => {};
     return {
       read: async (offset, length) => {
@@ -50,10 +50,8 @@ export class SimulatedStorage {
       },
       write: async (offset, data) => {
         await clock.sleep(random.float());
-        const isWhole = survivesWrite();
-        const bytes = this.#read(path, offset, data.length);
-        bytes.set(isWhole ? data : data.subarray(0, sectorBytes * random.below(4)));
-        for (let at = 0; at < bytes.length; at += blockBytes) this.#blocksOf(path).set(offset + at, bytes.subarray(at, at + blockBytes));
+        const isWhole = survivesWrite(path);
+        this.#write(path, offset, isWhole ? data : data.subarray(0, sectorBytes * random.below(Math.ceil(data.length / sectorBytes))));
         if (!isWhole) await new Promise(() => {});
       },
       size: async () => diskBytes,
@@ -65,9 +63,17 @@ export class SimulatedStorage {
   }
 
   #read(path: string, offset: number, length: number): Uint8Array {
-    const bytes = new Uint8Array(length);
-    for (let at = 0; at < length; at += blockBytes) bytes.set(this.#blocksOf(path).get(offset + at) ?? [], at);
-    return bytes;
+    const skipped = offset % blockBytes;
+    const bytes = new Uint8Array(wholeBlocks(skipped + length));
+    for (let at = 0; at < bytes.length; at += blockBytes) bytes.set(this.#blocksOf(path).get(offset - skipped + at) ?? [], at);
+    return bytes.subarray(skipped, skipped + length);
+  }
+
+  #write(path: string, offset: number, data: Uint8Array): void {
+    const start = offset - (offset % blockBytes);
+    const bytes = this.#read(path, start, wholeBlocks(offset - start + data.length));
+    bytes.set(data, offset - start);
+    for (let at = 0; at < bytes.length; at += blockBytes) this.#blocksOf(path).set(start + at, bytes.subarray(at, at + blockBytes));
   }
 
   #blocksOf(path: string): Map<number, Uint8Array> {
