@@ -70,16 +70,18 @@ test("a dead control node's open transaction vanishes, and its commits stay", as
   expect(database.failuresOf(1)).toBe(0);
 });
 
-test("a host that wakes up after it was expelled writes nothing but heartbeats, and exits", async () => {
+test("a host that wakes up after it was expelled begins no write but heartbeats, and exits", async () => {
   await using database = await simulatedDatabase();
   const { cluster } = database;
   const frozen = namesOf([1]);
   cluster.freeze(...frozen);
   await cluster.pass(20);
   expect(await cluster.monitor("why")).toContain("DSC1: expelled, but it may still write");
+  cluster.thaw("ASM1", "DSC1");
+  // A write that was already on its way lands now, which is why recovery has waited.
+  await cluster.pass(0);
   const disks = new Set<string>();
   cluster.onWrite = ({ name }, path) => void (frozen.includes(name) && disks.add(path));
-  cluster.thaw("ASM1", "DSC1");
   await cluster.until(() => !cluster.running().includes("DSC1"));
   expect(cluster.process("DSC1").output()).toContain("VTD_CMD_SYS_HALT");
   await database.expectServing(0);
@@ -115,7 +117,6 @@ test("a kill at any write while a node is added loses no row, and fails no state
     await bringUp(cluster, seqnos);
     cluster.onWrite = () => {};
     const where = `write ${fatalWrite}, by ${fault.victim}`;
-    process.stderr.write(`${where} of ${fault.writes}\n`);
     await database.expectServing(...seqnos);
     expect(await cluster.monitor("shrink node 2"), where).toContain("execute success");
     await cluster.until(() => cluster.running().length === 6);

@@ -186,6 +186,7 @@ export class Instance implements AsyncDisposable {
         const seqnos = this.view.kind === "start" ? logSetsOf(control).map(({ node }) => node) : seqnosOf(member.config, "DB");
         return this.#logs.of(control, seqnos);
       },
+      language: tool.language,
       cacheBytes: ini.values.BUFFER * megabyte,
       ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
       answer: (request) => (request === "report" ? this.report() : storeParameter(tool, ini, request as ParameterChange)),

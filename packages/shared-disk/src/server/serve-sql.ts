@@ -1,12 +1,11 @@
 /** Puts the SQL layer on an instance and opens its port. */
 import { causeText, createTlsUpgrade, type TlsUpgrade } from "@skein/base";
-import { SqlError } from "@skein/expression";
 import { type Extension, evictFenced, listenForClients, makeSpillFolder, openSqlService, type SqlService, serverVersion } from "@skein/sql";
 import { type Address, formatAddress } from "../config/address.ts";
 import { hostMapper } from "../config/mapped-world.ts";
 import { readUserText } from "../config/read-ini.ts";
 import { endpointName } from "../dcr/core/cluster-config.ts";
-import { DscError } from "../errors.ts";
+import { asSqlError } from "../pages/as-sql-error.ts";
 import { serverErrors } from "./errors.ts";
 import { controlTopic, type Instance, type Setup } from "./instance.ts";
 import { parseCommand } from "./parse-command.ts";
@@ -77,9 +76,8 @@ async function openService(instance: Instance, spillFolder: string): Promise<Sql
 }
 
 function extensionOf(instance: Instance): Extension {
-  // MySQL's protocol has no negative codes; disql puts the sign back.
   const rethrow = (error: unknown): never => {
-    throw error instanceof DscError ? new SqlError(-error.code, "HY000", error.text[instance.setup.tool.language]) : error;
+    throw asSqlError(error, instance.setup.tool.language);
   };
   return {
     tables: new Map(Object.entries(viewsOf(instance))),
