@@ -131,7 +131,7 @@ export {
   withDefaultSchema,
   withRenameApart,
 } from "./ddl/core/statement-operations.ts";
-export { type BuildContext, buildTable } from "./ddl/core/table-builder.ts";
+export { type BuildContext, buildTable, isForeignKeyIndex } from "./ddl/core/table-builder.ts";
 export {
   definitionToStatement,
   type TargetOptions,

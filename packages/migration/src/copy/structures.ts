@@ -94,6 +94,7 @@ export async function prepareTargetTable(
     readonly log?: Logger;
     readonly isJsonExact?: boolean;
     readonly lateIndexes?: boolean;
+    readonly floatDefaults?: () => Promise<ReadonlyMap<string, number>>;
     readonly beforeCreate?: () => Promise<void>;
     readonly referenceSystems?: () => Promise<ReadonlyMap<string, number>>;
   },
@@ -103,6 +104,7 @@ export async function prepareTargetTable(
   const isNew = found === null;
   const late = options.lateIndexes === true ? lateIndexes(source.definition) : [];
   if (found === null) {
+    const floatDefaults = [...((await options.floatDefaults?.()) ?? [])];
     await options.beforeCreate?.();
     const isMade =
       dialectOf(target) === options.flavor &&
@@ -124,6 +126,8 @@ export async function prepareTargetTable(
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
       await target.ddl(bytesOf(sql), { signal, schema: route.schema });
     }
+    const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
+    if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal });
     found = await readTargetTable(target, route, signal);
   }
   if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} was created but is missing from the target`));
@@ -131,6 +135,8 @@ export async function prepareTargetTable(
   if (isNew) {
     const expected = withExtracted(withoutIndexes(definition, late), route);
     const differences = definitionDifferences(expected, found.definition, { source: options.flavor, target: dialectOf(target) });
+    const start = found.definition.columns.find((column) => isRowStart(column) && column.type.name === "bigint");
+    if (start !== undefined) differences.push(`column ${start.name} gets the target's own transaction ids`);
     const table = quoteTable(definition.schema, definition.name);
     if (differences.length > 0)
       options.log?.warn("a table differs in the target", { error: dmErrors.definitionDiffers([table, differences]) });

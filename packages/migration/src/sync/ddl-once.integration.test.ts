@@ -1,7 +1,7 @@
-import { type DatabaseServer, openSql, type SqlSession, startMariadb } from "@skein/servers";
+import { type DatabaseServer, openSql, type SqlSession, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
-import { expectSameStructures, start, synced, world } from "./testing/running-unit.ts";
+import { expectEqual, expectSameStructures, start, synced, world } from "./testing/running-unit.ts";
 
 async function until(holds: () => Promise<boolean>): Promise<void> {
   for (let tries = 0; tries < 3000; tries++) {
@@ -13,22 +13,29 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
 
 describe("a worker that dies between a DDL and its checkpoint", () => {
   let source: DatabaseServer;
-  let target: DatabaseServer;
-  let watcher: SqlSession;
+  let mariadb: DatabaseServer;
+  let mysql: DatabaseServer;
   beforeAll(async () => {
-    [source, target] = await Promise.all([startMariadb(world, { gtid: true }), startMariadb(world)]);
-    watcher = await openSql(target);
+    [source, mariadb, mysql] = await Promise.all([startMariadb(world, { gtid: true }), startMariadb(world), startMysql(world)]);
   });
   afterAll(async () => {
-    await watcher[Symbol.asyncDispose]();
     await source[Symbol.asyncDispose]();
-    await target[Symbol.asyncDispose]();
+    await mariadb[Symbol.asyncDispose]();
+    await mysql[Symbol.asyncDispose]();
   });
 
-  const isWaiting = async (sql: string) =>
+  const isWaiting = async (watcher: SqlSession, sql: string) =>
     (await watcher.query("SELECT INFO info FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table metadata lock%'")).some(
       ({ info }) => info?.toLowerCase().includes(sql.toLowerCase()),
     );
+
+  const exchange = {
+    setup: `CREATE TABLE part (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (100)); CREATE TABLE plain (id INT PRIMARY KEY);
+      INSERT INTO part VALUES (1); INSERT INTO plain VALUES (2), (3)`,
+    ddl: "ALTER TABLE part EXCHANGE PARTITION p WITH TABLE plain",
+    held: "part",
+    done: "SELECT 1 FROM s.plain WHERE id = 1",
+  };
 
   /** Locks hold the moments apart: `held` makes the statement that begins with `waiting` wait until the checkpoint is locked. */
   test.each([
@@ -64,16 +71,11 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
       waiting: "ALTER TABLE note",
       done: "SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = 's' AND INDEX_NAME = 'k'",
     },
-    {
-      name: "a partition and a table that look the same change rows",
-      setup: `CREATE TABLE part (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION p VALUES LESS THAN (100)); CREATE TABLE plain (id INT PRIMARY KEY);
-        INSERT INTO part VALUES (1); INSERT INTO plain VALUES (2), (3)`,
-      ddl: "ALTER TABLE part EXCHANGE PARTITION p WITH TABLE plain",
-      held: "part",
-      waiting: "ALTER TABLE part",
-      done: "SELECT 1 FROM s.plain WHERE id = 1",
-    },
-  ])("$name once", async ({ setup, ddl, held, waiting, done }) => {
+    { ...exchange, name: "a partition and a table that look the same change rows", waiting: "ALTER TABLE part" },
+    { ...exchange, name: "a translated statement exchanges a partition", waiting: "ALTER TABLE `s`.`part`", isTranslated: true },
+  ])("$name once", async ({ setup, ddl, held, waiting, done, ...rest }) => {
+    const target = "isTranslated" in rest ? mysql : mariadb;
+    await using watcher = await openSql(target);
     const config = testSubtask(source, target, { name: "once" });
     let running = start(config);
     try {
@@ -83,7 +85,7 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
       await using reader = await openSql(target);
       await reader.query(`BEGIN; SELECT 1 FROM s.${held} LIMIT 1`);
       await source.sql(`USE s; ${ddl}`);
-      await until(() => isWaiting(waiting));
+      await until(() => isWaiting(watcher, waiting));
       await using blocker = await openSql(target);
       await blocker.query("BEGIN; SELECT COUNT(*) FROM dm_meta.once_syncer_checkpoint FOR UPDATE");
       await reader.query("COMMIT");
@@ -93,7 +95,7 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
       running = start(config);
       await source.sql("CREATE TABLE s.later (id INT); INSERT INTO s.later VALUES (1)");
       await synced(running, config);
-      expect(await expectSameStructures(source, target, "s")).toBeGreaterThan(1);
+      expect(await (target === mysql ? expectEqual : expectSameStructures)(source, target, "s")).toBeGreaterThan(1);
     } finally {
       await running.kill();
     }

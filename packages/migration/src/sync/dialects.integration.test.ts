@@ -1,7 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { catchUp, check, dumpAndLoad, type History, prepare } from "./testing/history.ts";
+import { catchUp, check, dumpAndLoad, type History, prepare, reportedDifferences } from "./testing/history.ts";
 import { expectSameStructures, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -53,6 +53,11 @@ const betweenFamilies: Record<string, History> = {
     copied: String.raw`${oneRow}; ALTER TABLE t ADD g VARCHAR(30) AS (CONCAT(id, 'é''s', '\\t')) STORED`,
     logged: "INSERT INTO t (id, s) VALUES (2, 'y')",
   },
+  "a DATE becomes a YEAR": {
+    copied: "CREATE TABLE t (at DATE); INSERT INTO t VALUES ('2020-12-31')",
+    logged: "SET sql_mode = ''; ALTER TABLE t MODIFY at YEAR",
+    stopsWith: 36061,
+  },
   "the last half second of a day becomes a DATE": {
     copied: "CREATE TABLE t (at DATETIME(1)); INSERT INTO t VALUES ('2020-12-31 23:59:59.9')",
     logged: "SET sql_mode = ''; ALTER TABLE t MODIFY at DATE",
@@ -100,6 +105,11 @@ const fromMariadb: Record<string, History> = {
     copied: oneRow,
     logged: `ALTER TABLE t ADD i JSON; ALTER TABLE t RENAME COLUMN i TO j; UPDATE t SET j = '{"b":1.10,"a":2}'`,
   },
+  "one versioned column makes the table versioned": {
+    copied: oneRow,
+    logged: "CREATE TABLE v (id INT PRIMARY KEY, a INT WITH SYSTEM VERSIONING); INSERT INTO v VALUES (1, 1); UPDATE v SET a = 2",
+  },
+  "ON UPDATE without the column's precision": { copied: oneRow, logged: "CREATE TABLE u (at DATETIME(6) ON UPDATE CURRENT_TIMESTAMP)" },
   "text becomes an address": { copied: oneRow, logged: "UPDATE t SET s = '::0A'; ALTER TABLE t MODIFY s INET6", stopsWith: 36061 },
   "existing rows get the nil UUID": { copied: oneRow, logged: "ALTER TABLE t ADD u UUID NOT NULL", stopsWith: 36061 },
 };
@@ -157,6 +167,64 @@ test("a NULL that the target would replace with an id stops the task", async () 
   await check(mariadb10, mysql9, { copied: sql, logged: "", stopsWith: 34019 });
 });
 
+describe("definitions", () => {
+  const families = () => [[mariadb10, mysql9] as const, [mysql8, mariadb10] as const];
+  const indexesOf = (server: DatabaseServer) =>
+    server.sql(`SELECT TABLE_NAME t, INDEX_NAME i, COLUMN_NAME c FROM information_schema.STATISTICS
+      WHERE TABLE_SCHEMA = 'd' ORDER BY CONCAT(TABLE_NAME, ' ', LOWER(INDEX_NAME)), SEQ_IN_INDEX`);
+
+  test("an index that came with a foreign key gives way as it did in the source", async () => {
+    const child = "(a INT, b INT, FOREIGN KEY (a) REFERENCES p (id))";
+    const history = {
+      copied: `${withParent}; CREATE TABLE c ${child}`,
+      logged: `ALTER TABLE c ADD INDEX a (a, b); CREATE TABLE e ${child}; CREATE INDEX wider ON e (a, b)`,
+    };
+    for (const [source, target] of [...families(), [mariadb10, mariadb11] as const]) {
+      expect(await reportedDifferences(source, target, history)).toEqual([]);
+      expect(await indexesOf(target)).toEqual(await indexesOf(source));
+    }
+  });
+
+  test("collations survive a rename in the same ALTER, and DEFAULT means the source's schema", async () => {
+    const logged = `ALTER TABLE t ADD u CHAR(1), CHARSET utf8mb4, RENAME v;
+      ALTER DATABASE d CHARSET latin1; CREATE TABLE w (u CHAR(1)) CHARSET ascii; ALTER TABLE w CONVERT TO CHARSET DEFAULT`;
+    expect(await reportedDifferences(mariadb10, mysql9, { copied: oneRow, logged })).toEqual([]);
+    expect(
+      await mysql9.sql(
+        "SELECT COLLATION_NAME c FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = 'd' AND COLUMN_NAME = 'u' ORDER BY TABLE_NAME",
+      ),
+    ).toEqual([{ c: "utf8mb4_general_ci" }, { c: "latin1_swedish_ci" }]);
+  });
+
+  test("the default of a FLOAT keeps all its digits", async () => {
+    const columns = "(a FLOAT DEFAULT 16777215, b FLOAT NOT NULL DEFAULT 1234567)";
+    const copied = `CREATE TABLE t ${columns}; INSERT INTO t VALUES (1, 1)`;
+    for (const [source, target] of families()) {
+      await catchUp(await prepare(source, target, { copied, logged: `CREATE TABLE u ${columns}` }));
+      await target.sql("TRUNCATE d.t; INSERT INTO d.t VALUES (); INSERT INTO d.u VALUES ()");
+      const exact = { a: "16777215", b: "1234567" };
+      expect(await target.sql("SELECT a + 0e0 a, b + 0e0 b FROM d.t UNION ALL SELECT a + 0e0, b + 0e0 FROM d.u")).toEqual([exact, exact]);
+    }
+  });
+
+  test("what the copy cannot reproduce is reported", async () => {
+    const copied = `CREATE TABLE t (a INT, b INT WITHOUT SYSTEM VERSIONING) WITH SYSTEM VERSIONING; ALTER TABLE t DROP SYSTEM VERSIONING;
+      CREATE TABLE u (a INT, s BIGINT UNSIGNED AS ROW START, e BIGINT UNSIGNED AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING`;
+    expect((await reportedDifferences(mariadb10, mariadb11, { copied, logged: "DO 0" })).sort()).toEqual([
+      expect.stringContaining("column b: attributes is WITHOUT SYSTEM VERSIONING in the source and none in the target"),
+      expect.stringContaining("column s gets the target's own transaction ids"),
+    ]);
+  });
+
+  test("what the binlog omits is reported once, after the table's last change", async () => {
+    const logged = `SET sql_mode = 'ANSI'; CREATE TABLE u (id INT AUTO_INCREMENT PRIMARY KEY) SELECT a FROM t;
+      ALTER TABLE u ADD b INT; CREATE INDEX k ON u (b); RENAME TABLE u TO v`;
+    expect(await reportedDifferences(mariadb10, mariadb11, { copied: oneRow, logged })).toEqual([
+      "the definition of `d`.`v` differs in the target: column id: automatic value is AUTO_INCREMENT in the source and none in the target",
+    ]);
+  });
+});
+
 describe("between versions", () => {
   test("REFERENCES in a column creates a foreign key only if it did in the source", async () => {
     const logged = `CREATE TABLE c (p INT ${cascade}); INSERT INTO c VALUES (1);
@@ -167,7 +235,9 @@ describe("between versions", () => {
 
   test("an older target follows the source's versioned comments and default collations", async () => {
     const logged = "ALTER TABLE t ADD n INT /*M!110000 DEFAULT 11 */; ALTER TABLE t ADD u CHAR(1) CHARSET utf8mb4";
-    await check(mariadb11, mariadb10, { copied: oneRow, logged });
+    const implied = `CREATE TABLE n (a NCHAR(1)); CREATE TABLE m (a CHAR(1) CHARSET utf8mb4, b CHAR(1) COLLATE latin1_bin);
+      ALTER DATABASE d CHARSET utf8mb3; CREATE TABLE o (a CHAR(1))`;
+    await check(mariadb11, mariadb10, { copied: oneRow, logged: `${logged}; ${implied}` });
     await expectSameStructures(mariadb11, mariadb10, "d");
   });
 
@@ -183,7 +253,8 @@ describe("between versions", () => {
 
 test.each(
   Object.entries({
-    "a selected column without a default": "ALTER TABLE t ALTER a DROP DEFAULT; CREATE TABLE u SELECT * FROM t",
+    "the session's engine, if the table is renamed later":
+      "SET default_storage_engine = MyISAM; CREATE TABLE u (a INT, INDEX (a)); RENAME TABLE u TO v; CREATE SEQUENCE q",
     "CREATE … SELECT in a session with other escapes and another charset": String.raw`ALTER TABLE t ALTER s SET DEFAULT 'é\\';
     SET NAMES latin1, sql_mode = 'NO_BACKSLASH_ESCAPES'; CREATE TABLE u SELECT * FROM t`,
     "the charset of a temporary table": "CREATE TEMPORARY TABLE tmp (s TEXT) CHARSET latin1; CREATE TABLE u LIKE tmp",

@@ -7,6 +7,8 @@
 
 import { isCodedError } from "@skein/base";
 import {
+  type ColumnDefinition,
+  type ColumnSpec,
   type DdlDialect,
   type DdlStatement,
   ddlEventTypes,
@@ -39,7 +41,6 @@ import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
-import { dropImplicitDefaults } from "./generated-create.ts";
 import { onlineStatement } from "./online-store.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
@@ -282,8 +283,6 @@ export class RebuiltDdl {
     const adapted = await this.#adapted(routed, before, signal);
     const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
-    if (statement.kind === "createTable" && routed.kind === "createTable" && this.#dialect === flavor && outcome !== "wasThere")
-      await dropImplicitDefaults(target, event, { schema: routed.table.schema ?? event.schema, name: routed.table.name }, signal);
     tables.forget();
     if (
       outcome === "wasThere" &&
@@ -398,7 +397,13 @@ export class RebuiltDdl {
       if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
         const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
         if (tracked !== undefined) {
-          const table = { ...withRoutedKeys(tracked, router), schema: routed.table.schema ?? tracked.schema, name: routed.table.name };
+          const columns = tracked.columns.map((column, at) => withWrittenFloat(column, statement.columns[at]));
+          const table = {
+            ...withRoutedKeys(tracked, router),
+            columns,
+            schema: routed.table.schema ?? tracked.schema,
+            name: routed.table.name,
+          };
           const nextNumber = statement.options?.find(({ name }) => name === "AUTO_INCREMENT");
           const { sql, notes } = targetCreateTable(table, {
             dialect: this.#dialect,
@@ -433,4 +438,10 @@ export class RebuiltDdl {
 function setsCharset(statement: DdlStatement): boolean {
   if (statement.kind === "createDatabase") return statement.ifNotExists !== true;
   return statement.kind === "alterDatabase" && (statement.options.charset ?? statement.options.collation) !== undefined;
+}
+
+/** The tracker keeps a FLOAT's default as servers print it, with six digits. */
+function withWrittenFloat(column: ColumnDefinition, written: ColumnSpec | undefined): ColumnDefinition {
+  const isRounded = column.type.name === "float" && written?.name === column.name && /^'?[-+.\d]/.test(written.defaultSql ?? "");
+  return isRounded && written.defaultSql !== undefined ? { ...column, defaultSql: written.defaultSql } : column;
 }

@@ -5,7 +5,9 @@ import {
   type ColumnSpec,
   canonicalCharset,
   type DdlStatement,
+  type IndexDefinition,
   ignoresForeignKeys,
+  isForeignKeyIndex,
   type TableDefinition,
 } from "@skein/mysql";
 
@@ -37,9 +39,11 @@ function supersededIndexes({ changes }: AlterTable, { before, after, target }: A
       (change) =>
         (change.kind === "dropIndex" && isSame(change.name, name)) || (change.kind === "renameIndex" && isSame(change.from, name)),
     );
-  if (changes.some(({ kind }) => kind === "dropColumn")) return [];
+  if (changes.some(({ kind }) => kind === "dropColumn" || kind === "changeColumn" || kind === "renameColumn")) return [];
+  const shapeOf = (index: IndexDefinition | undefined) => JSON.stringify([index?.kind, index?.parts]);
   return before.indexes
-    .filter(({ generated, name }) => generated === true && named(after.indexes, name)?.generated !== true)
+    .filter((index) => index.generated === true || isForeignKeyIndex(index, before))
+    .filter((index) => shapeOf(index) !== shapeOf(named(after.indexes, index.name)))
     .filter(({ name }) => !isMentioned(name) && named(target.indexes, name) !== undefined)
     .map(({ name }) => ({ kind: "dropIndex", name }));
 }

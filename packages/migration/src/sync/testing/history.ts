@@ -1,6 +1,7 @@
 /** Runs a small history of statements: the first part is copied, and the rest is replicated by a task that is behind. */
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import { isCodedError, type Logger, nodeWorld, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
@@ -26,11 +27,12 @@ export async function prepare(
   source: DatabaseServer,
   target: DatabaseServer,
   { prepared, copied, logged }: History,
+  inWorld = world,
 ): Promise<SubtaskConfig> {
   const clean = ["d", "dm_meta", "skein_mark"].map((schema) => `DROP DATABASE IF EXISTS ${schema};`).join("");
   await source.sql(`${clean} CREATE DATABASE d; USE d; ${copied}`);
   await target.sql(prepared === undefined ? clean : `${clean} CREATE DATABASE d; USE d; ${prepared}`);
-  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
+  await using copy = createCopyUnit(inWorld, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
   await copy.run(never);
   await using connection = await openConnection(world, endpointOf(testSubtask(source, target).from), { mode: "text" });
   const { file, offset } = await currentPosition(connection);
@@ -52,6 +54,22 @@ export async function check(source: DatabaseServer, target: DatabaseServer, hist
   if (history.stopsWith !== undefined) return await expect(migration).rejects.toMatchObject({ code: history.stopsWith });
   await migration;
   expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+}
+
+/** Like `check`, and returns what the copy and the replication reported as different definitions. */
+export async function reportedDifferences(source: DatabaseServer, target: DatabaseServer, history: History): Promise<string[]> {
+  const reports: string[] = [];
+  const log: Logger = {
+    ...silentLogger,
+    warn: (_message, { error } = {}) => {
+      if (isCodedError(error) && error.code === 26107) reports.push(error.detail);
+    },
+    with: () => log,
+  };
+  const watched = nodeWorld({ log });
+  await catchUp(await prepare(source, target, history, watched), watched);
+  await expectEqual(source, target, "d");
+  return reports;
 }
 
 /** Runs the statements in the source, and migrates the result through dump files. */

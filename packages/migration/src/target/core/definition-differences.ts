@@ -97,11 +97,14 @@ function collationOf(collation: string, { source, target }: Families): string {
 }
 
 /** Literals are compared by value. Each version prints expressions in its own way, so only their presence counts. */
-function defaultText({ defaultSql, type, generated }: ColumnDefinition, isSameFamily: boolean): string | undefined {
-  if (defaultSql === undefined || generated !== undefined || /^\(?NULL\)?$/i.test(defaultSql)) return undefined;
+function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefinition, isSameFamily: boolean): string | undefined {
+  if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
+  if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
   const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return "an expression";
   if (/binary$|blob$/.test(type.name) && /^0x|^x'|[^\0-~]/.test(bare)) return "some bytes";
+  // For an emoji, MariaDB prints a question mark and MySQL the bytes.
+  if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 

@@ -124,6 +124,7 @@ function resolveType(spec: TypeSpec, table: { charset: string; collation: string
     default:
   }
   if (type.members !== undefined) type.members = type.members.map((member) => member.replace(/ +$/, ""));
+  if ((type.name === "text" || type.name === "blob") && type.length === 0) delete type.length;
   if (!isStringType(type.name)) {
     if (type.name === "blob" && type.length !== undefined) {
       type.name = smallestFor(type.length, largeBytes);
@@ -359,8 +360,11 @@ export function addKeys(
   // In SHOW CREATE TABLE every key is listed, also those that came with foreign keys.
   const candidates: { index: IndexSpec; generated: boolean }[] = specs.map((index) => ({ index, generated: false }));
   if (!context.fromServer) candidates.push(...generatedKeys.map((index) => ({ index, generated: true })));
+  // SHOW CREATE TABLE does not say which keys came with foreign keys, but only such a key gives up its name to a new one.
+  const isTakenOver = (index: IndexDefinition) =>
+    isForeignKeyIndex(index, draft) && specs.some(({ name }) => name !== undefined && sameName(name, index.name));
   const all = [
-    ...draft.indexes.map((index) => ({ index: index as IndexSpec, generated: index.generated ?? false, old: index })),
+    ...draft.indexes.map((index) => ({ index: index as IndexSpec, generated: index.generated ?? isTakenOver(index), old: index })),
     ...candidates.map((one) => ({ ...one, old: undefined })),
   ];
   const dropped = new Set<number>();
@@ -383,6 +387,11 @@ export function addKeys(
     else draft.indexes.push(buildIndex(draft, one.index, one.generated, all.slice(position + 1), context));
   }
   sortIndexes(draft);
+}
+
+/** Whether the index is exactly what a server creates for one of the table's foreign keys. */
+export function isForeignKeyIndex({ kind, parts }: IndexDefinition, { foreignKeys }: Pick<TableDefinition, "foreignKeys">): boolean {
+  return kind === "index" && foreignKeys.some(({ columns }) => sameName(columns.join(), parts.map(({ column }) => column).join()));
 }
 
 /** Whether one of two keys is generated and a prefix of the other. */
