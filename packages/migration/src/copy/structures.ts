@@ -54,6 +54,8 @@ export interface StructureSource {
 /** The target's server does not know something of the source's text: syntax, charset, collation, engine, an option. */
 const unknownThere: ReadonlySet<number> = new Set([1064, 1115, 1235, 1273, 1286, 1911, 4161]);
 const tableExists = 1050;
+/** For changes that convert no value. A strict mode would refuse rows and defaults that the source has accepted. */
+const asInSource = [`sql_mode = '${lenientMode}'`];
 /** MariaDB that lets rows of versioned tables bring their own time. */
 const historySince = 101_100;
 
@@ -127,7 +129,7 @@ export async function prepareTargetTable(
       await target.ddl(bytesOf(sql), { signal, schema: route.schema });
     }
     const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
-    if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal });
+    if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal, assignments: asInSource });
     found = await readTargetTable(target, route, signal);
   }
   if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} was created but is missing from the target`));
@@ -238,10 +240,10 @@ export async function finishTargetTable(
   const found = await readTargetTable(target, route, signal);
   if (found === null) return;
   const sql = isIndexed ? addIndexes({ schema: route.schema, name: route.table }, source, found.definition, dialectOf(target)) : null;
-  if (sql !== null) await target.ddl(bytesOf(sql), { signal, schema: route.schema });
+  if (sql !== null) await target.ddl(bytesOf(sql), { signal, schema: route.schema, assignments: asInSource });
   const hasNumbers = found.definition.columns.some(({ autoIncrement }) => autoIncrement === true);
   if (hasNumbers && nextNumberOf(found.create) < options.nextNumber) {
-    await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${options.nextNumber}`, { signal });
+    await target.ddl(`ALTER TABLE ${targetName(route)} AUTO_INCREMENT = ${options.nextNumber}`, { signal, assignments: asInSource });
   }
 }
 

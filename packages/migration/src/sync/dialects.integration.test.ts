@@ -219,7 +219,7 @@ describe("definitions", () => {
   test("what the binlog omits is reported once, after the table's last change", async () => {
     const logged = `SET sql_mode = 'ANSI'; CREATE TABLE u (id INT AUTO_INCREMENT PRIMARY KEY) SELECT a FROM t;
       ALTER TABLE u ADD b INT; CREATE INDEX k ON u (b); RENAME TABLE u TO v`;
-    expect(await reportedDifferences(mariadb10, mariadb11, { copied: oneRow, logged })).toEqual([
+    expect(await reportedDifferences(mariadb11, mariadb10, { copied: oneRow, logged })).toEqual([
       "the definition of `d`.`v` differs in the target: column id: automatic value is AUTO_INCREMENT in the source and none in the target",
     ]);
   });
@@ -274,6 +274,13 @@ test("a copied table keeps an option of its former engine", async () => {
     copied: `${oneRow}; ALTER TABLE t ADD KEY (a), ENGINE=Aria; ALTER TABLE t ENGINE=MyISAM`,
     logged: "DO 0",
   });
+  await expectSameStructures(mariadb10, mariadb11, "d");
+});
+
+test("indexes are added after the copy although a virtual column has an invalid value", async () => {
+  const copied = `SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, d DATE, later DATE AS (d + INTERVAL 1 DAY), KEY (later));
+    INSERT INTO t (id, d) VALUES (1, '0000-00-00')`;
+  await check(mariadb10, mariadb11, { copied, logged: "DO 0" });
   await expectSameStructures(mariadb10, mariadb11, "d");
 });
 

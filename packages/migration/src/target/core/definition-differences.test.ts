@@ -1,0 +1,38 @@
+import { parseCreateTable, type ServerFlavor } from "@skein/mysql";
+import { expect, test } from "vitest";
+import { definitionDifferences } from "./definition-differences.ts";
+
+function differences([source, ours]: readonly [ServerFlavor, string], [target, theirs]: readonly [ServerFlavor, string]): string[] {
+  const parse = (flavor: ServerFlavor, text: string) => parseCreateTable(`CREATE TABLE t ${text}`, { flavor, schema: "s" });
+  return definitionDifferences(parse(source, `${ours} COLLATE=latin1_bin`), parse(target, `${theirs} COLLATE=latin1_bin`), {
+    source,
+    target,
+  });
+}
+
+test.each([
+  ["(a int(11) DEFAULT 1, b uuid DEFAULT NULL)", "(a int DEFAULT '1', b char(36) DEFAULT NULL)"],
+  ["(a text DEFAULT 'x', b date DEFAULT curdate())", "(a text DEFAULT (_utf8mb4'x'), b date DEFAULT (curdate()))"],
+  ["(a longtext COLLATE utf8mb4_bin DEFAULT NULL CHECK (json_valid(`a`)))", "(a json DEFAULT NULL)"],
+  ["(a char(1) COLLATE utf8mb4_uca1400_ai_ci NOT NULL)", "(a char(1) COLLATE utf8mb4_0900_ai_ci NOT NULL)"],
+  ["(a text NOT NULL, UNIQUE KEY a (a) USING HASH)", "(a text NOT NULL, UNIQUE KEY a ((unhex(sha2(weight_string(rtrim(`a`)),256)))))"],
+])("a faithful translation of %s is no difference", (mariadb, mysql) => {
+  expect(differences(["mariadb", mariadb], ["mysql", mysql])).toEqual([]);
+});
+
+test.each([
+  ["(a int NOT NULL)", "(a bigint NOT NULL)", "column a: type is int in the source and bigint in the target"],
+  ["(a int)", "(a int DEFAULT NULL)", "column a: default is none in the source and NULL in the target"],
+  ["(a int, b int)", "(b int, a int)", "table: column order is a,b in the source and b,a in the target"],
+  ["(a int)", "(a int, KEY k (a))", "index k is only in the target"],
+  ["(a int, UNIQUE KEY k (a))", "(a int, KEY k (a))", "index k: definition is unique (a) in the source and index (a) in the target"],
+  ["(a int CHECK (a > 0))", "(a int)", "table: number of checks is 1 in the source and 0 in the target"],
+  ["(a int) ENGINE=MyISAM", "(a int) ENGINE=InnoDB", "table: engine is myisam in the source and innodb in the target"],
+  [
+    "(a int, CONSTRAINT f FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE)",
+    "(a int)",
+    "foreign key (a) to (id) ON DELETE CASCADE ON UPDATE RESTRICT is only in the source",
+  ],
+])("%s differs from %s", (source, target, difference) => {
+  expect(differences(["mariadb", source], ["mariadb", target])).toEqual([difference]);
+});
