@@ -28,3 +28,15 @@ test("names and comments with line breaks stay whole", () => {
   });
   expect(written?.text).toBe("CREATE TABLE `t` (\n  `a\n) b` int(11) NOT NULL COMMENT 'x\n  KEY `k` (`a`)'\n) ENGINE=InnoDB");
 });
+
+test("the source's folder is left out, but not a string that looks like one", () => {
+  const table = "CREATE TABLE `t` (\n  `a` int(11) NOT NULL\n) ENGINE=InnoDB COMMENT='was DATA DIRECTORY=''/old'' once'";
+  const source = `${table} DATA DIRECTORY='/disk/'`;
+  const written = createText(source, parseCreateTable(source, { flavor: "mariadb", schema: "s" }), {
+    flavor: "mariadb",
+    routes: { schema: (schema) => schema, table: (schema, name) => ({ schema, name }) },
+    without: new Set(),
+    referenceSystems: new Map(),
+  });
+  expect(written?.text).toBe(table);
+});

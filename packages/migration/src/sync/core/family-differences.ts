@@ -88,7 +88,7 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   if (newFamily === "temporal" && isText) return matches(":[0-9.]+[-+][0-9]+:[0-9]+$");
   if (isFractional && (newFamily === "temporal" || newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
   if (family === "float" && newFamily === "integer") return `ABS(${value}) > 9e18`;
-  if (newFamily === "text" && (family === "bytes" || family === "bit") && /^utf8/.test(to.charset ?? tableCharset))
+  if (newFamily === "text" && (family === "bytes" || family === "bit") && (to.charset ?? tableCharset).startsWith("utf8"))
     return `NOT CAST(CONVERT(${value} USING utf8mb4) AS BINARY) <=> CAST(${value} AS BINARY)`;
   return null;
 }

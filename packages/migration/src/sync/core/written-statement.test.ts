@@ -117,6 +117,7 @@ test("values that each server makes up for itself", () => {
   expect(valueOfItsOwn(outlined("alter table t add b int default @@server_id"))).toBe("@@server_id");
   expect(valueOfItsOwn(outlined("alter table t add b text default database()"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add b text default database()"), true)).toBe("DATABASE()");
+  expect(valueOfItsOwn(outlined("alter table t add w int default (week(made))"))).toBe("WEEK()");
   expect(outlined("alter table t add id serial").saysAutoIncrement).toBe(true);
   expect(valueOfItsOwn(outlined("alter table t add made datetime default now()"))).toBeNull();
   expect(valueOfItsOwn(outlined("create table t (token char(36) default uuid())"))).toBeNull();

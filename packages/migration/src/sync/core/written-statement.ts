@@ -124,6 +124,10 @@ const ownValues: ReadonlySet<string> = new Set([
   "NEXTVAL",
   "VERSION",
   "ENCRYPT",
+  // The binlog records neither default_week_format nor block_encryption_mode.
+  "WEEK",
+  "AES_ENCRYPT",
+  "AES_DECRYPT",
 ]);
 
 /** What an ALTER TABLE fills existing rows from, if another server would get different values from it. */

@@ -108,7 +108,7 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 
-function indexText({ kind, parts, invisible }: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
+function indexText({ kind, parts, invisible, using }: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
   const isSameFamily = families.source === families.target;
   const texts = parts.flatMap(({ column, expression = "", prefixLength, descending }) => {
     // MySQL keeps a whole TEXT unique by a key on its hash.
@@ -117,7 +117,8 @@ function indexText({ kind, parts, invisible }: IndexDefinition, columns: readonl
     const prefix = prefixLength === undefined || kind === "spatial" ? "" : `(${prefixLength})`;
     return [`${name.toLowerCase()}${prefix}${descending && families.target !== "tidb" ? " DESC" : ""}`];
   });
-  return `${kind} (${texts.join()})${invisible ? " invisible" : ""}`;
+  const method = isSameFamily && using === "hash" ? " USING HASH" : "";
+  return `${kind} (${texts.join()})${method}${invisible ? " invisible" : ""}`;
 }
 
 /** The method and the names of the partitions. Those of system versioning come and go with each server's own history. */
