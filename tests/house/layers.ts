@@ -15,7 +15,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   expression: { imports: ["base", "mysql"] },
   servers: { imports: ["base"] },
   metastore: { imports: ["base", "rpc"] },
-  migration: { imports: ["base", "rpc", "dashboard", "metastore", "mysql"] },
+  migration: { imports: ["base", "rpc", "dashboard", "metastore", "mysql", "expression"] },
   placement: { imports: ["base", "rpc", "dashboard", "metastore"] },
   store: { imports: ["base", "rpc", "raft", "placement", "expression"] },
   kvclient: { imports: ["base", "rpc", "placement", "store"] },

@@ -70,7 +70,7 @@ export const unitErrors = {
   familyDependentColumn: check(
     26106,
     (column: string) =>
-      `generated column ${column} uses a division or JSON, spatial or regular expression functions, whose results can differ between MySQL and MariaDB`,
+      `generated column ${column} uses a division, a cast or a function whose result can differ between MySQL and MariaDB`,
     "To keep the source's values, please make it a plain column in the target before the table is copied.",
   ),
 
@@ -243,6 +243,11 @@ export const unitErrors = {
       `the target may already contain a change to a key or JSON document of ${table}, and its partial row image cannot be applied twice`,
     'If the task started exactly where the target\'s data ends, turn `safe-mode` off with `update-task`. Otherwise copy again, with `extra-args: "--consistency auto"` in `mydumpers`.',
     { scope: "upstream" },
+  ),
+  expressionFailed: syncUnit(
+    36120,
+    (name: string, problem: string) => `expression filter ${name} failed on a row: ${problem}`,
+    "Please change the expression with `update-task`.",
   ),
   transactionGone: syncUnit(
     36103,

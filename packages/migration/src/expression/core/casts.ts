@@ -1,4 +1,5 @@
 /** Operators of comparison, CAST, and literals of bytes. */
+import { libraryFunction } from "./library-function.ts";
 import { toDecimal, toWhole } from "./operators.ts";
 import { compareScalars, fullDatetime, type Scalar, Text, toNumber, toText } from "./values.ts";
 
@@ -37,6 +38,25 @@ export function compareBy(operator: string, a: Scalar, b: Scalar): Scalar {
   }
 }
 
+/** Compares the first half of the values with the second, item by item. */
+export function compareLists(operator: string, values: readonly Scalar[]): Scalar {
+  const pairs = values.slice(0, values.length / 2).map((value, at) => [value, values[values.length / 2 + at] ?? null] as const);
+  const isEquality = ["=", "<>", "!="].includes(operator);
+  const equal = pairs.map((pair) => compareBy(operator === "<=>" ? operator : "=", ...pair));
+  // An unequal pair settles an equality even after a NULL.
+  const deciding = isEquality && equal.includes(0n) ? equal.indexOf(0n) : equal.findIndex((each) => each !== 1n);
+  return compareBy(operator, ...(pairs.at(deciding) ?? [null, null]));
+}
+
+const toTime = libraryFunction("TIME", [undefined]);
+const printJson = libraryFunction("JSON_EXTRACT", [undefined, new Text("$")]);
+
+function asJson(value: Exclude<Scalar, null>): Scalar {
+  const isTime = value instanceof Text && ["date", "time", "datetime"].includes(value.kind);
+  const printed = printJson([new Text(isTime ? JSON.stringify(toText(value)) : toText(value))]);
+  return printed === null ? null : new Text(toText(printed), "utf8mb4_bin", "json");
+}
+
 export function castTo(type: string, value: Exclude<Scalar, null>, sizes: readonly number[]): Scalar {
   switch (type) {
     case "SIGNED":
@@ -49,6 +69,10 @@ export function castTo(type: string, value: Exclude<Scalar, null>, sizes: readon
     case "REAL":
     case "FLOAT":
       return toNumber(value);
+    case "TIME":
+      return toTime([value]);
+    case "JSON":
+      return asJson(value);
     case "DATE":
     case "DATETIME": {
       const full = fullDatetime(toText(value));

@@ -6,10 +6,11 @@
  */
 import type { Row, SqlToken, TableDefinition } from "@skein/mysql";
 import { type SafeRegExp, safeRegExp } from "../../filter/core/name-pattern.ts";
-import { binaryText, bitsLiteral, castTo, compareBy, fromBoolean } from "./casts.ts";
-import { addInterval, clockFunctions, clockValue, intervalUnits, unitsBetween } from "./dates.ts";
+import { binaryText, bitsLiteral, castTo, compareBy, compareLists, fromBoolean } from "./casts.ts";
+import { addInterval, clockFunctions, clockValue, intervalUnits, plainUnits } from "./dates.ts";
 import { functions } from "./functions.ts";
 import { parseJsonPath } from "./json.ts";
+import { libraryFunction } from "./library-function.ts";
 import { arithmetic, bitwise, invert, like, negate } from "./operators.ts";
 import { ExpressionError, TokenReader } from "./token-reader.ts";
 import {
@@ -34,6 +35,8 @@ interface Node {
   readonly opaque?: string;
   /** A literal TRUE or FALSE, which differs from 1 or 0 when compared with JSON. */
   readonly isBoolean?: boolean;
+  /** Set for a list such as `(a, b)`, which only comparisons take. */
+  readonly items?: readonly Node[];
   /** Known before any row. */
   readonly constant?: boolean;
 }
@@ -52,6 +55,8 @@ const bareClocks = new Set([
   "UTC_DATE",
   "UTC_TIME",
 ]);
+
+const specialCalls = new Set("CAST CONVERT EXTRACT MID POSITION SUBSTR SUBSTRING TIMESTAMPADD TIMESTAMPDIFF TRIM".split(" "));
 
 /**
  * With `table` null, any column name is taken: for checks before the table is known. `nowMs` is for NOW() and its like, which give the
@@ -88,6 +93,7 @@ class Compiler extends TokenReader {
 
   #plain(node: Node): Node {
     if (node.opaque !== undefined) throw new ExpressionError(`column \`${node.opaque}\` has a type that supports only IS NULL`);
+    if (node.items !== undefined) throw new ExpressionError("a list of values can only be compared with another");
     return node;
   }
 
@@ -166,11 +172,12 @@ class Compiler extends TokenReader {
       }
       const comparison = this.take("=", "<=>", ">=", ">", "<=", "<", "<>", "!=");
       if (comparison !== null) {
-        const [left, right] = [node, this.#bits()];
-        const isBoolean = left.isBoolean === true || right.isBoolean === true;
-        node = this.#node([left, right], (a = null, b = null) =>
-          isBoolean ? compareBy(comparison, jsonBoolean(a), jsonBoolean(b)) : compareBy(comparison, a, b),
-        );
+        node = this.#compare(comparison, node, this.#bits());
+        continue;
+      }
+      if (this.take("MEMBER") !== null) {
+        this.take("OF");
+        node = this.#function("JSON_MEMBEROF", [node, ...this.#list()]);
         continue;
       }
       const isNegated = this.token.keyword === "NOT" && ["LIKE", "IN", "BETWEEN", "REGEXP", "RLIKE"].includes(this.next?.keyword ?? "");
@@ -188,10 +195,20 @@ class Compiler extends TokenReader {
     }
   }
 
+  #compare(operator: string, left: Node, right: Node): Node {
+    if (left.items !== undefined && left.items.length === right.items?.length)
+      return this.#node([...left.items, ...right.items], (...values) => compareLists(operator, values));
+    const isBoolean = left.isBoolean === true || right.isBoolean === true;
+    return this.#node([left, right], (a = null, b = null) =>
+      isBoolean ? compareBy(operator, jsonBoolean(a), jsonBoolean(b)) : compareBy(operator, a, b),
+    );
+  }
+
   #is(node: Node): Node {
     const isNegated = this.take("NOT") !== null;
     const what = this.take("NULL", "TRUE", "FALSE", "UNKNOWN");
     if (what === null) throw this.unexpected();
+    if (node.items !== undefined) this.#plain(node);
     if (what === "NULL") return { run: (row) => fromBoolean((node.run(row) === null) !== isNegated) };
     const wanted = what === "UNKNOWN" ? null : what === "TRUE";
     return this.#node([node], (value = null) => fromBoolean((truth(value) === wanted) !== isNegated));
@@ -210,6 +227,10 @@ class Compiler extends TokenReader {
 
   #in(node: Node): Node {
     const items = this.#list();
+    if (node.items !== undefined) {
+      const matches = items.map((item) => this.#compare("=", node, item));
+      return this.#node(matches, (...found) => (found.includes(1n) ? 1n : found.includes(null) ? null : 0n));
+    }
     return this.#node([node, ...items], (value = null, ...candidates) => {
       let hasNull = value === null;
       for (const candidate of candidates) {
@@ -234,7 +255,7 @@ class Compiler extends TokenReader {
 
   #regexp(node: Node): Node {
     const pattern = this.#bits();
-    if (pattern.constant !== true) throw new ExpressionError("the pattern of REGEXP must be a literal");
+    if (pattern.constant !== true) return this.#function("REGEXP", [node, pattern]);
     const literal = pattern.run([]);
     if (literal === null) return { run: () => null, constant: true };
     let exact: SafeRegExp;
@@ -298,6 +319,7 @@ class Compiler extends TokenReader {
   }
 
   #plus(date: Node, { amount, unit }: { readonly amount: Node; readonly unit: string }, sign: 1 | -1): Node {
+    if (!plainUnits.includes(unit)) return this.#function(sign === 1 ? "DATE_ADD" : "DATE_SUB", [date, amount, literal(new Text(unit))]);
     return this.#node([date, amount], (value = null, count = null) => addInterval(value, count, unit, sign));
   }
 
@@ -313,17 +335,55 @@ class Compiler extends TokenReader {
     return this.#plus(date, interval, sign);
   }
 
-  /** TIMESTAMPDIFF(DAY, born, seen) */
-  #timeDifference(): Node {
-    this.skip(1);
-    this.expect("(");
-    const unit = this.#unit();
-    this.expect(",");
-    const earlier = this.#or();
-    this.expect(",");
-    const later = this.#or();
-    this.expect(")");
-    return this.#node([earlier, later], (from = null, to = null) => unitsBetween(unit, from, to));
+  /** The arguments of a function that has keywords among them. */
+  #special(name: string): Node {
+    const after = (keyword: string) => {
+      this.expect(keyword);
+      return this.#or();
+    };
+    const word = (text: string) => literal(new Text(text));
+    switch (name) {
+      case "TIMESTAMPDIFF":
+        return this.#function(name, [word(this.#unit()), after(","), after(",")]);
+      case "TIMESTAMPADD": {
+        const interval = { unit: this.#unit(), amount: after(",") };
+        return this.#plus(after(","), interval, 1);
+      }
+      case "EXTRACT":
+        return this.#function(name, [word(this.#unit()), after("FROM")]);
+      case "POSITION":
+        return this.#function(name, [this.#bits(), after("IN")]);
+      case "TRIM": {
+        const side = this.take("BOTH", "LEADING", "TRAILING");
+        const trim = side === "LEADING" ? "LTRIM" : side === "TRAILING" ? "RTRIM" : "TRIM";
+        const first = this.token.keyword === "FROM" ? word(" ") : this.#or();
+        return this.#function(trim, this.token.keyword === "FROM" ? [after("FROM"), first] : [first]);
+      }
+      case "CAST":
+      case "CONVERT": {
+        const value = this.#or();
+        if (name === "CONVERT" && this.take("USING") !== null) return this.#inCharset(value);
+        this.expect(name === "CAST" ? "AS" : ",");
+        return this.#cast(value);
+      }
+      default: {
+        const values = [this.#or()];
+        while (this.take(",", "FROM", "FOR") !== null) values.push(this.#or());
+        return this.#function(name, values);
+      }
+    }
+  }
+
+  /** Text is held as characters, so only its collation changes. */
+  #inCharset(value: Node): Node {
+    const charset = this.take("UTF8MB4", "UTF8MB3", "UTF8", "BINARY");
+    if (charset === null) throw new ExpressionError(`conversion to ${this.token.text} is not supported`);
+    return this.#node([value], (from = null) => {
+      if (from === null) return null;
+      if (charset === "BINARY") return binaryText(from);
+      const isBytes = from instanceof Text && from.collation === "binary";
+      return new Text(isBytes ? Buffer.from(from.text, "latin1").toString() : toText(from), "utf8mb4_general_ci");
+    });
   }
 
   #unit(): string {
@@ -415,10 +475,8 @@ class Compiler extends TokenReader {
         return literal(bitsLiteral(token.text));
       case "operator":
         if (token.text === "(") {
-          this.skip(1);
-          const node = this.#or();
-          this.expect(")");
-          return node;
+          const items = this.#list();
+          return items.length === 1 ? (items[0] as Node) : { run: () => null, items };
         }
         throw this.unexpected();
       case "name":
@@ -445,9 +503,14 @@ class Compiler extends TokenReader {
         return { ...literal(fromBoolean(token.keyword === "TRUE")), isBoolean: true };
       case "CASE":
         return this.#case();
-      case "CAST":
-        if (following?.text === "(") return this.#cast();
-        break;
+      case "ROW":
+      case "N":
+      case "_UTF8":
+      case "_UTF8MB3":
+      case "_UTF8MB4":
+        if (token.keyword === "ROW" ? following?.text !== "(" : following?.kind !== "string") break;
+        this.skip(1);
+        return this.#primary();
       case "DATE":
       case "TIMESTAMP":
         if (following?.kind === "string") {
@@ -468,20 +531,31 @@ class Compiler extends TokenReader {
     const isCalled = following?.kind === "operator" && following.text === "(";
     if (Object.hasOwn(clockFunctions, token.keyword) && (isCalled || bareClocks.has(token.keyword))) return this.#clock(token.keyword);
     if (isCalled && ["DATE_ADD", "DATE_SUB", "ADDDATE", "SUBDATE"].includes(token.keyword)) return this.#dateSum(token.keyword);
-    if (isCalled && token.keyword === "TIMESTAMPDIFF") return this.#timeDifference();
+    if (isCalled && specialCalls.has(token.keyword)) {
+      this.skip(2);
+      const node = this.#special(token.keyword);
+      this.expect(")");
+      return node;
+    }
     return isCalled ? this.#call(token) : this.#column();
   }
 
   #call(token: SqlToken): Node {
-    if (!Object.hasOwn(functions, token.keyword)) throw new ExpressionError(`function ${token.text} is not supported`);
     this.skip(1);
-    const isEmpty = functions[token.keyword]?.argumentsMin === 0 && this.next?.text === ")";
+    const isEmpty = (functions[token.keyword]?.argumentsMin ?? 0) === 0 && this.next?.text === ")";
     if (isEmpty) this.skip(2);
     return this.#function(token.keyword, isEmpty ? [] : this.#list());
   }
 
   #function(name: string, values: readonly Node[]): Node {
-    const definition = functions[name] as (typeof functions)[string];
+    if (name === "FROM_UNIXTIME" && values.length === 2)
+      return this.#function("DATE_FORMAT", [this.#function(name, values.slice(0, 1)), ...values.slice(1)]);
+    const definition = functions[name];
+    if (definition === undefined) {
+      const constants = values.map((value) => (value.constant === true ? value.run([]) : undefined));
+      const run = libraryFunction(name, constants);
+      return this.#node(values, (...given) => run(given));
+    }
     if (values.length < definition.argumentsMin || values.length > definition.argumentsMax)
       throw new ExpressionError(`function ${name} does not take ${values.length} arguments`);
     // A path is looked at here, not at the first row.
@@ -531,11 +605,21 @@ class Compiler extends TokenReader {
     };
   }
 
-  #cast(): Node {
-    this.skip(2);
-    const value = this.#or();
-    this.expect("AS");
-    const type = this.take("SIGNED", "UNSIGNED", "CHAR", "BINARY", "DECIMAL", "DOUBLE", "REAL", "FLOAT", "DATE", "DATETIME");
+  #cast(value: Node): Node {
+    const type = this.take(
+      "SIGNED",
+      "UNSIGNED",
+      "CHAR",
+      "BINARY",
+      "DECIMAL",
+      "DOUBLE",
+      "REAL",
+      "FLOAT",
+      "DATE",
+      "DATETIME",
+      "TIME",
+      "JSON",
+    );
     if (type === null) throw new ExpressionError(`CAST to ${this.token.text} is not supported`);
     if (type === "SIGNED" || type === "UNSIGNED") this.take("INTEGER", "INT");
     const sizes: number[] = [];
@@ -546,7 +630,6 @@ class Compiler extends TokenReader {
       } while (this.take(",") !== null);
       this.expect(")");
     }
-    this.expect(")");
     return this.#node([value], (from = null) => (from === null ? null : castTo(type, from, sizes)));
   }
 

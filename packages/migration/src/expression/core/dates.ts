@@ -30,7 +30,12 @@ export function clockValue(name: string, nowMs: number, digits: number, localTim
 const secondsOf: Readonly<Record<string, number>> = { SECOND: 1, MINUTE: 60, HOUR: 3_600, DAY: 86_400, WEEK: 604_800 };
 const monthsOf: Readonly<Record<string, number>> = { MONTH: 1, QUARTER: 3, YEAR: 12 };
 
-export const intervalUnits: readonly string[] = [...Object.keys(secondsOf), ...Object.keys(monthsOf)];
+/** The units of `addInterval`. */
+export const plainUnits: readonly string[] = [...Object.keys(secondsOf), ...Object.keys(monthsOf)];
+
+const parts = ["DAY", "HOUR", "MINUTE", "SECOND", "MICROSECOND"];
+const spans = parts.flatMap((first, at) => parts.slice(at + 1).map((last) => `${first}_${last}`));
+export const intervalUnits: readonly string[] = [...plainUnits, "MICROSECOND", "YEAR_MONTH", ...spans];
 
 /** NULL for an invalid date. Adding whole days to a date yields a date. */
 export function addInterval(date: Scalar, amount: Scalar, unit: string, sign: 1 | -1): Scalar {
@@ -59,27 +64,6 @@ export function addInterval(date: Scalar, amount: Scalar, unit: string, sign: 1 
   const fraction = Math.round((left % 1) * 1e6);
   const time = `${two(left / 3_600)}:${two((left / 60) % 60)}:${two(left % 60)}`;
   return new Text(`${dateText} ${time}${fraction === 0 ? "" : `.${String(fraction).padStart(6, "0")}`}`, null, "datetime");
-}
-
-/** TIMESTAMPDIFF: whole units from one moment to the other. */
-export function unitsBetween(unit: string, earlier: Scalar, later: Scalar): Scalar {
-  if (earlier === null || later === null) return null;
-  const [from, to] = [momentOf(toText(earlier)), momentOf(toText(later))];
-  if (from === null || to === null) return null;
-  const months = monthsOf[unit];
-  if (months === undefined)
-    return BigInt(Math.trunc(((to.days - from.days) * 86_400 + to.seconds - from.seconds) / (secondsOf[unit] as number)));
-  const [a, b] = [dateOf(from.days), dateOf(to.days)];
-  const whole = (b[0] - a[0]) * 12 + b[1] - a[1];
-  const rest = b[2] - a[2] || to.seconds - from.seconds; // a month that is not over does not count
-  const full = whole > 0 && rest < 0 ? whole - 1 : whole < 0 && rest > 0 ? whole + 1 : whole;
-  return BigInt(Math.trunc(full / months));
-}
-
-/** Days between the dates of two moments. */
-export function daysBetween(later: Scalar, earlier: Scalar): Scalar {
-  const [a, b] = [later, earlier].map((value) => (value === null ? null : momentOf(toText(value))));
-  return a === null || a === undefined || b === null || b === undefined ? null : BigInt(a.days - b.days);
 }
 
 /** Null for an invalid date. */

@@ -100,6 +100,7 @@ describe("expressions", () => {
     ["word LIKE 'grö!%' ESCAPE '!'", "0"],
     ["exact LIKE 'abc%'", "0"],
     ["word REGEXP '^gr.+[0-9]$'", "1"],
+    ["word REGEXP word", "1"],
     ["word NOT REGEXP '^x'", "1"],
     ["bytes = 0x61ff", "1"],
     ["CONCAT(word, '-', id)", "Größe_1-7"],
@@ -216,7 +217,9 @@ describe("expressions", () => {
     ["born + INTERVAL 1 FORTNIGHT", "`FORTNIGHT` is not an interval unit"],
     ["'open", ""],
     ["word REGEXP '(?=a)'", "look-around"],
-    ["word REGEXP word", "must be a literal"],
+    ["RAND() < 0.5", "does not depend on the row alone"],
+    ["MD5()", "MD5"],
+    ["(id, 1) = 7", "can only be compared with another"],
     ["(".repeat(500), "nested deeper"],
     ["DATE 'soon'", "is no date"],
   ])("%s is refused", (text, part) => {
@@ -278,6 +281,11 @@ describe("row filters", () => {
     const newOnly = filterOf({ updateNewValueExpr: "a = 2" });
     expect(newOnly?.keepRow("update", [9], [2])).toBe(false);
     expect(filterOf({ deleteValueExpr: "a = 1" })?.keepRow("delete", [1], null)).toBe(false);
+  });
+
+  test("a function that fails on a row is a coded error", () => {
+    const filter = filterOf({ insertValueExpr: "JSON_LENGTH(CONCAT('[', a)) > 0" });
+    expect(() => filter?.keepRow("insert", null, [1])).toThrow(/code=36120.*e1/);
   });
 
   test("no rule for a table is no filter; case of names is ignored unless asked", () => {

@@ -64,7 +64,7 @@ function compileRule(
   const compile = (text: string): Expression | null => {
     if (text === "") return null;
     try {
-      return compileExpression(text, table, localTime, nowMs);
+      return reporting(rule.name, compileExpression(text, table, localTime, nowMs));
     } catch (error) {
       if (error instanceof ExpressionError) throw dmErrors.expressionGrammar([rule.name, text, error.message]);
       throw error;
@@ -75,6 +75,16 @@ function compileRule(
     updateOld: compile(rule.updateOldValueExpr),
     updateNew: compile(rule.updateNewValueExpr),
     delete: compile(rule.deleteValueExpr),
+  };
+}
+
+function reporting(name: string, expression: Expression): Expression {
+  return (row) => {
+    try {
+      return expression(row);
+    } catch (error) {
+      throw error instanceof ExpressionError ? dmErrors.expressionFailed([name, error.message]) : error;
+    }
   };
 }
 
