@@ -288,7 +288,7 @@ class CopyUnit implements Unit {
     // Other families have no sequences.
     const takesSequences = run.flavor === "mariadb" && target.flavor === "mariadb" && !target.isTiDB;
     const wanted = listed.filter(({ schema, table, kind }) => isAsked(schema, table) && (kind !== "sequence" || takesSequences));
-    if (asked.tables.length + asked.databases.length === 0) await createEmptySchemas(run, listed, filter, connection, signal);
+    if (asked.tables.length + asked.databases.length === 0) await createEmptySchemas(run, wanted, filter, connection, signal);
     const fresh = wanted.filter(({ schema, table }) => !known.some((row) => row.schema === schema && row.table === table));
     for (let from = 0; from < fresh.length; from += registeredAtOnce) {
       const statements = fresh.slice(from, from + registeredAtOnce).map(({ schema, table }) => store.registerTable(schema, table));

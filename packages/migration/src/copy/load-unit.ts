@@ -259,7 +259,8 @@ class LoadUnit implements Unit {
       if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
       const route = router.route(schema, table);
       await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
-      const place = await prepareTargetTable(target, source, route, signal, { flavor, router });
+      const log = this.#world.log.with({ component: "load", task: this.#config.name, source: this.#config.sourceId });
+      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log });
       tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, nextNumber: nextNumberOf(source.create) });
     }
     return tables;

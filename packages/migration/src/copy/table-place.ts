@@ -3,6 +3,7 @@ import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { type CopyRun, type CopyTable, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
+import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import { createSchema, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
@@ -36,6 +37,8 @@ export async function makePlace(
     flavor: run.flavor,
     router: run.router,
     isJsonExact: run.isJsonExact,
+    log: run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId }),
+    floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
     referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
     // Other writers to the target table would wait for the index, or finish before it exists.
     lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced,

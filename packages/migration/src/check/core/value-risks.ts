@@ -7,7 +7,10 @@ import { dmErrors } from "../../errors.ts";
 export function dependsOnFamily(expression = ""): boolean {
   // Quoted text calls nothing, and empty documents are the same everywhere.
   const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'|\bjson_(?:array|object)\(\)/gi, "");
-  return /\b(?:json|regexp|st)_\w+\s*\(|->|\/|\s(?:regexp|rlike)\s/i.test(code);
+  return (
+    /\b(?:json|regexp|st)_\w+\s*\(|->|\/|\s(?:regexp|rlike)\s/i.test(code) ||
+    /\b(?:[lr]pad|greatest|least|time_to_sec|sec_to_time|timediff|from_days)\s*\(|\sas\s+(?:time|datetime|signed|unsigned)\b/i.test(code)
+  );
 }
 
 /** `existing` is null if the target has no such table yet. */
