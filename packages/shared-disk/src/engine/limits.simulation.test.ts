@@ -87,7 +87,7 @@ test("the space of old versions, deleted rows and dropped tables is used again, 
     nodes.crash(nodes.node(1));
     await nodes.simulation.pass(purgeMs);
     const { total, free } = await nodes.countPages();
-    expect(total - free).toBeLessThan(80);
+    expect(total - free).toBeLessThan(32);
     totals.push(total);
     await nodes.restart();
   }

@@ -22,7 +22,7 @@ export interface Frame {
 }
 
 export type Revocation = readonly [id: number, isExclusive: boolean, hasCopy: boolean];
-export type Copy = readonly [image: Uint8Array, isDirty: boolean] | null;
+export type Copy = Uint8Array | null;
 export type Requests = Record<"latch" | "remoteRead" | "diskRead", { count: number; totalMs: number }>;
 
 export interface CacheTools {
@@ -32,7 +32,8 @@ export interface CacheTools {
   readonly framesMax: number;
   readonly requests: Requests;
   readonly halt: (error: unknown) => void;
-  readonly takeTurn: Procedure<number, void>;
+  /** Waits for the page's turn, and then revokes the control node's latch. */
+  readonly claim: Procedure<Revocation, Copy>;
   readonly endTurn: Procedure<number, void>;
   readonly revoke: Procedure<Revocation, Copy>;
 }
@@ -98,10 +99,10 @@ export class PageCache {
     // If the redo has failed, the peer gets no answer at all: without this copy, it would use an older one from the disk.
     await frame.logged?.catch(() => this.retire());
     this.requireCurrent();
-    return hasCopy || frame.page === unreadablePage ? null : [this.#tools.file.encode(id, frame.page), frame.isDirty];
+    return hasCopy || frame.page === unreadablePage ? null : this.#tools.file.encodeCopy(id, frame.page, frame.isDirty);
   }
 
-  async takeTurn(id: number): Promise<void> {
+  async takeTurn(id: number): Promise<undefined> {
     this.requireCurrent();
     const turn = Promise.withResolvers<void>();
     if (!this.#turns.take(id, turn)) await turn.promise;
@@ -142,39 +143,46 @@ export class PageCache {
   }
 
   async #fetch(id: number, isExclusive: boolean): Promise<Frame> {
-    const { clock, mesh, takeTurn, endTurn, revoke } = this.#tools;
+    const { clock, mesh, claim, endTurn, revoke } = this.#tools;
+    const { control } = mesh;
     const startMs = clock.monotonicMs();
-    await takeTurn.call(mesh.control, id);
+    // The own copy may be revoked while this waits for the turn, so the control node always sends its own.
+    const first = control === mesh.seqno ? await this.takeTurn(id) : await claim.call(control, [id, isExclusive, false]);
     try {
       this.requireCurrent();
-      const { peers } = mesh;
+      const others = mesh.peers.filter((peer) => peer !== control);
       const held = this.frames.get(id);
-      const copies = await Promise.all(peers.map((peer) => revoke.call(peer, [id, isExclusive, held !== undefined])));
-      const copy = copies.find((each) => each !== null);
-      const page = held?.page ?? (await this.#load(id, copy?.[0], startMs));
-      const frame = held ?? this.add(id, page, copy?.[1] ?? false);
+      const copies = await Promise.all(others.map((peer) => revoke.call(peer, [id, isExclusive, held !== undefined])));
+      this.requireCurrent();
+      const copy = first ?? copies.find((each) => each !== null);
+      const frame = held ?? (copy === undefined ? await this.#read(id, startMs) : this.#receive(id, copy, startMs));
       frame.isExclusive = isExclusive || (held === undefined && copy === undefined);
       frame.pins++;
       this.trim();
       this.#count("latch", startMs);
       return frame;
     } finally {
-      if (!this.isRetired) endTurn.tell(mesh.control, id);
+      if (!this.isRetired) endTurn.tell(control, id);
     }
   }
 
-  async #load(id: number, image: Uint8Array | undefined, startMs: number): Promise<Page> {
-    const { file } = this.#tools;
-    using _slot = image === undefined ? await this.#diskReads.acquire() : null;
-    const page = image === undefined ? await file.read(id) : file.decode(id, image);
+  async #read(id: number, startMs: number): Promise<Frame> {
+    using _slot = await this.#diskReads.acquire();
+    const page = await this.#tools.file.read(id);
     this.requireCurrent();
-    if (page === null && image !== undefined) {
+    this.#count("diskRead", startMs);
+    return this.add(id, page ?? unreadablePage, false);
+  }
+
+  #receive(id: number, copy: Uint8Array, startMs: number): Frame {
+    const { page, isDirty } = this.#tools.file.decodeCopy(id, copy);
+    if (page === null) {
       // That may have been the only copy. The recovery that follows finds it in the redo.
       this.#tools.halt(pageErrors.damagedCopy(id));
       throw new Interrupted();
     }
-    this.#count(image === undefined ? "diskRead" : "remoteRead", startMs);
-    return page ?? unreadablePage;
+    this.#count("remoteRead", startMs);
+    return this.add(id, page, isDirty);
   }
 
   #count(kind: keyof Requests, startMs: number): void {

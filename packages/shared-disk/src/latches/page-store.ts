@@ -32,6 +32,11 @@ export class PageStore {
 
   constructor(options: PageStoreOptions) {
     const { mesh, beforeGrant } = options;
+    const surrender = async (cache: PageCache, revocation: Revocation, to: number) => {
+      const copy = await cache.surrender(revocation);
+      beforeGrant(to);
+      return copy;
+    };
     this.#language = options.language;
     this.#tools = {
       ...options,
@@ -41,13 +46,13 @@ export class PageStore {
         options.halt(error);
       },
       requests: this.requests,
-      takeTurn: mesh.define("takeTurn", (id: number) => this.cache.takeTurn(id)),
-      endTurn: mesh.define("endTurn", (id: number) => this.cache.endTurn(id)),
-      revoke: mesh.define("revoke", async (revocation: Revocation, from) => {
-        const copy = await this.cache.surrender(revocation);
-        beforeGrant(from);
-        return copy;
+      claim: mesh.define("claim", async (revocation: Revocation, from) => {
+        const { cache } = this;
+        await cache.takeTurn(revocation[0]);
+        return surrender(cache, revocation, from);
       }),
+      endTurn: mesh.define("endTurn", (id: number) => this.cache.endTurn(id)),
+      revoke: mesh.define("revoke", (revocation: Revocation, from) => surrender(this.cache, revocation, from)),
     };
     this.cache = new PageCache(this.#tools);
   }

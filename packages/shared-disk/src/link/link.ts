@@ -1,25 +1,23 @@
 /** Ordered, exactly-once messages between two nodes. Each side dials its own connection, and resends what was not acknowledged. */
 import type { Duplex } from "node:stream";
-import { deserialize, serialize } from "node:v8";
 import type { Timer, World } from "@skein/base";
 import type { Address } from "../config/address.ts";
+import { decodeFrame, encodeFrame, type Frame, type Message } from "./frames.ts";
 
-export interface LinkOptions<Message> {
+export interface LinkOptions {
   readonly world: World;
   readonly address: Address;
   readonly greeting: () => Uint8Array;
   readonly receive: (message: Message) => void;
 }
 
-type Frame<Message> = readonly [first: number, received: number, messages: readonly Message[]];
-
 const heartbeatMs = 500;
 const redialMs = 25;
 const stalledMsMax = 5000;
 const frameMessagesMax = 256;
 
-export class Link<Message> implements Disposable {
-  readonly #options: LinkOptions<Message>;
+export class Link implements Disposable {
+  readonly #options: LinkOptions;
   readonly #closing = new AbortController();
   readonly #unacknowledged: Message[] = [];
   #acknowledged = 0;
@@ -32,7 +30,7 @@ export class Link<Message> implements Disposable {
   #progressAtMs = 0;
   #heartbeat: Timer;
 
-  constructor(options: LinkOptions<Message>) {
+  constructor(options: LinkOptions) {
     this.#options = options;
     this.#heardAtMs = options.world.clock.monotonicMs();
     this.#heartbeat = options.world.clock.timer(heartbeatMs, () => this.#beat());
@@ -59,7 +57,7 @@ export class Link<Message> implements Disposable {
       while (!stream.destroyed) {
         const part = stream.read(length ?? 4) as Buffer | null;
         if (part?.length !== (length ?? 4)) return;
-        if (length !== undefined) this.#take(deserialize(part) as Frame<Message>);
+        if (length !== undefined) this.#take(decodeFrame(part));
         length = length === undefined ? part.readUInt32LE() : undefined;
       }
     };
@@ -74,7 +72,7 @@ export class Link<Message> implements Disposable {
     this.#inbound?.destroy();
   }
 
-  #take([first, received, messages]: Frame<Message>): void {
+  #take([first, received, messages]: Frame): void {
     this.#heardAtMs = this.#options.world.clock.monotonicMs();
     if (received > this.#acknowledged) {
       this.#unacknowledged.splice(0, received - this.#acknowledged);
@@ -94,10 +92,7 @@ export class Link<Message> implements Disposable {
     do {
       const from = this.#sent - this.#acknowledged;
       const messages = this.#unacknowledged.slice(from, from + frameMessagesMax);
-      const body = serialize([this.#sent, this.#received, messages]);
-      const frame = Buffer.allocUnsafe(4 + body.length);
-      frame.set(body, frame.writeUInt32LE(body.length));
-      this.#outbound.write(frame);
+      this.#outbound.write(encodeFrame([this.#sent, this.#received, messages]));
       this.#sent += messages.length;
     } while (this.#sent < this.#acknowledged + this.#unacknowledged.length);
   }

@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import type { Listener, World } from "@skein/base";
 import type { Address } from "../config/address.ts";
 import { DscError, type Failure, failureOf } from "../errors.ts";
+import type { Message } from "./frames.ts";
 import { Link } from "./link.ts";
 
 export interface MeshOptions {
@@ -14,6 +15,7 @@ export interface MeshOptions {
   readonly secret: Uint8Array;
 }
 
+/** Requests and answers are bytes, or values that JSON can hold. */
 export interface Procedure<Request, Answer> {
   /** Rejects with `Interrupted` when a recovery begins. */
   call(seqno: number, request: Request): Promise<Answer>;
@@ -28,8 +30,6 @@ export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
 
-type Message = readonly [name: string, id: number, lsn: number, body: unknown];
-
 const greetingMsMax = 5000;
 
 export class Mesh implements AsyncDisposable {
@@ -38,7 +38,7 @@ export class Mesh implements AsyncDisposable {
   control = 0;
   peers: readonly number[] = [];
   readonly #options: MeshOptions;
-  readonly #links = new Map<number, { readonly link: Link<Message>; readonly sinceView: number }>();
+  readonly #links = new Map<number, { readonly link: Link; readonly sinceView: number }>();
   readonly #handlers = new Map<string, (request: never, from: number) => unknown>();
   readonly #calls = new Map<number, PromiseWithResolvers<unknown>>();
   #view = 0;
@@ -116,7 +116,7 @@ export class Mesh implements AsyncDisposable {
     return answer.promise;
   }
 
-  #receive(from: number, link: Link<Message>, [name, id, lsn, body]: Message): void {
+  #receive(from: number, link: Link, [name, id, lsn, body]: Message): void {
     this.lsn = Math.max(this.lsn, lsn);
     const handle = this.#handlers.get(name);
     if (handle === undefined) {
@@ -127,7 +127,7 @@ export class Mesh implements AsyncDisposable {
     else void this.#answer(link, id, () => handle(body as never, from));
   }
 
-  async #answer(link: Link<Message>, id: number, handle: () => unknown): Promise<void> {
+  async #answer(link: Link, id: number, handle: () => unknown): Promise<void> {
     try {
       const answer = await handle();
       link.send(["answer", id, this.lsn, answer]);

@@ -49,7 +49,7 @@ export class PageFile {
 
   /** Null if the page is torn or was never written. */
   async read(id: number): Promise<Page | null> {
-    return this.decode(id, await this.#file.read((id + 1) * this.pageBytes, this.pageBytes));
+    return this.#decode(id, await this.#file.read((id + 1) * this.pageBytes, this.pageBytes));
   }
 
   /** Trusts the page's header without its checksum. 0 if the page was never written; null if the header is garbage. */
@@ -59,15 +59,25 @@ export class PageFile {
   }
 
   write(id: number, page: Page): Promise<void> {
-    return this.#file.write((id + 1) * this.pageBytes, this.encode(id, page));
+    return this.#file.write((id + 1) * this.pageBytes, this.#encode(id, page, Buffer.alloc(this.pageBytes)));
   }
 
   sync(): Promise<void> {
     return this.#file.sync();
   }
 
-  encode(id: number, { lsn, cells, bytes }: Page): Uint8Array {
-    const block = Buffer.alloc(this.pageBytes);
+  /** For another node: the page without its unused end, and one byte that tells whether it is dirty. */
+  encodeCopy(id: number, page: Page, isDirty: boolean): Uint8Array {
+    const block = Buffer.allocUnsafe(headerBytes + page.bytes + 1);
+    block[block.length - 1] = Number(isDirty);
+    return this.#encode(id, page, block);
+  }
+
+  decodeCopy(id: number, copy: Uint8Array): { readonly page: Page | null; readonly isDirty: boolean } {
+    return { page: this.#decode(id, copy), isDirty: copy.at(-1) === 1 };
+  }
+
+  #encode(id: number, { lsn, cells, bytes }: Page, block: Buffer): Uint8Array {
     block.writeUInt32LE(id, 4);
     block.writeUIntLE(lsn, 8, 6);
     block.writeUInt16LE(bytes, 14);
@@ -75,7 +85,7 @@ export class PageFile {
     return seal(block, this.secret.readInt32LE());
   }
 
-  decode(id: number, image: Uint8Array): Page | null {
+  #decode(id: number, image: Uint8Array): Page | null {
     const block = bufferOf(image);
     if (!isSealed(block, this.secret.readInt32LE()) || block.readUInt32LE(4) !== id) return null;
     const bytes = block.readUInt16LE(14);

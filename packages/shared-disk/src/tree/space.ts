@@ -7,7 +7,7 @@ import { type Cell, cellHeaderBytes, linkCell, type Stored } from "../pages/page
 
 export const spacePage = 0;
 export const rootPage = 1;
-export const nodesMax = 64;
+export const nodesMax = 16;
 export const undoAnchorPage = (seqno: number): number => 2 + seqno;
 export const fixedPageCount = undoAnchorPage(nodesMax);
 

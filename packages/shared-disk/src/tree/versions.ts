@@ -1,10 +1,11 @@
 /**
  * The tree has each key's newest committed version, stamped with the LSN of its commit. It links to the one it replaced, in the
- * writer's queue of undo pages. An anchor links to the oldest and the newest page of the queue. The first cell of an undo page links
- * to the next page, and its stamp is the LSN at which that page was begun.
+ * writer's queue of undo pages. An anchor links to the oldest and the newest page of the queue, and then to spare pages, which save
+ * the node from competing for the space page. The first cell of an undo page links to the next page, and its stamp is the LSN at which
+ * that page was begun.
  */
 import type { Draft } from "../latches/draft.ts";
-import { type Cell, cellBytes, linkCell } from "../pages/page.ts";
+import { type Cell, cellBytes, cellHeaderBytes, linkCell } from "../pages/page.ts";
 import { allocate, discard, free, load, store, undoAnchorPage } from "./space.ts";
 import { put, remove, seek } from "./tree.ts";
 
@@ -42,7 +43,8 @@ export function purgeUndoPage(draft: Draft, seqno: number, horizon: number): boo
   }
   for (const { value } of cells) discard(draft, value);
   draft.splice(anchor, 0, 1, linkCell(head.link));
-  free(draft, id);
+  if (draft.freeBytes(anchor) < cellHeaderBytes) free(draft, id);
+  else draft.splice(anchor, 2, 0, linkCell(id));
   return true;
 }
 
@@ -57,7 +59,9 @@ function appendUndo(draft: Draft, anchor: number, cell: Cell): number {
 }
 
 function addUndoPage(draft: Draft, anchor: number, newest: number | undefined): number {
-  const id = allocate(draft, [linkCell(0)]);
+  const [spare] = draft.splice(anchor, 2, 1);
+  const id = spare?.link ?? allocate(draft, []);
+  draft.overwrite(id, [linkCell(0)]);
   if (newest === undefined) draft.splice(anchor, 0, 0, linkCell(id));
   else draft.splice(newest, 0, 1, { ...linkCell(id), stamp: draft.lsn });
   draft.splice(anchor, 1, 1, linkCell(id));

@@ -30,8 +30,14 @@ export async function countPages(file: PageFile): Promise<PageCounts> {
     for (const { stamp, link } of await visit(id)) if (stamp === 0) await visitTree(link);
   };
   await visitTree(rootPage);
-  for (let seqno = 0; seqno < nodesMax; seqno++) await visitChain((await visit(undoAnchorPage(seqno)))[0]?.link ?? null);
+  const spares: Cell[] = [];
+  for (let seqno = 0; seqno < nodesMax; seqno++) {
+    const anchor = await visit(undoAnchorPage(seqno));
+    await visitChain(anchor[0]?.link ?? null);
+    spares.push(...anchor.slice(2));
+  }
   const usedCount = seen.size + 1;
+  for (const { link } of spares) claim(link);
   let list = await visit(spacePage);
   const total = list[0]?.stamp ?? fixedPageCount;
   for (;;) {

@@ -5,7 +5,7 @@
  *   fresh copies    all copies of a page are equal, and none is older than its durable redo
  *   redo first      a version reaches another node or the data file only after its redo is durable
  *   no going back   a write never replaces a newer version
- *   one view        a page is written under its latch, or by a recovery while no member holds any
+ *   no stray write  no node, and no recovery, writes a page that another node holds exclusively
  */
 import { assert } from "@skein/base";
 import type { Simulation } from "@skein/sim";
@@ -75,10 +75,9 @@ class Invariants {
     if (lsn > this.#durableLsn(page)) return broken("redo first");
     if (lsn < (this.#written.get(page) ?? 0)) return broken("no going back");
     this.#written.set(page, lsn);
-    const holders = this.#running().filter((node) => node.engine.status().latches.some((latch) => latch.page === page));
-    const isOwnOrShared = (node: SimulatedNode) =>
-      node === writer || node.engine.status().latches.some((latch) => latch.page === page && !latch.isExclusive);
-    return holders.every(isOwnOrShared) ? undefined : broken("one view");
+    const isHeldElsewhere = (node: SimulatedNode) =>
+      node !== writer && node.engine.status().latches.some((latch) => latch.page === page && latch.isExclusive);
+    return !this.#running().some(isHeldElsewhere) ? undefined : broken("no stray write");
   }
 
   #running(): SimulatedNode[] {
