@@ -19,20 +19,20 @@ export async function sysbench(
   rowsPerTable: number,
   args: readonly string[],
 ): Promise<SysbenchResult> {
-  const optionFile = join(folder, "sysbench.cnf");
+  const optionFile = join(folder, `sysbench-${server.host}-${server.port}.cnf`);
   const options = [
     `mysql-host=${server.host}`,
     `mysql-port=${server.port}`,
     `mysql-user=${server.user}`,
     `mysql-password=${server.password}`,
     `mysql-db=${schema}`,
-    `tables=${sysbenchTables}`,
-    `table-size=${rowsPerTable}`,
     "db-ps-mode=disable",
     "rand-seed=7",
   ];
   await world.disk.writeFileAtomic(optionFile, `${options.join("\n")}\n`, { mode: 0o600 });
-  const { code, stdout, stderr } = await world.processes.run("sysbench", [`--config-file=${optionFile}`, ...args], { signal });
+  // sysbench ignores a script's own options in the file.
+  const all = [`--config-file=${optionFile}`, `--tables=${sysbenchTables}`, `--table-size=${rowsPerTable}`, ...args];
+  const { code, stdout, stderr } = await world.processes.run("sysbench", all, { signal });
   if (code !== 0) throw new Error(`sysbench ${args.join(" ")} exited with code ${code}: ${stdout.slice(-500)} ${stderr.slice(-500)}`);
   const [, transactions = 0, perSecond = 0] = /transactions:\s+(\d+)\s+\(([\d.]+) per sec/.exec(stdout) ?? [];
   return { transactions: Number(transactions), transactionsPerSecond: Number(perSecond) };
