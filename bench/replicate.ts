@@ -12,6 +12,7 @@ import { createLogger, nodeClock, nodeWorld } from "@skein/base";
 import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
 import { type DatabaseServer, makePrivateFolder, memoryOf, startMariadb } from "@skein/servers";
 import { type Backlog, catchUp, checkEqual, positionOf } from "./support/catch-up.ts";
+import { startMigration } from "./support/migration.ts";
 import { applyThreads, copyDataFolder, durableSettings, onTarget, pointReplica, replicaMustRun } from "./support/replica.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";
 
@@ -64,10 +65,7 @@ export const benchmark: Benchmark = {
         const count = Math.round(transactions * scale);
         return {
           name,
-          metrics: [
-            { name: "transactions", unit: "txn/s", better: "higher" },
-            { name: "rss peak", unit: "MiB", better: "lower" },
-          ],
+          metrics: [{ name: "transactions", unit: "txn/s", better: "higher" }],
           contenders: [
             {
               name: "skein",
@@ -89,6 +87,20 @@ export const benchmark: Benchmark = {
           ],
           goals: { "MariaDB replica": { must, aim } },
         };
+      });
+      cases.push({
+        name: "memory of a dm-worker, all backlogs",
+        metrics: [{ name: "rss peak", unit: "MiB", better: "lower" }],
+        limits: { "rss peak": { must: 400 } },
+        runsMax: 2,
+        contenders: [
+          {
+            name: "skein",
+            isOurs: true,
+            run: (run) =>
+              onTarget(run, { dataFolder: template, password: source.password }, (target) => worker(run, source, target, backlogs)),
+          },
+        ],
       });
       const bytes = [...backlogs.values()].reduce((sum, { from, to }) => sum + (to.offset - from.offset), 0);
       return {
@@ -118,10 +130,31 @@ async function ours(
   backlog: Backlog,
   count: number,
 ): Promise<Record<string, number>> {
-  const names = Array.from({ length: sysbenchTables }, (_, at) => `${schema}.sbtest${at + 1}`).join(", ");
-  const { seconds, rssPeakMib } = await catchUp(context, source, target, backlog);
-  await checkEqual(source, target, names);
-  return { transactions: count / seconds, "rss peak": rssPeakMib };
+  const { seconds } = await catchUp(context, source, target, backlog);
+  await checkEqual(source, target, tablesOf(schema));
+  return { transactions: count / seconds };
+}
+
+const tablesOf = (schema: string) => Array.from({ length: sysbenchTables }, (_, at) => `${schema}.sbtest${at + 1}`).join(", ");
+
+/** In a process of its own, because this one holds every package and lacks the heap limits that servers start with. */
+async function worker(
+  context: BenchContext,
+  source: DatabaseServer,
+  target: DatabaseServer,
+  backlogs: ReadonlyMap<string, Backlog>,
+): Promise<Record<string, number>> {
+  const { world, signal } = context;
+  const schemas = [...backlogs.keys()];
+  await source.sql("CREATE TABLE IF NOT EXISTS sb_mixed.done (id INT PRIMARY KEY)");
+  await using migration = await startMigration(context, source, target);
+  await migration.startTask(schemas, [...backlogs.values()][0]?.from ?? null);
+  while ((await target.sql("SHOW TABLES FROM sb_mixed LIKE 'done'")).length === 0) {
+    await migration.stage();
+    await world.clock.sleep(1000, signal);
+  }
+  await checkEqual(source, target, schemas.map(tablesOf).join(", "));
+  return { "rss peak": (await memoryOf(world, migration.worker.pid)).peakMib };
 }
 
 async function replica(
@@ -145,7 +178,7 @@ async function replica(
   }
   const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
   await target.sql("STOP SLAVE");
-  return { transactions: count / seconds, "rss peak": (await memoryOf(world, target.pid)).peakMib };
+  return { transactions: count / seconds };
 }
 
 /** `node bench/replicate.ts [scale]`: one run of each, for a profile. */

@@ -22,11 +22,10 @@ export async function catchUp(
   source: DatabaseServer,
   target: DatabaseServer,
   { from, to }: Backlog,
-): Promise<{ readonly seconds: number; readonly rssPeakMib: number }> {
+): Promise<{ readonly seconds: number }> {
   const task = testSubtask(source, target, { name: "bench", meta: { binlogName: from.file, binlogPos: from.offset, binlogGtid: "" } });
   const config = { ...task, syncer: { ...task.syncer, workerCount: applyThreads } };
   const unit = createSyncUnit({ world, config, start: plainStart, worker: "bench", signal, copy: null });
-  let rssPeak = 0;
   const startedMs = world.clock.monotonicMs();
   const running = unit.run(signal);
   let failure: { readonly error: unknown } | null = null;
@@ -38,13 +37,12 @@ export async function catchUp(
     const status = unit.status();
     if (status.kind === "Sync" && status.sync.syncerBinlog !== "" && comparePositions(parsePosition(status.sync.syncerBinlog), to) >= 0)
       break;
-    rssPeak = Math.max(rssPeak, process.memoryUsage.rss());
     await world.clock.sleep(20, signal);
   }
   const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
   await unit.stop(10_000);
   await running;
-  return { seconds, rssPeakMib: rssPeak / 2 ** 20 };
+  return { seconds };
 }
 
 export async function checkEqual(source: DatabaseServer, target: DatabaseServer, tables: string): Promise<void> {
