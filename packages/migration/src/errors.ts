@@ -12,6 +12,7 @@ import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
 import { relayErrors } from "./errors/relay.ts";
 import { schedulerErrors } from "./errors/scheduler.ts";
+import { shardErrors } from "./errors/shard.ts";
 import { unitErrors } from "./errors/unit.ts";
 import { workerErrors } from "./errors/worker.ts";
 
@@ -21,6 +22,7 @@ export const dmErrors = {
   ...configErrors,
   ...unitErrors,
   ...relayErrors,
+  ...shardErrors,
   ...liveErrors,
   ...masterErrors,
   ...workerErrors,

@@ -105,6 +105,8 @@ export interface SyncStatus extends ProgressStatus {
   readonly backlogBytes?: number;
   /** Set until the tables that an update added have caught up; lists them while they are copied. */
   readonly addedTables?: readonly TableProgress[];
+  /** The shard DDL lock that holds it up. */
+  readonly lockId?: string;
   readonly blockingDdls: readonly string[];
   readonly unresolvedGroups: readonly UnresolvedGroup[];
   readonly blockDdlOwner: string;

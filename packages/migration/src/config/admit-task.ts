@@ -1,6 +1,5 @@
 /** Task file validation shared by `check-task`, `start-task` and `update-task`. */
-import { dmErrors } from "../errors.ts";
-import { at, inFile } from "./place.ts";
+import { inFile } from "./place.ts";
 import type { SourceConfig } from "./source-config.ts";
 import type { SubtaskConfig } from "./subtask-config.ts";
 import { makeSubtasks, parseTask, type Task } from "./task-yaml.ts";
@@ -13,7 +12,7 @@ export interface AdmittedTask {
   readonly ready: readonly SubtaskConfig[];
 }
 
-/** `file`: its name, for messages. Throws for whatever is wrong with the text, its sources, and what this build would not do. */
+/** `file`: its name, for messages. Throws for whatever is wrong with the text and its sources. */
 export function admitTask(
   yaml: string,
   sources: ReadonlyMap<string, SourceConfig>,
@@ -22,10 +21,6 @@ export function admitTask(
   const task = parseTask(yaml, file === undefined ? {} : { file });
   return inFile(yaml, file, () => {
     const ready = makeSubtasks(task, sources, { decrypt });
-    if (ready.some(({ shardMode }) => shardMode !== ""))
-      at(task.shape["shard-mode"] === "" ? "is-sharding" : "shard-mode", () => {
-        throw dmErrors.unitNotBuilt(["shard DDL coordination (`shard-mode`)"]);
-      });
     return { task, stored: makeSubtasks(task, sources), ready };
   });
 }

@@ -167,7 +167,7 @@ describe("task.yaml", () => {
     [edit("list: b1", "list: b9"), `mysql-instance(0)'s list b9 is not defined in block allow list, ${inTask("block-allow-list")}.`],
     [
       `${base}shard-mode: foo\n`,
-      "shard mode foo not supported, Workaround: Please remove `shard-mode` from the task file: this build does not coordinate shard DDL.",
+      "shard mode foo not supported, Workaround: Please set `shard-mode` to `pessimistic` or `optimistic`, or leave it out.",
     ],
     [
       edit(", route-rules: [r1]", ""),

@@ -114,8 +114,7 @@ describe("task.yaml", () => {
   });
 
   test.each([
-    ["shard-mode: pessimistic", "code=38101:", "pay.yaml:6: shard-mode"],
-    ["is-sharding: true", "code=38101:", "pay.yaml:6: is-sharding"],
+    ["shard-mode: hopeful", "code=20033:", "pay.yaml:6: shard-mode"],
     ["timezone: SYSTEM", "code=20008:", "pay.yaml:6: timezone"],
     ["filters: {f: {events: [insert]}}", "code=20038:", "pay.yaml:6: filters.f"],
     ["shadow-table-rules: ['^a$']", "code=20048:", "pay.yaml:6: shadow-table-rules"],

@@ -94,7 +94,7 @@ export const configErrors = {
   shardMode: config(
     20033,
     (mode: string) => `shard mode ${mode} not supported`,
-    "Please remove `shard-mode` from the task file: this build does not coordinate shard DDL.",
+    "Please set `shard-mode` to `pessimistic` or `optimistic`, or leave it out.",
   ),
   unusedConfigs: config(
     20038,

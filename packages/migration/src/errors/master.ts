@@ -25,7 +25,7 @@ export const masterErrors = {
   masterTimeout: master(38014, (text: string) => `invalid rpc-timeout: ${text}`, masterFile("rpc-timeout"), { level: "medium" }),
   shardDdlDifferent: master(
     38016,
-    (lock: string, ddls: string) => `the statements in DDL lock ${lock} differ from ${ddls}`,
+    (lock: string, one: string, other: string) => `the statements in DDL lock ${lock} differ: ${one}, but ${other}`,
     "Please use `shard-ddl-lock` for details.",
   ),
   emitOpportunity: master(
@@ -105,12 +105,6 @@ export const masterErrors = {
     38058,
     (task: string, reason: string) => `cannot start task ${task}: ${reason}`,
     "Please enable the source, or leave it out.",
-  ),
-  /** Not an upstream code. */
-  unitNotBuilt: master(
-    38101,
-    (what: string) => `this build does not run ${what}`,
-    "Nothing was changed. Please leave it out of the configuration; docs/migration/behaviour.md lists what is supported.",
   ),
 
   dmctlConnect: dmctl(48001, (endpoints: string) => `can't connect to ${endpoints}`, "Please check your network connection."),

@@ -116,8 +116,9 @@ export const unitErrors = {
   syncClosed: syncUnit(36001, (what: string) => `sync unit: ${what}`),
   shardGroupNewTable: syncUnit(
     36005,
-    (table: string) => `table ${table} may not join a group in the middle of its DDL`,
-    "Please resolve the lock first; see `shard-ddl-lock`.",
+    (shard: string, column: string, target: string) =>
+      `the new shard ${shard} has column ${column}, which the other shards of ${target} do not have`,
+    "Please add the column to the other shards.",
     { level: "medium" },
   ),
   shardGroupDropTable: syncUnit(

@@ -161,7 +161,8 @@ class MasterProcess implements Master {
       },
       ...(tls === undefined ? {} : { tls }),
     };
-    this.#service = withLastKnown(this.#forwarding(createMasterService(context)), context);
+    const own = createMasterService(context);
+    this.#service = withLastKnown(this.#forwarding(own), context);
     const http = createMasterHttp({
       world: this.#world,
       service: this.#service,
@@ -171,7 +172,11 @@ class MasterProcess implements Master {
       isOpenApiEnabled: config.openapi,
       version: releaseVersion,
     });
-    const metrics = createMasterMetrics({ leader: () => this.#leader, leaderStarts: () => this.#leaderStarts });
+    const metrics = createMasterMetrics({
+      leader: () => this.#leader,
+      leaderStarts: () => this.#leaderStarts,
+      locks: () => own.ShowDDLLocks({}),
+    });
     const { host, port } = splitAddress(config.masterAddr);
     this.#server = await createServer(this.#world, {
       host: host === "" ? "0.0.0.0" : host,

@@ -1,5 +1,6 @@
 /** Metrics of a master, and its plain HTTP pages. */
-import { Gauge, Registry } from "prom-client";
+import type { Message } from "@skein/rpc";
+import { Counter, Gauge, Registry } from "prom-client";
 import { workerStage } from "./core/scheduler.ts";
 import type { Leader } from "./leader.ts";
 
@@ -11,7 +12,20 @@ export interface MasterMetrics {
 const stageNumbers = { offline: 0, free: 1, bound: 2, relay: 1.5 } as const;
 const plain = "text/plain; charset=utf-8";
 
-export function createMasterMetrics(facts: { readonly leader: () => Leader | null; readonly leaderStarts: () => number }): MasterMetrics {
+interface MasterFacts {
+  readonly leader: () => Leader | null;
+  readonly leaderStarts: () => number;
+  /** The answer of `ShowDDLLocks`. */
+  readonly locks: () => Promise<Message>;
+}
+
+interface ShownLock {
+  readonly task: string;
+  readonly unsynced: readonly string[];
+  readonly conflict?: { readonly what: string };
+}
+
+export function createMasterMetrics(facts: MasterFacts): MasterMetrics {
   const registry = new Registry();
   const registers = [registry];
   const workerState = new Gauge({
@@ -21,6 +35,21 @@ export function createMasterMetrics(facts: { readonly leader: () => Leader | nul
     registers,
   });
   const starts = new Gauge({ name: "dm_master_start_leader_counter", help: "how often this master became leader", registers });
+  const labelNames = ["task", "type"];
+  const lockCount = new Gauge({ name: "dm_master_ddl_state_number", help: "shard DDL locks (on the leader only)", labelNames, registers });
+  const conflictCount = new Counter({ name: "dm_master_shard_ddl_error", help: "conflicts of shard DDL", labelNames, registers });
+  let counted: ReadonlySet<string> = new Set();
+  const collectLocks = async () => {
+    // A leader that has just lost its post has no locks to report.
+    const answer: Message = facts.leader() === null ? {} : await facts.locks().catch(() => ({}));
+    const locks = (answer["locks"] ?? []) as readonly ShownLock[];
+    lockCount.reset();
+    for (const { task, unsynced, conflict } of locks) {
+      lockCount.inc({ task, type: unsynced.length === 0 ? "Synced" : "Un-synced" });
+      conflictCount.inc({ task, type: "Conflict" }, conflict === undefined || counted.has(conflict.what) ? 0 : 1);
+    }
+    counted = new Set(locks.flatMap(({ conflict }) => conflict?.what ?? []));
+  };
   const collect = () => {
     workerState.reset();
     starts.set(facts.leaderStarts());
@@ -32,6 +61,7 @@ export function createMasterMetrics(facts: { readonly leader: () => Leader | nul
     answerHttp: async (path, versionText) => {
       switch (path) {
         case "/metrics":
+          await collectLocks();
           collect();
           return { status: 200, type: registry.contentType, body: await registry.metrics() };
         case "/status":

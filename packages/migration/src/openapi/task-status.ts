@@ -14,6 +14,10 @@ export async function subtasks(context: ApiContext, name: string, sources: reado
   );
 }
 
+function apiGroup({ target, DDLs = [], firstLocation = "", synced = [], unsynced = [] }: Readonly<Record<string, unknown>>): object {
+  return { target, ddl_list: DDLs, first_location: firstLocation, synced, unsynced };
+}
+
 export function apiStatus({ source, status }: Subtask): object {
   const number = (fields: Readonly<Record<string, unknown>>, name: string) => Number(fields[name] ?? 0);
   const words = (fields: Readonly<Record<string, unknown>>, name: string) => (fields[name] as string | undefined) ?? "";
@@ -64,10 +68,13 @@ export function apiStatus({ source, status }: Subtask): object {
             syncer_binlog: words(sync, "syncerBinlog"),
             syncer_binlog_gtid: words(sync, "syncerBinlogGtid"),
             blocking_ddls: orNull(sync["blockingDDLs"]),
-            unresolved_groups: orNull(sync["unresolvedGroups"]),
+            unresolved_groups: orNull(((sync["unresolvedGroups"] ?? []) as readonly Record<string, unknown>[]).map(apiGroup)),
             synced: sync["synced"] === true,
             binlog_type: words(sync, "binlogType"),
             seconds_behind_master: number(sync, "secondsBehindMaster"),
+            ...(words(sync, "conflictMsg") === ""
+              ? {}
+              : { block_ddl_owner: words(sync, "blockDDLOwner"), conflict_msg: words(sync, "conflictMsg") }),
             io_total_bytes: number(sync, "ioTotalBytes"),
             dump_io_total_bytes: number(sync, "dumpIOTotalBytes"),
           },

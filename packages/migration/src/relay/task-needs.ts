@@ -19,9 +19,11 @@ export async function readTaskNeeds(world: World, tasks: readonly SubtaskConfig[
     try {
       await using target = await connect(world, task.to, signal);
       const sql = `SELECT binlog_name FROM ${metaName(task, "syncer_checkpoint")} WHERE id = ${quoteText(task.sourceId)} AND is_global = 1`;
-      const file = (await rowsIfThere(target, sql, signal))?.[0]?.[0] ?? "";
-      if (file === "") doubts.push(`task ${task.name} has no checkpoint yet`);
-      else files.push(file);
+      // In one statement, since the oldest position moves between the checkpoint and the shards that wait.
+      const held = `SELECT binlog_name FROM ${metaName(task, "shard_source")} WHERE id = ${quoteText(task.sourceId)} AND binlog_name <> ''`;
+      const needed = (await rowsIfThere(target, task.shardMode === "" ? sql : `${sql} UNION ALL ${held}`, signal))?.flat() ?? [];
+      if (needed.length === 0 || needed.includes("")) doubts.push(`task ${task.name} has no checkpoint yet`);
+      else files.push(...needed);
     } catch (error) {
       signal.throwIfAborted();
       doubts.push(`the checkpoint of task ${task.name} cannot be read: ${asCodedError(error).detail}`);

@@ -1,11 +1,12 @@
 /** Options and results shared by the DDL handlers. */
 
 import type { Logger } from "@skein/base";
-import type { Connection, SchemaTracker, TrackedChange } from "@skein/mysql";
+import type { Connection, Position, SchemaTracker, TrackedChange } from "@skein/mysql";
 import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
+import type { SourceShards } from "../shard/source-shards.ts";
 import type { Target } from "../target/target.ts";
 import type { Operators } from "./core/operators.ts";
 import type { LogHistory } from "./log-history.ts";
@@ -26,6 +27,8 @@ export interface DdlHandlerOptions {
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly operators: Operators;
+  /** Null without `shard-mode`. */
+  readonly shards: SourceShards | null;
   /** `collation_compatible: strict`, or a target whose defaults are others than the source's. */
   readonly spellOut: boolean;
   /** The source's version, as in versioned comments. */
@@ -41,6 +44,8 @@ export interface DdlHandlerOptions {
   readonly saveOnline: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
   /** Applies everything before the statement and records in the checkpoint that it may have started. */
   readonly beforeExecute: () => Promise<void>;
+  /** After `beforeExecute`, where the statement's transaction begins. */
+  readonly applied: () => Position;
 }
 
 export interface DdlOutcome {

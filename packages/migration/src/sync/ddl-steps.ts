@@ -38,6 +38,11 @@ export const wasThereErrors: readonly number[] = [1007, 1008, 1050, 1051, 1054, 
 
 export type StepOutcome = "ran" | "ranBefore" | "wasThere";
 
+/** By GTID if there is one: another server of a group has the same transactions at other offsets. */
+export function statementKey({ end: { file, offset, gtidSet } }: QueryEvent): string {
+  return gtidSet === null ? `${file}:${offset}` : gtidSet.toString();
+}
+
 export class DdlSteps {
   readonly #target: Target;
   readonly #table: string;
@@ -56,12 +61,10 @@ export class DdlSteps {
     return this.#record?.place === this.#place;
   }
 
-  /** The steps that follow are those of this statement. */
-  async begin(event: QueryEvent, signal: AbortSignal): Promise<void> {
+  /** The steps that follow are those of this statement, or of one part of it. */
+  async begin(event: QueryEvent, signal: AbortSignal, part = ""): Promise<void> {
     if (this.#record === undefined) this.#record = await this.#read(signal);
-    const { file, offset, gtidSet } = event.end;
-    // Another server of a group has the same transactions at other offsets.
-    this.#place = gtidSet === null ? `${file}:${offset}` : gtidSet.toString();
+    this.#place = part === "" ? statementKey(event) : `${statementKey(event)} ${part}`;
     this.#next = 0;
   }
 

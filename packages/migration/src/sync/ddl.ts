@@ -21,9 +21,12 @@ import {
 import { addedRisks } from "../check/core/value-risks.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { ShardDdl } from "../shard/shard-ddl.ts";
+import type { SourceShards } from "../shard/source-shards.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
+import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
@@ -78,13 +81,47 @@ export class DdlHandler {
     });
   }
 
-  async handle(logged: QueryEvent, start: Position, signal: AbortSignal): Promise<DdlOutcome> {
-    const { flavor, operators, log, target } = this.#options;
+  async handle(logged: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
+    const { flavor, log, target, shards } = this.#options;
     const event = await correctGeneratedCreate(this.#options, logged, signal);
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
-    const told = operators.at(start);
     this.#isReady = false;
     await this.#steps.begin(event, signal);
+    const outcome = await (shards === null
+      ? this.#instructed(event, place.start, sqlMode, null, signal)
+      : this.#sharded(shards, event, place, sqlMode, signal).run());
+    for (const error of outcome.changes.flatMap((change) => addedRisks(change, target.isTiDB, target.flavor !== flavor)))
+      log.warn("data may differ in the target", { error });
+    return outcome;
+  }
+
+  #sharded(shards: SourceShards, event: QueryEvent, place: EventPlace, sqlMode: string, signal: AbortSignal): ShardDdl {
+    const outline = this.#outline(event, sqlMode);
+    const sharded: ShardDdl = new ShardDdl(
+      { ...this.#options, shards, steps: this.#steps, rebuilt: this.#rebuilt, charsets: this.#charsets },
+      {
+        event,
+        place,
+        outline,
+        signal,
+        parse: (sql) => (sql === undefined ? this.#parseEvent(event, sqlMode) : this.#parse(sql, "")),
+        watchTools: async () => (outline === null ? nothingDone : await this.#watchTools(outline, event, sqlMode, sharded, signal)),
+        replicate: () => this.#instructed(event, place.start, sqlMode, sharded, signal),
+      },
+    );
+    return sharded;
+  }
+
+  /** The statement, or what an operator has put in its place. */
+  async #instructed(
+    event: QueryEvent,
+    start: Position,
+    sqlMode: string,
+    sharded: ShardDdl | null,
+    signal: AbortSignal,
+  ): Promise<DdlOutcome> {
+    const { operators, log } = this.#options;
+    const told = operators.at(start);
     const outcomes: DdlOutcome[] = [];
     for (const { kind, sqls } of told) {
       if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n"), ""), event, signal));
@@ -92,11 +129,8 @@ export class DdlHandler {
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") log.info("statement is skipped on request", { position: start.offset, file: start.file });
     else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
-    else outcomes.push(await this.#statement(event, sqlMode, signal));
-    const outcome = merge(outcomes);
-    for (const error of outcome.changes.flatMap((change) => addedRisks(change, target.isTiDB, target.flavor !== flavor)))
-      log.warn("data may differ in the target", { error });
-    return outcome;
+    else outcomes.push(await this.#statement(event, sqlMode, sharded, signal));
+    return merge(outcomes);
   }
 
   async #defaults(signal: AbortSignal): Promise<SessionDefaults> {
@@ -108,14 +142,16 @@ export class DdlHandler {
     return parseStatements(sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode });
   }
 
-  async #statement(event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<DdlOutcome> {
+  #outline(event: QueryEvent, sqlMode: string): StatementOutline | null {
     const { flavor, sourceVersion } = this.#options;
     const written = outlineStatement(event.sql, { flavor, version: sourceVersion, sqlMode });
-    const outline = written !== null && this.#options.lowerCaseTableNames === 1 ? inLowerCase(written) : written;
+    return written !== null && this.#options.lowerCaseTableNames === 1 ? inLowerCase(written) : written;
+  }
+
+  async #statement(event: QueryEvent, sqlMode: string, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
+    const outline = this.#outline(event, sqlMode);
     if (outline === null) return nothingDone;
-    const taken: DdlOutcome[] = [];
-    await this.#toolRuns(event, taken, signal)?.watch(outline, event, () => this.#parseEvent(event, sqlMode));
-    return merge([...taken, await this.#treat(outline, event, sqlMode, signal)]);
+    return merge([await this.#watchTools(outline, event, sqlMode, sharded, signal), await this.#treat(outline, event, sqlMode, signal)]);
   }
 
   async #treat(outline: StatementOutline, event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<DdlOutcome> {
@@ -139,17 +175,27 @@ export class DdlHandler {
     }
   }
 
-  #toolRuns(event: QueryEvent, taken: DdlOutcome[], signal: AbortSignal): ToolRuns | null {
+  async #watchTools(
+    outline: StatementOutline,
+    event: QueryEvent,
+    sqlMode: string,
+    sharded: ShardDdl | null,
+    signal: AbortSignal,
+  ): Promise<DdlOutcome> {
     const { online, flavor, saveOnline } = this.#options;
-    if (online === null) return null;
-    return new ToolRuns({
+    if (online === null) return nothingDone;
+    const taken: DdlOutcome[] = [];
+    const runs = new ToolRuns({
       online,
       flavor,
       save: saveOnline,
       takeAway: async (table) => {
-        taken.push(await this.#rebuilt.run([{ kind: "dropTables", tables: [table], ifExists: true }], event, signal));
+        const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };
+        taken.push(await (sharded?.drop({ schema: table.schema, table: table.name }) ?? this.#rebuilt.run([drop], event, signal)));
       },
     });
+    await runs.watch(outline, event, () => this.#parseEvent(event, sqlMode));
+    return merge(taken);
   }
 
   #parseEvent(event: QueryEvent, sqlMode: string): DdlStatement[] {

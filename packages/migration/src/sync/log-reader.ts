@@ -9,6 +9,7 @@ import type { Logger, World } from "@skein/base";
 import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, type Row, type RowsEvent } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
+import type { SourceShards } from "../shard/source-shards.ts";
 import type { Applier } from "./applier.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
@@ -33,6 +34,7 @@ export interface LogReaderOptions {
   readonly applier: Applier;
   readonly guard: PositionGuard;
   readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve">;
+  readonly shards?: Pick<SourceShards, "skips"> | null;
   readonly places: TablePlaces;
   readonly statements: Pick<Statements, "handle">;
   readonly operators: Operators;
@@ -331,7 +333,8 @@ export class LogReader {
     signal: AbortSignal,
     at = this.#placeOf(event),
   ): Promise<void> | null {
-    const { tables } = this.#options;
+    const { tables, shards } = this.#options;
+    if (shards?.skips(event.table, at) === true) return null;
     const { schema, table } = event.table;
     const state = tables.cached(event.table, at);
     if (state !== undefined) return this.#changeRows(event, number, transaction, at, state);

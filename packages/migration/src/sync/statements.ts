@@ -10,7 +10,7 @@ import type { Progress } from "./progress.ts";
 import type { Structures } from "./structures.ts";
 
 export interface StatementsOptions {
-  readonly ddl: Omit<DdlHandlerOptions, "beforeExecute">;
+  readonly ddl: Omit<DdlHandlerOptions, "beforeExecute" | "applied">;
   readonly order: LogOrder;
   readonly applier: Applier;
   readonly guard: PositionGuard;
@@ -25,7 +25,7 @@ export class Statements {
 
   constructor(options: StatementsOptions) {
     this.#options = options;
-    this.#ddl = new DdlHandler({ ...options.ddl, beforeExecute: () => this.#beforeExecute() });
+    this.#ddl = new DdlHandler({ ...options.ddl, beforeExecute: () => this.#beforeExecute(), applied: () => options.applier.applied });
   }
 
   /** The one that is being carried out, or that failed. */
@@ -39,7 +39,7 @@ export class Statements {
     guard.observe(place, event.timestamp);
     this.#current = { event, start, place };
     progress.executingDdl = event.sql.slice(0, 500);
-    const outcome = await this.#ddl.handle(event, start, signal);
+    const outcome = await this.#ddl.handle(event, place, signal);
     progress.executingDdl = null;
     if (outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));

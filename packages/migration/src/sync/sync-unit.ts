@@ -29,6 +29,7 @@ import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
+import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
@@ -116,6 +117,7 @@ class Syncer implements SyncUnit {
   #applier: Applier | null = null;
   #statements: Statements | null = null;
   #reader: LogReader | null = null;
+  #shards: SourceShards | null = null;
   #isStopAsked = false;
   #ended: Promise<void> = Promise.resolve();
   #epoch = 0;
@@ -139,7 +141,8 @@ class Syncer implements SyncUnit {
   }
 
   get applied(): Position | null {
-    return this.#applier?.applied ?? null;
+    const applied = this.#applier?.applied ?? null;
+    return applied === null ? null : (this.#shards?.holds.wholly(applied) ?? applied);
   }
 
   get flushed(): Position | null {
@@ -151,7 +154,11 @@ class Syncer implements SyncUnit {
     this.#ended = done.promise;
     const signal = AbortSignal.any([outer, this.#options.signal, this.#kill.signal]);
     try {
-      await this.#run(signal);
+      let { start } = this.#options;
+      while (await this.#run(start, signal)) {
+        await this.#target?.[Symbol.asyncDispose]();
+        start = { ...start, startTime: "", safeModeDurationMs: null };
+      }
     } catch (error) {
       // Cut short by `stop` after its grace: nothing is lost, the checkpoint is where it was.
       if (this.#kill.signal.aborted && !outer.aborted) return;
@@ -177,7 +184,8 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    return { kind: "Sync", sync: this.#progress.status() };
+    const sync = this.#progress.status();
+    return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -197,8 +205,9 @@ class Syncer implements SyncUnit {
     return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#selection().router }, command, signal);
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    const { world, worker, start: startOptions, copy, gate = (stream) => stream } = this.#options;
+  /** Returns true if the stream has to start again from its checkpoint, which is how it goes back for released shards. */
+  async #run(startOptions: StartOptions, signal: AbortSignal): Promise<boolean> {
+    const { world, worker, copy, gate = (stream) => stream } = this.#options;
     const config = this.#config;
     const { syncer, caseSensitive } = config;
     const log = this.#log;
@@ -240,7 +249,13 @@ class Syncer implements SyncUnit {
     const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal), this.#options.relay);
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
+    const operators = this.#operators;
+    const shards =
+      config.shardMode === ""
+        ? null
+        : await openSourceShards({ world, config, flavor, target, order, router, online, operators, isAnew }, signal);
     const tables = new Tables({
+      shards,
       pending,
       source: () => this.#source.get(signal),
       target,
@@ -259,6 +274,8 @@ class Syncer implements SyncUnit {
       saved: structures.saved,
       copy,
     });
+    this.#reader = null;
+    await shards?.enrol(tables, signal);
     const applier = new Applier({
       world,
       target,
@@ -282,6 +299,7 @@ class Syncer implements SyncUnit {
       signal,
     });
     this.#applier = applier;
+    this.#shards = shards;
     this.#progress.begin(master, target, applier);
     const statements = new Statements({
       ddl: {
@@ -296,7 +314,8 @@ class Syncer implements SyncUnit {
         eventFilter,
         router,
         online,
-        operators: this.#operators,
+        operators,
+        shards,
         spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, await readServerDefaults(target, signal)),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,
@@ -321,21 +340,38 @@ class Syncer implements SyncUnit {
       applier,
       guard,
       tables,
+      shards,
       places: structures.places,
       statements,
-      operators: this.#operators,
+      operators,
       history,
       progress: this.#progress,
     });
     if (this.#isStopAsked) this.#reader.stop();
-    await applier.flush(isAnew ? [store.clearStatement()] : []);
+    await applier.flush(isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : []);
     if (isAnew || durationMs !== null) await this.#options.flagsUsed?.();
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
-    await this.#work(this.#reader, signal);
+    const reader = this.#reader;
+    if (shards === null) return await this.#work(reader, null, signal).then(() => false);
+    const { transactions } = this.#progress;
+    let wasStopped = false;
+    const stream = {
+      applied: () => applier.applied,
+      // The first statement may be one that a killed run has left half done, and nothing must come between.
+      mayGoBack: () => this.#progress.transactions > transactions || order.reaches(applier.applied, master),
+      stop: () => {
+        wasStopped = true;
+        reader.stop();
+      },
+    };
+    await this.#work(reader, (s) => shards.watch(stream, s), signal);
+    if (config.until !== undefined) await shards.untilReleased(() => this.#isStopAsked, signal);
+    return !this.#isStopAsked && ((await shards.goBack(store, signal)) || wasStopped);
   }
 
-  async #work(reader: LogReader, signal: AbortSignal): Promise<void> {
+  async #work(reader: LogReader, beside: ((signal: AbortSignal) => Promise<void>) | null, signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
+    if (beside !== null) group.spawn(beside);
     group.spawn((s) => this.#progress.poll(s));
     group.spawn(async (s) => {
       await reader.follow(s);

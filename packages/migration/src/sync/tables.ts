@@ -14,6 +14,7 @@ import {
   type ResultSet,
   type RowDecoder,
   type SchemaTracker,
+  statementTables,
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
@@ -24,6 +25,8 @@ import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts";
+import { signatureOf, structureOf } from "../shard/core/structure.ts";
+import type { SourceShards } from "../shard/source-shards.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
@@ -43,6 +46,7 @@ export interface CopyWatermarks {
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
+  readonly tables?: readonly { readonly schema: string; readonly table: string }[];
   /** Null if the copy does not know this table. */
   table(
     schema: string,
@@ -94,6 +98,8 @@ export interface TablesOptions {
   /** Structures of an earlier run at the checkpoint, by `keyOf`. */
   readonly saved: ReadonlyMap<string, TableDefinition>;
   readonly copy: CopyWatermarks | null;
+  /** Null without `shard-mode`. */
+  readonly shards: Pick<SourceShards, "admit" | "member"> | null;
 }
 
 export class Tables {
@@ -161,6 +167,37 @@ export class Tables {
     return definition;
   }
 
+  /** The migrated tables where replication starts. Without a copy or a checkpoint, their structures can only be guessed. */
+  async starting(signal: AbortSignal): Promise<{ readonly definition: TableDefinition; readonly isGuess: boolean }[]> {
+    const found = [];
+    for (const { schema, table } of this.#options.copy?.tables ?? (await this.#listSource(signal))) {
+      if (!this.isWanted(schema, table)) continue;
+      const known = this.#known(schema, table);
+      const definition = known ?? (await this.#guess(schema, table, signal));
+      if (definition !== null) found.push({ definition, isGuess: known === null });
+    }
+    return found;
+  }
+
+  async #listSource(signal: AbortSignal): Promise<{ readonly schema: string; readonly table: string }[]> {
+    const source = await this.#options.source();
+    const { rows } = await source.query(
+      "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2",
+      signal,
+    );
+    return rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
+  }
+
+  /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
+  async #guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const [target, present] = [await this.#likeTarget(schema, table, signal), await this.#fromSource(schema, table, signal)];
+    if (target === null || present === null) return null;
+    if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
+      return target;
+    const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);
+    return changed.some((name) => name.schema === schema && name.name === table) ? target : present;
+  }
+
   /** The structures that a checkpoint has to keep from now on. */
   takeUnsaved(): TableDefinition[] {
     const unsaved = [...this.#unsaved.values()];
@@ -207,6 +244,7 @@ export class Tables {
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
     const definition = tracked === null ? null : await this.#withCharsets(withLoggedCharsets(tracked, map), loggedSeconds, signal);
     if (definition === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
+    await this.#options.shards?.admit(definition);
     const target = await this.targetDefinition(route.schema, route.table, signal);
     if (target === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
     const ignores = (eventType: string): boolean => {
@@ -311,6 +349,9 @@ export class Tables {
   }
 
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    // Other shards may have changed the target since.
+    const shard = this.#options.shards?.member({ schema, table });
+    if (shard !== undefined) return { ...shard.structure, schema, name: table };
     const route = this.#options.router.route(schema, table);
     const target = await this.targetDefinition(route.schema, route.table, signal);
     if (target === null) return null;
@@ -345,6 +386,8 @@ export class Tables {
 }
 
 const sequenceColumnCount = 8;
+
+const columnNames = ({ columns }: TableDefinition): string => JSON.stringify(columns.map(({ name }) => name.toLowerCase()));
 
 function periodEndOf(definition: TableDefinition): number | null {
   if (hasHiddenPeriod(definition)) return definition.columns.length + 1; // row_start, row_end

@@ -7,7 +7,6 @@ import { parseSource } from "../config/source-yaml.ts";
 import { subtaskFromToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { taskToYaml } from "../config/task-yaml.ts";
-import { dmErrors } from "../errors.ts";
 
 /** Part of the file format and not a secret: every DM 1.0 obscures passwords with this published key. */
 const v1Cipher = createPasswordCipher(
@@ -43,13 +42,14 @@ export function withPassword<T extends { readonly password: Secret }>(server: T,
 
 export type V1Settings = Readonly<Record<string, unknown>>;
 
-/** Passwords are in clear. Throws for a task that `start-task` would refuse. */
+/** Passwords are in clear. Throws for a task that cannot be taken over. */
 export function convertSubtask(old: V1Settings, source: SourceConfig): SubtaskConfig {
-  if (Array.isArray(old["mapping-rule"]) && old["mapping-rule"].length > 0) throw dmErrors.unitNotBuilt(["`column-mappings`"]);
+  if (Array.isArray(old["mapping-rule"]) && old["mapping-rule"].length > 0) throw new Error("`column-mappings` are not supported");
+  // Its checkpoint does not show which shards wait at a statement.
+  if (old["is-sharding"] === true) throw new Error("it merges shards; start it with `shard-mode` from a position where no DDL is pending");
   const meta = old["meta"] as V1Settings | undefined;
   const converted = stringifyToml({
     ...Object.fromEntries(unchangedKeys.map((key) => [key, old[key]])),
-    "shard-mode": old["is-sharding"] === true ? "pessimistic" : "",
     "online-ddl": Boolean(old["online-ddl-scheme"]),
     "block-allow-list": old["block-allow-list"] ?? old["black-white-list"],
     meta: meta && {

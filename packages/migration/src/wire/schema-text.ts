@@ -166,7 +166,9 @@ message SubTaskDetail {
 message DDLLock {
   string ID = 1; string task = 2; string mode = 3; string owner = 4; repeated string DDLs = 5; repeated string synced = 6;
   repeated string unsynced = 7;
+  oneof trouble { DDLConflict conflict = 1000; }
 }
+message DDLConflict { string shard = 1; repeated string DDLs = 2; repeated string otherDDLs = 3; string what = 4; string nextStep = 5; }
 message ShowDDLLocksRequest { string task = 1; repeated string sources = 2; }
 message ShowDDLLocksResponse { bool result = 1; string msg = 2; repeated DDLLock locks = 3; }
 message UnlockDDLLockRequest {

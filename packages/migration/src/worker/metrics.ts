@@ -32,6 +32,7 @@ export function createWorkerMetrics(world: World, worker: string, duties: Duties
   const remaining = gauge("dm_syncer_remaining_time", "seconds until the sync unit has caught up", ["task", "source_id", "worker"]);
   const position = gauge("dm_syncer_binlog_pos", "offset in the binlog file", ["node", "task", "source_id"]);
   const file = gauge("dm_syncer_binlog_file", "number of the binlog file", ["node", "task", "source_id"]);
+  const resolving = gauge("dm_syncer_shard_lock_resolving", "1 while a shard DDL lock holds up the subtask", ["task", "source_id"]);
   const rows = gauge("dm_worker_rows_total", "rows processed by the current unit", ["task", "source_id", "unit"]);
   const failureCounter = (unit: string) =>
     new Counter({
@@ -43,7 +44,7 @@ export function createWorkerMetrics(world: World, worker: string, duties: Duties
   const failures = { Dump: failureCounter("dumpling"), Load: failureCounter("loader"), Sync: failureCounter("syncer") };
 
   const collect = () => {
-    for (const each of [taskState, lag, remaining, position, file, rows]) each.reset();
+    for (const each of [taskState, lag, remaining, position, file, rows, resolving]) each.reset();
     for (const source of duties.sources.values()) collectSource(source);
   };
   const collectSource = (present: SourceWorker) => {
@@ -55,6 +56,7 @@ export function createWorkerMetrics(world: World, worker: string, duties: Duties
       if (status?.kind !== "Sync") continue;
       const { sync } = status;
       rows.set({ ...labels, unit: "Sync" }, sync.totalRows);
+      resolving.set(labels, sync.lockId ? 1 : 0);
       lag.set({ ...labels, worker }, sync.lagMs / 1000);
       if (sync.etaSeconds !== null) remaining.set({ ...labels, worker }, sync.etaSeconds);
       for (const [node, text] of [

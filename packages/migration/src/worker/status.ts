@@ -32,7 +32,7 @@ export function subtaskStatus(facts: {
     stage: state.stage,
     unit: unit?.kind ?? firstUnitOf[facts.step],
     result: state.result === null ? null : { isCanceled: state.result.isCanceled, errors: state.result.errors.map(processError) },
-    unresolvedDDLLockID: "",
+    unresolvedDDLLockID: unit?.kind === "Sync" ? (unit.sync.lockId ?? "") : "",
   } as const;
   const blockers = blockersOf(state, unit, facts.name);
   if (unit === null) return { ...base, detail: { ...emptyDetail, blockers, epoch: facts.epoch } };

@@ -53,6 +53,13 @@ export interface Lock {
   readonly DDLs: readonly string[];
   readonly synced: readonly string[];
   readonly unsynced: readonly string[];
+  readonly conflict?: {
+    readonly shard: string;
+    readonly DDLs: readonly string[];
+    readonly otherDDLs: readonly string[];
+    readonly what: string;
+    readonly nextStep: string;
+  };
 }
 
 export interface Overview {

@@ -8,14 +8,18 @@ export function locksView({ locks, sources }: Overview): Content {
 }
 
 function lockCard(lock: Lock, sources: readonly Source[]): Content {
-  const subtasks = sources.flatMap(({ name, subtasks: all }) =>
-    all.filter((each) => each.name === lock.task).map((each) => ({ ...each, source: name })),
+  const { conflict } = lock;
+  const sides = (conflict === undefined ? [lock.DDLs] : [conflict.otherDDLs, conflict.DDLs]).filter((side) => side.length > 0);
+  const blockers = sources.flatMap(({ name, subtasks }) =>
+    subtasks
+      .filter((each) => each.unresolvedDDLLockID === lock.ID)
+      .flatMap(({ detail }) => detail?.blockers.map(({ what, nextStep }) => notice("warn", `${name}: ${what}`, nextStep)) ?? []),
   );
   return card(
     lock.ID,
-    badge("warn", lock.mode),
+    conflict === undefined ? badge("warn", lock.mode) : badge("bad", `${lock.mode}, conflict`),
     facts({ Task: lock.task, Arrived: lock.synced.join(", ") || "none", "Waiting for": lock.unsynced.join(", ") || "none" }),
-    tag("div", { class: "grid" }, code(lock.DDLs.join(";\n"))),
-    subtasks.map(({ source, detail }) => detail?.blockers.map(({ what, nextStep }) => notice("warn", `${source}: ${what}`, nextStep))),
+    tag("div", { class: "grid" }, sides.map((side) => code(side.join(";\n")))),
+    conflict === undefined ? blockers : notice("bad", conflict.what, conflict.nextStep),
   );
 }

@@ -6,6 +6,7 @@ import { subtaskToToml } from "../../config/stored.ts";
 import { dmErrors } from "../../errors.ts";
 import { withUntil } from "../../live/core/until.ts";
 import { updateInPlace } from "../../live/update-task.ts";
+import { expectSources, hasLocks } from "../../shard/task-locks.ts";
 import type { CommonWorkerResponse } from "../../wire/messages.ts";
 import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
@@ -52,6 +53,11 @@ export function taskFileCommands(
               throw dmErrors.subtasksExist([task.name, sources]).with({ annotate: "while remove-meta is true" });
             }
             for (const subtask of clear.slice(0, 1)) await parts.removeMeta(subtask, signal);
+          }
+          const [first] = clear;
+          if (first !== undefined && hasLocks(first)) {
+            const all = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, task.name)]);
+            await expectSources(context.world, first, [...all], signal);
           }
           const fresh = subtasks.filter((each) => leader.state.subtasks.get(each.sourceId)?.has(task.name) !== true);
           await leader.apply({

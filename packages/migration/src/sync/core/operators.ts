@@ -15,6 +15,7 @@ const kindNumbers: Readonly<Record<OperatorKind, number>> = { skip: 1, replace: 
 
 export class Operators {
   readonly #byPlace = new Map<string, Operator[]>();
+  readonly #known = new Set<string>();
   /** The start of the statement that stopped the unit; null if it last stopped for another reason. */
   errorPosition: Position | null = null;
   isDdlError = false;
@@ -23,6 +24,12 @@ export class Operators {
     const key = placeOf(operator.position);
     const others = (this.#byPlace.get(key) ?? []).filter(({ kind }) => (kind === "inject") !== (operator.kind === "inject"));
     this.#byPlace.set(key, [...others, operator]);
+    this.#known.add(key);
+  }
+
+  /** Whether one was ever set there, even if it has been reverted. */
+  isKnown(position: Position): boolean {
+    return this.#known.has(placeOf(position));
   }
 
   /** False when there was none. */

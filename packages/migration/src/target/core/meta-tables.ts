@@ -24,6 +24,8 @@ export const metaTableSuffixes = [
   "fence",
   "fence_connection",
   "ddl_step",
+  "shard_group",
+  "shard_source",
 ] as const;
 
 /** UTF-8 bytes of a text, a character each. */

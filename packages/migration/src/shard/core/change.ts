@@ -1,0 +1,109 @@
+/** What one clause of an ALTER TABLE means for the table that shards are merged into. */
+import type { AlterChange, ColumnDefinition, DdlStatement } from "@skein/mysql";
+import { columnOf, hasIndex, hasKey, holds, isUnique, nameOf, type Structure } from "./structure.ts";
+
+export type Effect =
+  /** It concerns only the shard's own storage or counter, or an event filter ignores it. */
+  | { readonly kind: "none" }
+  | { readonly kind: "addColumn" | "widenColumn"; readonly column: ColumnDefinition }
+  | { readonly kind: "dropColumn" | "addIndex" | "dropIndex"; readonly name: string }
+  /** No structure fits the shards before and after it, or their rows would be identified differently. */
+  | { readonly kind: "together"; readonly reason: Reason }
+  | { readonly kind: "refused"; readonly reason: "movesRows" | "numbersRows" };
+
+export type Reason = "rename" | "type" | "removesRows" | "other";
+
+export interface Change {
+  /** With the target table's name. */
+  readonly sql: string;
+  readonly effect: Effect;
+  /** Column names that no longer mean the same column afterwards. */
+  readonly retires: readonly string[];
+}
+
+export function describeChange(sql: string, statement: DdlStatement, before: Structure, after: Structure): Change {
+  const clauses = clausesOf(statement);
+  const effects = clauses.map((clause) => effectOf(clause, before, after));
+  return { sql, effect: combined(effects, hasKey(before)), retires: clauses.flatMap(retiredBy) };
+}
+
+const together = (reason: Reason): Effect => ({ kind: "together", reason });
+
+/** Rows without a key are matched by all their columns, so every shard must agree with the target on what those are. */
+function combined(all: readonly Effect[], isKeyed: boolean): Effect {
+  const effects = all.filter(({ kind }) => kind !== "none");
+  const [first] = effects;
+  if (first === undefined) return { kind: "none" };
+  const decisive =
+    effects.find(({ kind }) => kind === "refused") ?? effects.find((effect) => effect.kind === "together" && effect.reason !== "other");
+  return decisive ?? (effects.length === 1 && isKeyed ? first : together("other"));
+}
+
+function clausesOf(statement: DdlStatement): readonly AlterChange[] {
+  if (statement.kind === "createIndex") return [{ kind: "addIndex", index: statement.index }];
+  if (statement.kind === "dropIndex") return [{ kind: "dropIndex", name: statement.name }];
+  return statement.kind === "alterTable" ? statement.changes : [];
+}
+
+function retiredBy(clause: AlterChange): string[] {
+  if (clause.kind === "dropColumn") return [nameOf(clause)];
+  if (clause.kind !== "renameColumn" && clause.kind !== "changeColumn") return [];
+  const [from, to] = [clause.from.toLowerCase(), clause.kind === "renameColumn" ? clause.to.toLowerCase() : nameOf(clause.column)];
+  return from === to ? [] : [from];
+}
+
+const removingRows: ReadonlySet<string> = new Set(["dropPartition", "truncatePartition"]);
+const movingRows: ReadonlySet<string> = new Set(["exchangePartition", "convertPartitionToTable", "convertTableToPartition"]);
+const withoutEffect: ReadonlySet<string> = new Set(["maintenance", "maintainPartition", "orderBy"]);
+
+function effectOf(clause: AlterChange, before: Structure, after: Structure): Effect {
+  if (clause.kind === "addColumn") return added(nameOf(clause.column), before, after);
+  if (clause.kind === "dropColumn") return dropped(nameOf(clause), before);
+  if (retiredBy(clause).length > 0) return together("rename");
+  if (clause.kind === "modifyColumn" || clause.kind === "changeColumn") return modified(nameOf(clause.column), before, after);
+  if (clause.kind === "alterColumnDefault") return modified(nameOf(clause), before, after);
+  if (clause.kind === "addIndex") return indexEffect("addIndex", after, before);
+  if (clause.kind === "dropIndex") return indexEffect("dropIndex", before, after);
+  if (clause.kind === "options") {
+    // Naming the present engine is the usual way to rebuild one shard.
+    const isOwn = (name: string, value: string) =>
+      name === "AUTO_INCREMENT" || (name === "ENGINE" && value.toLowerCase() === (before.engine ?? "innodb").toLowerCase());
+    return clause.options.every(({ name, value }) => isOwn(name, value)) ? { kind: "none" } : together("other");
+  }
+  if (movingRows.has(clause.kind)) return { kind: "refused", reason: "movesRows" };
+  if (withoutEffect.has(clause.kind)) return { kind: "none" };
+  return together(removingRows.has(clause.kind) ? "removesRows" : "other");
+}
+
+function added(name: string, before: Structure, after: Structure): Effect {
+  const column = columnOf(after, name);
+  if (column === undefined || after.columns.length === before.columns.length) return { kind: "none" };
+  if (column.autoIncrement === true) return { kind: "refused", reason: "numbersRows" };
+  return isInUniqueKey(after, name) ? together("other") : { kind: "addColumn", column };
+}
+
+function dropped(name: string, before: Structure): Effect {
+  if (columnOf(before, name) === undefined) return { kind: "none" };
+  return isInUniqueKey(before, name) ? together("other") : { kind: "dropColumn", name };
+}
+
+function modified(name: string, before: Structure, after: Structure): Effect {
+  const [was, column] = [columnOf(before, name), columnOf(after, name)];
+  if (was === undefined || column === undefined) return { kind: "none" };
+  if (!holds(column, was)) return together(holds(was, column) ? "other" : "type");
+  const isPlain =
+    was.type.collation === column.type.collation &&
+    was.autoIncrement === column.autoIncrement &&
+    before.indexes.length === after.indexes.length;
+  return isPlain ? { kind: "widenColumn", column } : together("other");
+}
+
+function indexEffect(kind: "addIndex" | "dropIndex", withIt: Structure, withoutIt: Structure): Effect {
+  const index = withIt.indexes.find((each) => !hasIndex(withoutIt, nameOf(each)));
+  if (index === undefined) return { kind: "none" };
+  return isUnique(index.kind) ? together("other") : { kind, name: nameOf(index) };
+}
+
+function isInUniqueKey({ indexes }: Structure, name: string): boolean {
+  return indexes.some(({ kind, parts }) => isUnique(kind) && parts.some(({ column }) => column?.toLowerCase() === name));
+}

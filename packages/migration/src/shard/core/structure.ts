@@ -1,0 +1,71 @@
+/** Compares the structures of shards, which may be on servers of different families and versions. */
+import type { ColumnDefinition, TableDefinition } from "@skein/mysql";
+import { holdsAllValues } from "../../target/core/strictness.ts";
+
+/** Without its name, so that equal shards share one value. */
+export type Structure = Omit<TableDefinition, "schema" | "name">;
+
+export function structureOf({ schema: _schema, name: _name, ...structure }: TableDefinition): Structure {
+  return structure;
+}
+
+export const nameOf = ({ name }: { readonly name: string }): string => name.toLowerCase();
+
+export function columnOf({ columns }: Structure, name: string): ColumnDefinition | undefined {
+  return columns.find((column) => nameOf(column) === name);
+}
+
+export function hasIndex({ indexes }: Structure, name: string): boolean {
+  return indexes.some((index) => nameOf(index) === name);
+}
+
+/** Whether a primary or unique key identifies each row. */
+export function hasKey(structure: Structure): boolean {
+  const isRequired = (name: string | null) => name !== null && columnOf(structure, name.toLowerCase())?.nullable === false;
+  return structure.indexes.some(({ kind, parts }) => isUnique(kind) && parts.every(({ column }) => isRequired(column)));
+}
+
+export const isUnique = (kind: string): boolean => kind === "primary" || kind === "unique";
+
+const signatures = new WeakMap<Structure, string>();
+
+/** Equal for the same columns and indexes, in any order. */
+export function signatureOf(structure: Structure): string {
+  let signature = signatures.get(structure);
+  if (signature === undefined) {
+    const columns = structure.columns.map((column) => `${nameOf(column)} ${typeText(column)}`);
+    signature = JSON.stringify([columns.sort(), structure.indexes.map(nameOf).sort()]);
+    signatures.set(structure, signature);
+  }
+  return signature;
+}
+
+/** Whether `wide` takes every value of `narrow` unchanged. */
+export function holds(wide: ColumnDefinition, narrow: ColumnDefinition): boolean {
+  return (
+    (wide.nullable || !narrow.nullable) &&
+    wide.generated?.expression === narrow.generated?.expression &&
+    holdsAllValues(narrow.type, wide.type)
+  );
+}
+
+/** Whether rows that omit the column get the same value. */
+export function fillsAlike(one: ColumnDefinition, other: ColumnDefinition): boolean {
+  return defaultText(one) === defaultText(other);
+}
+
+export function isSameColumn(one: ColumnDefinition, other: ColumnDefinition): boolean {
+  return typeText(one) === typeText(other) && fillsAlike(one, other) && one.comment === other.comment;
+}
+
+/** MySQL quotes numbers and MariaDB does not; they also spell the current time differently. */
+function defaultText({ defaultSql, nullable }: ColumnDefinition): string {
+  if (defaultSql === undefined) return nullable ? "NULL" : "";
+  return defaultSql.replace(/^'(-?[\d.]+)'$/, "$1").replace(/^current_timestamp(?:\(\))?/i, "CURRENT_TIMESTAMP");
+}
+
+/** An integer's display width says nothing, and not every server prints it. */
+export function typeText({ type: { name, length, decimals, unsigned, members }, nullable }: ColumnDefinition): string {
+  const sizes = members ?? (/int$|^year$/.test(name) ? [] : [length, decimals].filter((size) => size !== undefined));
+  return `${name}${sizes.length > 0 ? `(${sizes.join(",")})` : ""}${unsigned === true ? " unsigned" : ""}${nullable ? "" : " not null"}`;
+}

@@ -1,0 +1,69 @@
+/** What `query-status` says about the locks that hold up a source, or wait for it. */
+import type { Blocker, UnresolvedGroup } from "../../unit.ts";
+import { decide } from "./decide.ts";
+import { type Group, lockId, type Member, type Rules, shardName, statementsOf, tableName, textOf } from "./group.ts";
+import { arrivals, conflictOf, type LockConflict, waitersOf } from "./locks.ts";
+import { shellWord } from "./verdict.ts";
+
+export interface Waits {
+  /** The first lock that holds up this source; "" if none does. */
+  readonly lockId: string;
+  readonly blocker: Blocker | null;
+  readonly conflict: LockConflict | null;
+  readonly statements: readonly string[];
+  readonly groups: readonly UnresolvedGroup[];
+}
+
+export const noWaits: Waits = { lockId: "", blocker: null, conflict: null, statements: [], groups: [] };
+
+/** Scripts written for TiDB DM look for this text. */
+const notReached = "this DM-worker doesn't receive any shard DDL of this group";
+const namesShownMax = 5;
+
+export function waitsOf(groups: readonly Group[], source: string, rules: Rules): Waits {
+  const all = groups.map((group) => waitsIn(group, source, rules));
+  const first = all.find(({ conflict }) => conflict !== null) ?? all.find(({ blocker }) => blocker !== null) ?? noWaits;
+  return { ...first, statements: all.flatMap(({ statements }) => statements), groups: all.flatMap((each) => each.groups) };
+}
+
+function waitsIn(group: Group, source: string, rules: Rules): Waits {
+  const target = tableName(group);
+  const isOwn = (member: Member) => member.source === source;
+  const waiters = waitersOf(group);
+  const own = waiters.filter(isOwn);
+  const [first] = own;
+  if (first === undefined) {
+    const [other] = waiters;
+    const isAwaited = rules.mode === "pessimistic" && other !== undefined && arrivals(group, other).awaited.some(isOwn);
+    return isAwaited ? { ...noWaits, groups: [{ target, ddls: [], firstLocation: "", synced: [], unsynced: [notReached] }] } : noWaits;
+  }
+  const verdict = decide(group, first, rules);
+  if (verdict.kind !== "wait") return noWaits;
+  const id = lockId(rules.task, group);
+  const { request, place } = first.waiting;
+  const { arrived, awaited } = arrivals(group, first);
+  const [synced, unsynced] = [arrived.filter(isOwn).map(tableName).sort(), awaited.filter(isOwn).map(tableName).sort()];
+  const conflict = conflictOf(group, own, rules);
+  const shown = conflict ?? conflictOf(group, waiters, rules);
+  const more = verdict.awaited.length > namesShownMax ? ` and ${verdict.awaited.length - namesShownMax} more` : "";
+  const names = `${verdict.awaited.toSorted().slice(0, namesShownMax).join(", ")}${more}`;
+  const blocker =
+    shown === null
+      ? { what: `lock ${id}: ${shardName(first)} waits at ${textOf(request)} for ${names}`, nextStep: nextStep(group, first, rules) }
+      : { what: shown.error.detail, nextStep: shown.error.workaround };
+  const ddls = statementsOf(request);
+  return {
+    lockId: id,
+    blocker,
+    conflict,
+    statements: unsynced.length === 0 ? ddls : [],
+    groups: [{ target, ddls, firstLocation: place.location, synced, unsynced }],
+  };
+}
+
+function nextStep(group: Group, { source, schema, table }: Member, { task, mode, absent }: Rules): string {
+  if (group.running !== null) return `Wait until ${group.running.shard.source} has run its statement in the target.`;
+  if (absent.length > 0) return `Wait until ${absent.join(", ")} has finished its copy, or start the task there.`;
+  const shard = mode === "optimistic" ? ` -s ${shellWord(source)} -d ${shellWord(schema)} -t ${shellWord(table)} -a exec` : "";
+  return `Run the statement on those shards. To go on without them, use \`dmctl shard-ddl-lock unlock ${shellWord(lockId(task, group))}${shard}\`.`;
+}

@@ -1,0 +1,443 @@
+/**
+ * The statements of a task with `shard-mode`. Each part of one is left out if its table is held or past it. Otherwise its group is asked,
+ * and the part runs in the target, is only tracked, or starts a hold.
+ *
+ * Order of effects: earlier rows and their checkpoint are durable, the group is asked, the statement runs, the group is told, and last
+ * the checkpoint passes the statement, together with the new structures and holds. After a crash the group gives the same answer.
+ */
+import { isCodedError } from "@skein/base";
+import {
+  type DdlStatement,
+  ddlEventTypes,
+  formatPosition,
+  mapTables,
+  outlineStatement,
+  type Position,
+  printStatement,
+  type QueryEvent,
+  type StatementOutline,
+  statementRenames,
+  statementTables,
+  type TableDefinition,
+  type TrackedChange,
+  withDefaultSchema,
+} from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { sessionFacts } from "../sync/core/ddl-session.ts";
+import type { EventPlace } from "../sync/core/log-order.ts";
+import { treatmentOf } from "../sync/core/statement-treatment.ts";
+import { concernedNames } from "../sync/core/written-statement.ts";
+import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "../sync/ddl-options.ts";
+import { type DdlSteps, statementKey } from "../sync/ddl-steps.ts";
+import { onlineStatement } from "../sync/online-store.ts";
+import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
+import { refuseOwnValues } from "../sync/refused-alters.ts";
+import type { SchemaCharsets } from "../sync/schema-charsets.ts";
+import { partKey } from "./core/ask.ts";
+import { type Change, describeChange } from "./core/change.ts";
+import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
+import type { Cause } from "./core/holds.ts";
+import { asModify, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
+import { structureOf } from "./core/structure.ts";
+import type { SourceShards } from "./source-shards.ts";
+
+export interface ShardDdlOptions extends DdlHandlerOptions {
+  readonly shards: SourceShards;
+  readonly steps: DdlSteps;
+  readonly rebuilt: RebuiltDdl;
+  readonly charsets: SchemaCharsets;
+}
+
+/** A logged statement, with the ways of a task without shards to read and replicate it. */
+export interface LoggedStatement {
+  readonly event: QueryEvent;
+  readonly place: EventPlace;
+  readonly outline: StatementOutline | null;
+  /** Its own text, or that of an instruction. */
+  readonly parse: (sql?: string) => DdlStatement[];
+  readonly watchTools: () => Promise<DdlOutcome>;
+  readonly replicate: () => Promise<DdlOutcome>;
+  readonly signal: AbortSignal;
+}
+
+type TablePart = Extract<Part, { readonly table: TableRef }>;
+
+/** One part on its way. */
+interface Turn {
+  readonly place: StatementPlace;
+  readonly isSkipped: boolean;
+  /** It is the whole statement, as it was logged. */
+  readonly isWhole: boolean;
+}
+
+export class ShardDdl {
+  readonly #options: ShardDdlOptions;
+  readonly #logged: LoggedStatement;
+  #hasWatched = false;
+  #hasHeld = false;
+
+  constructor(options: ShardDdlOptions, logged: LoggedStatement) {
+    this.#options = options;
+    this.#logged = logged;
+  }
+
+  async run(): Promise<DdlOutcome> {
+    const { shards, operators } = this.#options;
+    const { place, replicate } = this.#logged;
+    const told = operators.at(place.start);
+    if (told.every(({ kind }) => kind === "skip") && !this.#concernsShards())
+      return shards.holds.standing(null, place) === "due" ? await replicate() : nothingDone;
+    const instead = told.find(({ kind }) => kind !== "inject");
+    const injected = told.filter(({ kind }) => kind === "inject").flatMap(({ sqls }) => this.#parts(sqls.join(";\n")));
+    const own = instead?.kind === "skip" ? orElse([], () => this.#parts()) : this.#parts(instead?.sqls.join(";\n"));
+    const outcomes: DdlOutcome[] = [];
+    for (const [at, part] of [...injected, ...own].entries()) {
+      const isSkipped = instead?.kind === "skip" && at >= injected.length;
+      outcomes.push(await this.#part(part, { place: this.#placeOf(at), isSkipped, isWhole: told.length === 0 && own.length === 1 }));
+    }
+    return merge([...outcomes, { ...nothingDone, statements: this.#hasHeld ? [shards.holdsStatement()] : [] }]);
+  }
+
+  /** For a table that turns out to be a tool's. */
+  async drop(table: TableRef): Promise<DdlOutcome> {
+    const outcome = await this.#remove(dropPart(table), { place: this.#placeOf(0), isSkipped: false, isWhole: false });
+    return merge([outcome, { ...nothingDone, statements: [this.#options.shards.holdsStatement()] }]);
+  }
+
+  #concernsShards(): boolean {
+    const { outline, event } = this.#logged;
+    const { tables, online } = this.#options;
+    if (outline === null || outline.what.endsWith("sequence") || !/^(?:follow|unknown)$/.test(treatmentOf(outline).kind)) return false;
+    const names = concernedNames(outline, event.schema);
+    if (names.length === 0) return outline.what === "drop database" || outline.orReplace;
+    return names.some(({ schema, name }) => tables.isWanted(schema, name) || (online?.classify(name).kind ?? "real") !== "real");
+  }
+
+  #parts(sql?: string): Part[] {
+    const { online, lowerCaseTableNames } = this.#options;
+    const { event, parse } = this.#logged;
+    return parse(sql).flatMap((written) => {
+      const qualified = withDefaultSchema(written, event.schema);
+      const lower = (schema: string, name: string) => ({ schema: schema.toLowerCase(), name: name.toLowerCase() });
+      const statement = lowerCaseTableNames === 1 ? mapTables(qualified, lower) : qualified;
+      const renames = statementRenames(statement).map(({ from, to }) => ({ from: refOf(from), to: refOf(to) }));
+      if (renames.some(({ from }) => online?.isToolTable(from.schema, from.table))) online?.checkSwap(renames, event.sql.slice(0, 500));
+      return partsOf(statement);
+    });
+  }
+
+  #placeOf(part: number): StatementPlace {
+    const { event, place } = this.#logged;
+    const { file, offset } = place.start;
+    const location = `position: ${formatPosition(place.start)}, gtid-set: ${event.end.gtidSet?.toString() ?? ""}`;
+    return { statement: statementKey(event), part, position: `${file}:${offset}`, location };
+  }
+
+  async #part(part: Part, turn: Turn): Promise<DdlOutcome> {
+    const { shards } = this.#options;
+    if (part.kind === "dropSchema") return await this.#dropSchema(part.schema, part.statements, turn);
+    if (part.kind === "other")
+      return turn.isSkipped || shards.holds.standing(null, this.#logged.place) !== "due" ? nothingDone : await this.#plainly(part, turn);
+    if (!(await this.#isDue(part, turn))) return nothingDone;
+    const watched = this.#hasWatched ? nothingDone : await this.#logged.watchTools();
+    this.#hasWatched = true;
+    return merge([watched, (await this.#toolPart(part, turn)) ?? (await this.#tablePart(part, turn))]);
+  }
+
+  /** A table that is renamed from a held one, or created like it, is held as well. */
+  async #isDue(part: TablePart, { place }: Turn): Promise<boolean> {
+    const { shards } = this.#options;
+    const keys = this.#holdKeys(part);
+    const standings = keys.map((key) => shards.holds.standing(key, this.#logged.place, place));
+    const held = keys[standings.indexOf("held")];
+    if (held === undefined) return standings.includes("due");
+    const due = keys.filter((_, at) => standings[at] === "due");
+    if (due.length > 0) await this.#hold(due, place, shards.holds.causeOf(held) as Cause);
+    return false;
+  }
+
+  #holdKeys({ statements }: Part): string[] {
+    const names = statements.flatMap((each) => [...statementTables(each), ...(each.kind === "createTableLike" ? [each.like] : [])]);
+    return [...new Set(names.map((name) => this.#options.shards.holdKey(refOf(name))))];
+  }
+
+  async #hold(keys: readonly string[], place: StatementPlace, cause: Cause): Promise<void> {
+    const { shards, beforeExecute, applied } = this.#options;
+    await beforeExecute();
+    for (const key of keys) shards.holds.hold(key, applied(), place, cause);
+    this.#hasHeld = true;
+  }
+
+  /** The target's schema stays, since other sources may write to it. */
+  async #dropSchema(schema: string, statements: readonly DdlStatement[], turn: Turn): Promise<DdlOutcome> {
+    const { shards, charsets, filter } = this.#options;
+    if (!filter.schemaAllowed(schema)) return nothingDone;
+    const isSkipped = turn.isSkipped || statements.some((statement) => this.#isFiltered(statement, { schema, table: "" }));
+    const outcomes: DdlOutcome[] = [];
+    for (const table of shards.membersIn(schema)) {
+      const part = dropPart(table);
+      if (await this.#isDue(part, turn)) outcomes.push(await this.#tablePart(part, { ...turn, isSkipped, isWhole: false }));
+    }
+    await charsets.note(schema, null, this.#logged.signal);
+    return merge(outcomes);
+  }
+
+  /** Null unless the part belongs to an online schema change. Its final swap counts as the ALTER of the real table. */
+  async #toolPart(part: TablePart, turn: Turn): Promise<DdlOutcome | null> {
+    const { online, shards, target } = this.#options;
+    if (online === null) return null;
+    const { schema, table } = part.table;
+    const { kind, realTable } = online.classify(table);
+    // Waiting for proof that a tool is at work would make the shadow table a shard.
+    if (part.kind === "create" && kind === "shadow" && shards.member({ schema, table: realTable }) !== undefined)
+      online.begin(schema, table);
+    const isSwap = part.kind === "rename" && online.isToolRename(schema, table, part.to.table);
+    if (!isSwap && !online.isToolTable(schema, table)) return null;
+    if (part.kind !== "rename" || kind !== "shadow" || online.classify(part.to.table).kind !== "real")
+      return await this.#plainly(part, { ...turn, isWhole: false });
+    const action = online.handle({ kind: "rename", schema, table, toSchema: part.to.schema, toTable: part.to.table, sql: "" });
+    if (action.kind !== "execute") return nothingDone;
+    const saved = action.ddls.flatMap((sql) => this.#logged.parse(sql)).map((statement) => withDefaultSchema(statement, part.to.schema));
+    const statements = saved.flatMap(partsOf).flatMap((each) => each.statements);
+    const outcome = await this.#tablePart({ kind: "alter", table: part.to, statements }, { ...turn, isWhole: false });
+    if (shards.holds.standing(shards.holdKey(part.to), this.#logged.place) === "held") return outcome;
+    online.forget(action.record);
+    return merge([outcome, { ...nothingDone, statements: [onlineStatement(target, action.record, true)] }]);
+  }
+
+  async #tablePart(part: TablePart, turn: Turn): Promise<DdlOutcome> {
+    const { tables } = this.#options;
+    const { event } = this.#logged;
+    const isFollowed = ({ schema, table }: TableRef) => tables.isWanted(schema, table) && !tables.isCopied(schema, table, event.end);
+    const others = part.statements
+      .flatMap(statementTables)
+      .map(refOf)
+      .filter((name) => tableName(name) !== tableName(part.table));
+    if (!isFollowed(part.table)) {
+      const stranger = others.find(isFollowed);
+      if (stranger === undefined || turn.isSkipped) return nothingDone;
+      const problem = `${tableName(stranger)} gets the rows of ${tableName(part.table)}, which are not in the target`;
+      throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; copy them there, and use \`binlog skip\``));
+    }
+    switch (part.kind) {
+      case "alter":
+        for (const other of turn.isSkipped ? [] : others.filter(isFollowed)) await this.#refuseExchange(other);
+        return await this.#alter(part, turn);
+      case "create":
+        return await this.#create(part, turn);
+      case "rename":
+        return isFollowed(part.to) ? await this.#rename(part, turn) : await this.#remove(dropPart(part.table), turn);
+      case "drop":
+      case "truncate":
+        return await this.#remove(part, turn);
+    }
+  }
+
+  async #refuseExchange(table: TableRef): Promise<void> {
+    const { shards } = this.#options;
+    if (await shards.isMerged(table))
+      throw dmErrors.shardRowsMixed(["exchange rows of", tableName(table), tableName(shards.targetOf(table))]);
+  }
+
+  async #alter(part: TablePart, turn: Turn): Promise<DdlOutcome> {
+    const { tables, tracker } = this.#options;
+    const { schema, table } = part.table;
+    const before = await tables.track(schema, table, this.#logged.signal);
+    if (before === null) return await this.#plainly(part, turn);
+    const changes: Change[] = [];
+    let after = before;
+    try {
+      for (const statement of part.statements) {
+        const was = after;
+        after = this.#tracked(statement, part.table, turn) ?? was;
+        const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after));
+        changes.push(!turn.isSkipped && this.#isFiltered(statement, part.table, was) ? { ...change, effect: { kind: "none" } } : change);
+      }
+    } finally {
+      tracker.setTable(before);
+    }
+    const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes };
+    return await this.#ask(part, request, turn, {
+      track: () => this.#keep({ kind: "tableAltered", table: after, before }),
+      run: (run, isMerged) => this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before),
+    });
+  }
+
+  /** Whether the target has the structure of this shard, so that it can be read back from there. */
+  #isUniform({ steps }: Run): boolean {
+    return this.#options.shards.isPessimistic && steps.every((step) => step === "run");
+  }
+
+  async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition): Promise<DdlOutcome> {
+    if (turn.isWhole) return await this.#plainly(part, turn);
+    const { rebuilt, flavor, tracker, tables } = this.#options;
+    const { event, signal } = this.#logged;
+    for (const statement of part.statements.filter((_, at) => steps[at] === "run")) {
+      const outline = outlineStatement(printStatement(statement, { dialect: flavor }), { flavor });
+      if (outline !== null && !this.#isFiltered(statement, part.table, before))
+        await refuseOwnValues(this.#options, outline, before, signal);
+    }
+    const outcomes: DdlOutcome[] = [];
+    for (const [at, statement] of part.statements.entries()) {
+      if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
+      if (steps[at] !== "skip") outcomes.push(await rebuilt.run([steps[at] === "run" ? statement : asModify(statement)], event, signal));
+    }
+    tables.forget();
+    const table = tracker.table(before.schema, before.name) ?? before;
+    return { ...merge(outcomes), changes: [{ kind: "tableAltered", table, before }] };
+  }
+
+  async #create(part: TablePart, turn: Turn): Promise<DdlOutcome> {
+    const { tables, tracker, charsets, shards, flavor } = this.#options;
+    const { signal } = this.#logged;
+    const { schema, table: name } = part.table;
+    const [statement] = part.statements;
+    if (statement?.kind !== "createTable" && statement?.kind !== "createTableLike") return nothingDone;
+    // MySQL logs IF NOT EXISTS even if the table exists.
+    const member = shards.member(part.table);
+    if (flavor === "mysql" && statement.ifNotExists && member !== undefined && member.waiting === undefined) return nothingDone;
+    if (statement.kind === "createTableLike") await tables.track(statement.like.schema ?? schema, statement.like.name, signal);
+    const charset = await charsets.source(schema, signal);
+    if (charset !== null) tracker.setSchema({ name: schema, ...charset });
+    tracker.removeTable(schema, name);
+    const table = this.#tracked(statement, part.table, turn);
+    tracker.removeTable(schema, name);
+    if (table === undefined) return nothingDone;
+    const isSkipped = turn.isSkipped || this.#isFiltered(statement, part.table);
+    const request: Request = { kind: "create", sql: `CREATE TABLE ${tableName(part.table)}`, structure: structureOf(table) };
+    return await this.#ask(part, request, { ...turn, isSkipped }, { track: () => this.#keep({ kind: "tableCreated", table }) });
+  }
+
+  async #rename(part: Extract<Part, { readonly kind: "rename" }>, turn: Turn): Promise<DdlOutcome> {
+    const { tables, tracker, shards } = this.#options;
+    const { table: from, to } = part;
+    const isMove = tableName(shards.targetOf(from)) !== tableName(shards.targetOf(to));
+    // MariaDB also logs the renames of views and temporary tables, which are no members.
+    const isMember = shards.member(from) !== undefined || tracker.table(from.schema, from.table) !== undefined;
+    const before = isMember
+      ? await tables.track(from.schema, from.table, this.#logged.signal, { schema: to.schema, name: to.table })
+      : null;
+    const sql = `RENAME TABLE ${tableName(from)} TO ${tableName(to)}`;
+    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement, from));
+    const outcome = await this.#ask(
+      part,
+      isMove ? { kind: "move", sql } : { kind: "rename", sql, to },
+      { ...turn, isSkipped },
+      {
+        track: () =>
+          before === null
+            ? nothingDone
+            : this.#keep({ kind: "tableRenamed", before, table: { ...before, schema: to.schema, name: to.table } }),
+      },
+    );
+    const renamed = tracker.table(to.schema, to.table);
+    if (renamed !== undefined && !this.#hasHeld) await shards.admit(renamed);
+    return outcome;
+  }
+
+  async #remove(part: TablePart, turn: Turn): Promise<DdlOutcome> {
+    const { tracker, shards, log } = this.#options;
+    const kind = part.kind === "truncate" ? "truncate" : "drop";
+    const before = kind === "drop" ? tracker.table(part.table.schema, part.table.table) : undefined;
+    const isMember = shards.member(part.table) !== undefined;
+    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement, part.table));
+    const request: Request = { kind, sql: `${kind.toUpperCase()} TABLE ${tableName(part.table)}` };
+    return await this.#ask(
+      part,
+      request,
+      { ...turn, isSkipped, isWhole: false },
+      {
+        track: () => {
+          if (isMember) log.warn("the rows of a shard stay in the target", { sql: request.sql });
+          return before === undefined ? nothingDone : this.#keep({ kind: "tableDropped", before });
+        },
+      },
+    );
+  }
+
+  async #ask(
+    part: TablePart,
+    request: Request,
+    turn: Turn,
+    ways: { readonly track: () => DdlOutcome; readonly run?: (run: Run, isMerged: boolean) => Promise<DdlOutcome> },
+  ): Promise<DdlOutcome> {
+    const { shards, beforeExecute, steps, log } = this.#options;
+    const { event, place, signal } = this.#logged;
+    await beforeExecute();
+    const { verdict, group } = await shards.ask(part.table, { place: turn.place, request, isSkipped: turn.isSkipped });
+    switch (verdict.kind) {
+      case "refuse":
+        throw verdict.error;
+      case "pass":
+        return merge([ways.track(), { ...nothingDone, statements: [shards.holdsStatement()] }]);
+      case "wait": {
+        log.info("a shard waits", { shard: tableName(part.table), sql: event.sql.slice(0, 500) });
+        const start = startOf(place.start);
+        const cause = { target: shards.targetOf(part.table), shard: part.table, start, loggedMs: event.timestamp * 1000 };
+        await this.#hold(this.#holdKeys(part).concat(shards.holdKey(part.table)), turn.place, {
+          ...cause,
+          instructions: shards.instructionsAt(start),
+        });
+        return nothingDone;
+      }
+      case "run": {
+        await steps.begin(event, signal, partKey(turn.place, part.table));
+        const outcome = await (ways.run?.(verdict, group.isMerged) ?? this.#plainly(part, turn));
+        await shards.finish(part.table);
+        return merge([outcome, { ...nothingDone, statements: [shards.holdsStatement()] }]);
+      }
+    }
+  }
+
+  /** As a task without shards would. */
+  async #plainly({ statements }: Part, { isWhole }: Turn): Promise<DdlOutcome> {
+    const { event, replicate, signal } = this.#logged;
+    return isWhole ? await replicate() : await this.#options.rebuilt.run(statements, event, signal);
+  }
+
+  #keep(change: TrackedChange): DdlOutcome {
+    const { tracker, tables } = this.#options;
+    if ("before" in change) tracker.removeTable(change.before.schema, change.before.name);
+    if ("table" in change) tracker.setTable(change.table);
+    tables.forget();
+    return { ...nothingDone, changes: [change] };
+  }
+
+  /** The table after the statement. One that is skipped may be so because it makes no sense. */
+  #tracked(statement: DdlStatement, { schema, table }: TableRef, { isSkipped }: Turn): TableDefinition | undefined {
+    const { tracker, collationNames } = this.#options;
+    const apply = () => tracker.apply(statement, sessionFacts(this.#logged.event, collationNames));
+    if (isSkipped) orElse([], apply);
+    else apply();
+    return tracker.table(schema, table);
+  }
+
+  #isFiltered(statement: DdlStatement, { schema, table }: TableRef, before?: TableDefinition): boolean {
+    const question = { schema, table, eventTypes: ddlEventTypes(statement, before), sql: this.#logged.event.sql };
+    const { decision, eventType } = this.#options.eventFilter.decideStatement(question);
+    if (decision === "error") throw dmErrors.eventFilter([eventType, tableName({ schema, table })]);
+    return decision === "ignore";
+  }
+
+  /** The same text for the same change of any shard. */
+  #shown(statement: DdlStatement): string {
+    const { shards, target, flavor } = this.#options;
+    const routed = mapTables(withoutMethod(statement), (schema, table) => {
+      const to = shards.targetOf({ schema, table });
+      return { schema: to.schema, name: to.table };
+    });
+    return orElse("", () => printStatement(routed, { dialect: target.flavor })) || printStatement(routed, { dialect: flavor });
+  }
+}
+
+const startOf = ({ file, offset }: Position): Cause["start"] => ({ file, offset });
+
+/** For text that cannot be parsed, tracked or translated. */
+function orElse<T>(fallback: T, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (isCodedError(error)) return fallback;
+    throw error;
+  }
+}

@@ -1,0 +1,258 @@
+/** One source's part in the coordination, for one run of its stream: its shards, which of them are held, and when they are released. */
+import type { World } from "@skein/base";
+import { formatPosition, type Position, type TableDefinition } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { OnlineDdl } from "../filter/core/online-ddl.ts";
+import type { Router } from "../filter/core/router.ts";
+import type { EventPlace, LogOrder } from "../sync/core/log-order.ts";
+import { type Operators, operatorPosition } from "../sync/core/operators.ts";
+import { keyOf } from "../sync/core/table-key.ts";
+import type { Tables } from "../sync/tables.ts";
+import type { CheckpointStore } from "../target/checkpoint-store.ts";
+import type { Target } from "../target/target.ts";
+import type { SyncStatus } from "../unit.ts";
+import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
+import { decide, isWaiting } from "./core/decide.ts";
+import { type Group, type Member, memberOf, type Rules, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
+import { type Cause, Holds } from "./core/holds.ts";
+import { structureOf } from "./core/structure.ts";
+import { noWaits, type Waits, waitsOf } from "./core/waits.ts";
+import { createShardTables, GroupStore } from "./group-store.ts";
+
+export interface SourceShardsOptions {
+  readonly world: World;
+  readonly config: SubtaskConfig;
+  readonly flavor: "mysql" | "mariadb";
+  readonly target: Target;
+  readonly order: LogOrder;
+  readonly router: Router;
+  readonly online: OnlineDdl | null;
+  readonly operators: Operators;
+  /** The stream starts at a time, so what earlier runs have left says nothing. */
+  readonly isAnew: boolean;
+}
+
+const heldPollMs = 100;
+const idlePollMs = 1000;
+
+export async function openSourceShards(options: SourceShardsOptions, signal: AbortSignal): Promise<SourceShards> {
+  const { target, config, order, flavor, isAnew } = options;
+  await target.ensure(createShardTables(config), signal);
+  const store = new GroupStore(
+    { query: (sql) => target.query(sql, signal), transaction: (body) => target.transactionWith(body, { signal, repeat: () => [] }) },
+    config,
+  );
+  return new SourceShards(options, store, new Holds(order, isAnew ? "" : await store.holdsText(config.sourceId), flavor));
+}
+
+export class SourceShards {
+  readonly holds: Holds;
+  readonly #options: SourceShardsOptions;
+  readonly #store: GroupStore;
+  readonly #source: string;
+  /** By the `keyOf` of their group, then by their own. */
+  readonly #members = new Map<string, ReadonlyMap<string, Member>>();
+  readonly #admitted = new WeakSet<TableDefinition>();
+  #waits: Waits = noWaits;
+
+  constructor(options: SourceShardsOptions, store: GroupStore, holds: Holds) {
+    this.#options = options;
+    this.#store = store;
+    this.#source = options.config.sourceId;
+    this.holds = holds;
+    // Instructions live in the memory of a worker, but a lock may have been resolved on the strength of one.
+    for (const [, { start, instructions }] of [...holds.causes(true), ...holds.causes(false)]) {
+      const position = { ...start, gtidSet: null };
+      if (options.operators.isKnown(position)) continue;
+      for (const instruction of instructions) options.operators.set({ ...instruction, position });
+    }
+  }
+
+  /** Names this source's shards to the others, and takes back those that the task no longer routes there. */
+  async enrol(tables: Tables, signal: AbortSignal): Promise<void> {
+    const { isAnew } = this.#options;
+    for (const group of await this.#store.all()) {
+      const isGone = (shard: Shard) =>
+        shard.source === this.#source &&
+        (isAnew || !tables.isWanted(shard.schema, shard.table) || refKey(this.targetOf(shard)) !== refKey(group));
+      if (!group.members.some(isGone)) this.#note(group);
+      else await this.#update(group, (stored) => ({ group: withoutMembers(stored, isGone) }));
+    }
+    if (!isAnew && (await this.#store.sources()).get(this.#source) === "enrolled") return;
+    const starting = await tables.starting(signal);
+    for (const found of Map.groupBy(starting, ({ definition }) => refKey(this.targetOf(refOf(definition)))).values()) {
+      const add = (group: Group, { definition, isGuess }: (typeof starting)[number]) =>
+        enrol(group, this.#shard(refOf(definition)), structureOf(definition), isGuess);
+      const target = this.targetOf(refOf((found[0] as (typeof starting)[number]).definition));
+      await this.#update(target, (group) => ({ group: found.reduce(add, group) }));
+    }
+    await this.#store.setSource(this.#source, "enrolled");
+  }
+
+  get isPessimistic(): boolean {
+    return this.#options.config.shardMode === "pessimistic";
+  }
+
+  targetOf({ schema, table }: TableRef): TableRef {
+    const route = this.#options.router.route(schema, table);
+    return { schema: route.schema, table: route.table };
+  }
+
+  member(table: TableRef): Member | undefined {
+    return this.#members.get(refKey(this.targetOf(table)))?.get(refKey(table));
+  }
+
+  membersIn(schema: string): TableRef[] {
+    return [...this.#members.values()].flatMap((members) => [...members.values()].filter((member) => member.schema === schema));
+  }
+
+  async isMerged(table: TableRef): Promise<boolean> {
+    return (await this.#store.read(this.targetOf(table))).isMerged;
+  }
+
+  /** The tables of gh-ost and pt-online-schema-change are held with the table that they work on. */
+  holdKey({ schema, table }: TableRef): string {
+    return keyOf(schema, this.#options.online?.classify(table).realTable ?? table);
+  }
+
+  /** Whether the rows are held, or were applied before the stream went back. */
+  skips(table: TableRef, event: EventPlace): boolean {
+    return !this.holds.isEmpty && this.holds.standing(this.holdKey(table), event) !== "due";
+  }
+
+  /** Call before rows with this definition are applied. */
+  async admit(definition: TableDefinition): Promise<void> {
+    if (this.#admitted.has(definition)) return;
+    const shard = this.#shard(refOf(definition));
+    await this.#update(this.targetOf(shard), (group) => ({ group: admit(group, shard, structureOf(definition)) }));
+    this.#admitted.add(definition);
+  }
+
+  async ask(table: TableRef, question: Omit<Question, "shard">): Promise<Answer> {
+    const rules = await this.#store.rules();
+    const answer = await this.#update(this.targetOf(table), (group) => ask(group, { ...question, shard: this.#shard(table) }, rules));
+    await this.#options.world.faults.at("shard:asked");
+    return answer;
+  }
+
+  async finish(table: TableRef): Promise<void> {
+    const { faults } = this.#options.world;
+    await faults.at("shard:ran");
+    await this.#update(this.targetOf(table), (group) => ({ group: finish(group, this.#shard(table)) }));
+    await faults.at("shard:finished");
+  }
+
+  /** For the transaction of a checkpoint. */
+  holdsStatement(): string {
+    return this.#store.holdsStatement(this.#source, this.holds);
+  }
+
+  /** Follows the locks, and calls `stop` when the stream should go back for a table. */
+  async watch(stream: { applied(): Position; mayGoBack(): boolean; stop(): void }, signal: AbortSignal): Promise<never> {
+    for (let idleMs = idlePollMs; ; idleMs += heldPollMs) {
+      this.holds.settle(stream.applied());
+      if (idleMs >= idlePollMs || this.holds.oldest !== null) {
+        idleMs = 0;
+        if ((await this.#look()).size > 0 && stream.mayGoBack()) stream.stop();
+      }
+      await this.#options.world.clock.sleep(heldPollMs, signal);
+    }
+  }
+
+  /** Once the stream has stopped, moves its checkpoint back to the tables that are released. Returns false if there are none. */
+  async goBack(checkpoints: CheckpointStore, signal: AbortSignal): Promise<boolean> {
+    const released = await this.#look();
+    const { global } = await checkpoints.load(signal);
+    if (released.size === 0 || global === null) return false;
+    for (const [key, { target, shard }] of released) {
+      // A replacement need not name the shard that waits.
+      if (this.#isInstructedAnew(this.holds.causeOf(key) as Cause))
+        await this.#update(target, (group) => ({ group: withdraw(group, this.#shard(shard)) }));
+    }
+    const position = this.holds.release(released, global.position);
+    await checkpoints.save({ position, horizon: global.horizon }, [this.holdsStatement()], signal);
+    return true;
+  }
+
+  /** Waits until `goBack` has something to do, or nothing is held. */
+  async untilReleased(isStopAsked: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!isStopAsked() && this.holds.oldest !== null && (await this.#look()).size === 0)
+      await this.#options.world.clock.sleep(heldPollMs, signal);
+  }
+
+  /** Rows of held tables are not in the target, however far the stream has read. */
+  amend(status: SyncStatus, applied: Position | null): SyncStatus {
+    const { lockId, blocker, conflict, statements, groups } = this.#waits;
+    const { oldest } = this.holds;
+    if (oldest === null) return { ...status, unresolvedGroups: groups.filter(({ ddls }) => ddls.length === 0) };
+    const sinceMs = this.holds.causes(true).reduce((first, [, { loggedMs }]) => Math.min(first, loggedMs), Number.POSITIVE_INFINITY);
+    const lagMs = Math.max(1, status.lagMs, this.#options.world.clock.nowMs() - sinceMs);
+    const whole = this.holds.wholly(applied ?? oldest);
+    return {
+      ...status,
+      syncerBinlog: formatPosition(whole),
+      syncerBinlogGtid: whole.gtidSet?.toString() ?? "",
+      synced: false,
+      lagMs,
+      secondsBehindMaster: Math.ceil(lagMs / 1000),
+      blocker: status.blocker ?? blocker,
+      lockId,
+      blockingDdls: [...status.blockingDdls, ...statements],
+      unresolvedGroups: groups,
+      blockDdlOwner: conflict === null ? "" : shardName(conflict.shard),
+      conflictMessage: conflict?.error.message ?? "",
+    };
+  }
+
+  /** Reads the locks. Returns the held tables that would get another answer now, each with its present instructions. */
+  async #look(): Promise<Map<string, Cause>> {
+    const { operators } = this.#options;
+    // Before the groups are read, so that these show every hold's question.
+    const held = this.holds.causes(true);
+    const rules = await this.#store.rules();
+    const groups = await this.#store.open();
+    const before = this.#waits.conflict;
+    this.#waits = waitsOf(groups, this.#source, rules);
+    const { conflict } = this.#waits;
+    if (conflict !== null || before !== null) {
+      // `binlog skip` and `binlog replace` need no position for a conflict, as for an error.
+      operators.errorPosition = conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position);
+      operators.isDdlError = conflict !== null;
+    }
+    const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !this.#mustWait(cause, groups, rules));
+    return new Map(released.map(([key, cause]) => [key, { ...cause, instructions: this.instructionsAt(cause.start) }]));
+  }
+
+  #mustWait({ target, shard }: Cause, groups: readonly Group[], rules: Rules): boolean {
+    const group = groups.find((each) => refKey(each) === refKey(target));
+    const member = group === undefined ? undefined : memberOf(group, this.#shard(shard));
+    return group !== undefined && member !== undefined && isWaiting(member) && decide(group, member, rules).kind === "wait";
+  }
+
+  instructionsAt(start: Cause["start"]): Cause["instructions"] {
+    return this.#options.operators.at({ ...start, gtidSet: null }).map(({ kind, sqls }) => ({ kind, sqls }));
+  }
+
+  #isInstructedAnew({ start, instructions }: Cause): boolean {
+    return JSON.stringify(this.instructionsAt(start)) !== JSON.stringify(instructions);
+  }
+
+  async #update<T extends { readonly group: Group }>(target: TableRef, change: (group: Group) => T): Promise<T> {
+    const result = await this.#store.update(target, change);
+    this.#note(result.group);
+    return result;
+  }
+
+  #note(group: Group): void {
+    const own = group.members.filter(({ source }) => source === this.#source);
+    if (own.length === 0) this.#members.delete(refKey(group));
+    else this.#members.set(refKey(group), new Map(own.map((member) => [refKey(member), member])));
+  }
+
+  #shard({ schema, table }: TableRef): Shard {
+    return { source: this.#source, schema, table };
+  }
+}
+
+const refKey = ({ schema, table }: TableRef): string => keyOf(schema, table);
+const refOf = ({ schema, name }: TableDefinition): TableRef => ({ schema, table: name });
