@@ -171,6 +171,7 @@ export class SourceShards {
     }
     const position = this.holds.release(released, global.position);
     await checkpoints.save({ position, horizon: global.horizon }, [this.holdsStatement()], signal);
+    await this.#options.world.faults.at("shard:released");
     return true;
   }
 
@@ -183,11 +184,13 @@ export class SourceShards {
   /** Rows of held tables are not in the target, however far the stream has read. */
   amend(status: SyncStatus, applied: Position | null): SyncStatus {
     const { lockId, blocker, conflict, statements, groups } = this.#waits;
-    const { oldest } = this.holds;
-    if (oldest === null) return { ...status, unresolvedGroups: groups.filter(({ ddls }) => ddls.length === 0) };
-    const sinceMs = this.holds.causes(true).reduce((first, [, { loggedMs }]) => Math.min(first, loggedMs), Number.POSITIVE_INFINITY);
+    if (this.holds.isEmpty || applied === null) return { ...status, unresolvedGroups: groups.filter(({ ddls }) => ddls.length === 0) };
+    const sinceMs = [...this.holds.causes(true), ...this.holds.causes(false)].reduce(
+      (first, [, { loggedMs }]) => Math.min(first, loggedMs),
+      Number.POSITIVE_INFINITY,
+    );
     const lagMs = Math.max(1, status.lagMs, this.#options.world.clock.nowMs() - sinceMs);
-    const whole = this.holds.wholly(applied ?? oldest);
+    const whole = this.holds.wholly(applied);
     return {
       ...status,
       syncerBinlog: formatPosition(whole),

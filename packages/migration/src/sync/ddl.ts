@@ -35,6 +35,7 @@ import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
+import { warnOfDifferentDefinitions } from "./definition-guard.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate, dropImplicitDefaults } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
@@ -92,6 +93,7 @@ export class DdlHandler {
       : this.#sharded(shards, event, place, sqlMode, signal).run());
     for (const error of outcome.changes.flatMap((change) => addedRisks(change, target.isTiDB, target.flavor !== flavor)))
       log.warn("data may differ in the target", { error });
+    if (shards === null) await warnOfDifferentDefinitions(this.#options, outcome, event, signal);
     return outcome;
   }
 
@@ -299,8 +301,7 @@ export class DdlHandler {
 
   #way(outline: StatementOutline, names: readonly PlaceName[], event: QueryEvent, sqlMode: string): DdlWay {
     const { tables, online, flavor, target, sourceVersion } = this.#options;
-    const differsByVersion =
-      names.length > 0 && dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
+    const differsByVersion = dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
     return ddlWay(outline, {
       names,
       defaultSchema: event.schema,
@@ -360,7 +361,9 @@ export class DdlHandler {
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const [place] = names;
     const sourceEngine =
-      outline.what === "create table" && place !== undefined ? await sessionEngine(this.#options, place, event.sql, signal) : null;
+      /^create (?:table|sequence)$/.test(outline.what) && place !== undefined
+        ? await sessionEngine(this.#options, place, event.sql, signal)
+        : null;
     const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
     const session = writtenSession(event, {
       defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },

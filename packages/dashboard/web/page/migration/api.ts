@@ -14,6 +14,7 @@ export interface Subtask {
   readonly name: string;
   readonly stage: string;
   readonly unit: string;
+  readonly unresolvedDDLLockID: string;
   readonly result: {
     readonly errors: readonly {
       readonly ErrCode: number;

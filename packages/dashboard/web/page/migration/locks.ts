@@ -19,7 +19,11 @@ function lockCard(lock: Lock, sources: readonly Source[]): Content {
     lock.ID,
     conflict === undefined ? badge("warn", lock.mode) : badge("bad", `${lock.mode}, conflict`),
     facts({ Task: lock.task, Arrived: lock.synced.join(", ") || "none", "Waiting for": lock.unsynced.join(", ") || "none" }),
-    tag("div", { class: "grid" }, sides.map((side) => code(side.join(";\n")))),
+    tag(
+      "div",
+      { class: "grid" },
+      sides.map((side) => code(side.join(";\n"))),
+    ),
     conflict === undefined ? blockers : notice("bad", conflict.what, conflict.nextStep),
   );
 }

@@ -89,7 +89,8 @@ function createVerdict(group: Group, member: Member, structure: Structure, { tas
   const isKnown = (name: string) => others.some((other) => columnOf(other.structure, name) !== undefined);
   const column = structure.columns.find((each) => !isKnown(nameOf(each)));
   if (column === undefined || member.version < group.version) return pass;
-  const isComing = ({ waiting }: Member) => waiting?.request.kind === "alter" && columnOf(waiting.request.after, nameOf(column)) !== undefined;
+  const isComing = ({ waiting }: Member) =>
+    waiting?.request.kind === "alter" && columnOf(waiting.request.after, nameOf(column)) !== undefined;
   if (others.some(isComing)) return waitFor(others.filter((other) => !isComing(other)).map(shardName));
   const id = lockId(task, group);
   const where = `${shellWord(id)} -s ${shellWord(member.source)} -d ${shellWord(member.schema)} -t ${shellWord(member.table)}`;

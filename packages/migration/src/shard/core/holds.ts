@@ -41,6 +41,8 @@ export class Holds {
   readonly #marks = new Map<string, Mark>();
   /** Tables without a mark are applied up to here; null once the stream is there again. */
   #front: Position | null = null;
+  /** Where the next stream starts, once this one has stopped for a release. */
+  #restart: Position | null = null;
 
   constructor(order: LogOrder, text: string, flavor: "mysql" | "mariadb") {
     this.#order = order;
@@ -69,7 +71,8 @@ export class Holds {
 
   /** How far every table is applied, when the stream is at `applied`. */
   wholly(applied: Position): Position {
-    return lowerPosition(applied, this.oldest ?? applied);
+    const stream = this.#restart ?? applied;
+    return lowerPosition(stream, this.oldest ?? stream);
   }
 
   /** By key. `isHeld` false: of the tables that are catching up. */
@@ -108,6 +111,7 @@ export class Holds {
       }
     }
     this.#front = further(this.#front);
+    this.#restart = start;
     return start;
   }
 

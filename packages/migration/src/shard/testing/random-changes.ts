@@ -52,3 +52,8 @@ export function randomChanges(random: Random, count: number): PlannedChange[] {
   };
   return Array.from({ length: count }, () => ({ clause: next(), columns: new Map(columns) }));
 }
+
+/** In optimistic mode, a shard that has done all three before another starts leaves that one with a conflict. */
+export function addsDropsAndAdds(plan: readonly PlannedChange[]): boolean {
+  return /ADD (c\d+) .*DROP \1;.*ADD \1 /.test(plan.map(({ clause }) => clause).join(";"));
+}

@@ -85,6 +85,11 @@ routes:
       const answer = await ask("StartTask", { task, sources: only, removeMeta });
       expect(answer, JSON.stringify(answer)).toMatchObject({ result: true, msg: "" });
     },
+    /** After a process was killed. */
+    async untilRunning(count: number): Promise<void> {
+      const isBack = async () => (await statuses()).filter(([, { sync }]) => sync?.["syncerBinlog"]).length === count;
+      await cluster.until("the task runs again", isBack, 120_000);
+    },
     /** Waits until every running source has read all that it has logged so far. */
     async catchUp(): Promise<void> {
       const mark = ++marks;
@@ -102,7 +107,12 @@ routes:
         output += text;
       };
       const io = { stdout: print, stderr: print, env: {}, lines: async function* () {} };
-      await runDmctl(world, { argv: ["--master-addr", master.address, ...words], io, signal: new AbortController().signal, versionText: "" });
+      await runDmctl(world, {
+        argv: ["--master-addr", master.address, ...words],
+        io,
+        signal: new AbortController().signal,
+        versionText: "",
+      });
       return output;
     },
     [Symbol.asyncDispose]: () => started.disposeAsync(),
