@@ -176,6 +176,17 @@ describe.each([
     expect(await merged("optimistic")).toContainEqual(expect.stringContaining("warn auto-increment conflict"));
   });
 
+  test("shards must not use one key for different rows", async () => {
+    await server.sql(`CREATE DATABASE parts; USE parts; CREATE TABLE p1 (id INT, tag BINARY(1), v INT, PRIMARY KEY (id, tag));
+      CREATE TABLE p2 LIKE p1; INSERT p1 VALUES (1, x'ff', 1), (2, x'ff', NULL); INSERT p2 VALUES (1, x'ff', 1), (2, x'fe', 5)`);
+    const task = subtask({ shardMode: "pessimistic", blockAllowList: only("parts"), routes: [route("p*", "parts")] });
+    const found = async () => (await problemsOf(task)).filter((problem) => problem.startsWith("fail"));
+    expect(await found()).toEqual([]);
+    await server.sql("UPDATE parts.p2 SET tag = x'ff'");
+    expect(await found()).toEqual([expect.stringMatching(/`p1` and .*`p2` have different rows with key \(2, FF\)/)]);
+    await server.sql("DROP DATABASE parts");
+  });
+
   test("extracted columns must be in the target", async () => {
     const rule = { ...route("ord", "shop"), extractSchema: { regexp: "(.*)", column: "origin" } };
     const found = () => problemsOf(subtask({ routes: [rule] }));

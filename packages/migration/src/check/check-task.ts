@@ -27,6 +27,7 @@ import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } f
 import { untestedVersion } from "./core/tested-versions.ts";
 import { jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
+import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedSchemas, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
@@ -457,8 +458,14 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
       item: "auto_increment_ID",
       name: "auto-increment conflict",
       desc: "check that merged tables do not generate the same AUTO_INCREMENT values",
-      instruction: "Make sure the tables use distinct values, or drop the auto-increment key at the target.",
-      run: () => [...groups.values()].flatMap(autoIncrementProblems),
+      instruction:
+        "Make sure the tables use distinct values, or create the target table with a key that includes a column from `extract-source` or `extract-table`.",
+      run: async () => [
+        ...(doesDump(first.subtask) && !(await hasCheckpoint(first.subtask, target, signal))
+          ? await collidingKeys(sources, target, signal)
+          : []),
+        ...[...groups.values()].flatMap(autoIncrementProblems),
+      ],
     },
   );
   return items;

@@ -21,4 +21,9 @@ export const shardErrors = {
     (shard: string, target: string) => `cannot add an AUTO_INCREMENT column to shard ${shard}: ${target} would number its rows differently`,
     "Please stop the task, drop the target table, and start the task with --remove-meta once all shards have the column.",
   ),
+  shardsHeld: syncUnit(
+    36123,
+    (source: string) => `rows of source ${source} are waiting for a shard DDL lock, and a task without \`shard-mode\` would lose them`,
+    "Please put `shard-mode` back into the task file until the lock is resolved and the task is synced.",
+  ),
 } as const;

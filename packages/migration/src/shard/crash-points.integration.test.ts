@@ -2,10 +2,11 @@
 import { nodeWorld, type World } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { emptyTableFilter } from "../config/subtask-config.ts";
+import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
 import { contents, hasStarted, never, type Running, start } from "../sync/testing/running-unit.ts";
-import { testSubtask } from "../testing/subtask.ts";
-import { expectSources } from "./task-locks.ts";
+import { plainStart, testSubtask } from "../testing/subtask.ts";
+import { openUnit } from "../worker/open-unit.ts";
+import { expectSources, unlockLock } from "./task-locks.ts";
 
 const world = nodeWorld();
 let source: DatabaseServer;
@@ -27,26 +28,7 @@ test.each([
   ["shard:released", 1],
 ])("killed at %s, time %i", async (point, time) => {
   const db = `${point.replace(":", "_")}_${time}`;
-  const table = "(id INT, x INT, y INT)";
-  await source.sql(`CREATE DATABASE ${db}; USE ${db}; CREATE TABLE t1 ${table}; CREATE TABLE t2 ${table}`);
-  await target.sql(`CREATE DATABASE ${db}; CREATE TABLE ${db}.t ${table}`);
-  const config = testSubtask(source, target, {
-    name: db,
-    shardMode: "pessimistic",
-    blockAllowList: { ...emptyTableFilter, doDbs: [db] },
-    routes: [
-      {
-        schemaPattern: db,
-        tablePattern: "t*",
-        targetSchema: db,
-        targetTable: "t",
-        extractTable: null,
-        extractSchema: null,
-        extractSource: null,
-      },
-    ],
-  });
-  await expectSources(world, config, [config.sourceId], never);
+  const config = await prepare(db);
   let times = 0;
   const killed = new Error("killed");
   const dying: World = {
@@ -68,6 +50,52 @@ test.each([
   const shards = [...(await contents(source, `${db}.t1`)), ...(await contents(source, `${db}.t2`))];
   expect(await contents(target, `${db}.t`)).toEqual(shards.sort());
 });
+
+test("a task with held rows does not run without shard-mode, and --until waits for them", async () => {
+  const config = await prepare("held");
+  const first = start(config);
+  await until(first, () => hasStarted(first));
+  await source.sql(`USE held; ALTER TABLE t1 ${swap}; INSERT t1 VALUES (1, 1, 2); INSERT t2 VALUES (2, 1, 2)`);
+  while ((await contents(target, "held.t")).length === 0) await world.clock.sleep(10);
+  await first.unit.stop(10_000);
+  expect((await start({ ...config, shardMode: "" }).ended).error).toMatchObject({ code: 36123 });
+
+  const [end] = await source.sql("SHOW MASTER STATUS");
+  const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };
+  await using unit = await openUnit("sync", { ...context, config: { ...config, until: `${end?.["File"]}:${end?.["Position"]}` } });
+  const finished = unit.run(never);
+  const unlocking = { owner: "", shard: null, action: "skip", isForced: true } as const;
+  expect(await unlockLock(world, config, "held-`held`.`t`", unlocking, never)).toBe(true);
+  await finished;
+  expect(await target.sql("SELECT id, x FROM held.t ORDER BY id")).toEqual([
+    { id: "1", x: "2" },
+    { id: "2", x: "2" },
+  ]);
+});
+
+async function prepare(db: string): Promise<SubtaskConfig> {
+  const table = "(id INT, x INT, y INT)";
+  await source.sql(`CREATE DATABASE ${db}; USE ${db}; CREATE TABLE t1 ${table}; CREATE TABLE t2 ${table}`);
+  await target.sql(`CREATE DATABASE ${db}; CREATE TABLE ${db}.t ${table}`);
+  const config = testSubtask(source, target, {
+    name: db,
+    shardMode: "pessimistic",
+    blockAllowList: { ...emptyTableFilter, doDbs: [db] },
+    routes: [
+      {
+        schemaPattern: db,
+        tablePattern: "t*",
+        targetSchema: db,
+        targetTable: "t",
+        extractTable: null,
+        extractSchema: null,
+        extractSource: null,
+      },
+    ],
+  });
+  await expectSources(world, config, [config.sourceId], never);
+  return config;
+}
 
 async function until({ ended }: Running, isDone: () => boolean): Promise<void> {
   while (!isDone()) await Promise.race([world.clock.sleep(10), ended.then(({ error }) => Promise.reject(error as Error))]);

@@ -2,7 +2,7 @@
  * A task's groups and sources, in the target's meta schema. There they change under the fence and in step with the checkpoints, and no
  * master has to be running. `shard_group` has a row for each target table, `shard_source` one for each source.
  */
-import type { Connection, ResultSet } from "@skein/mysql";
+import { type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { emptyGroup, type Group, type Rules, type TableRef } from "./core/group.ts";
@@ -75,9 +75,15 @@ export class GroupStore {
     await this.#access.transaction((connection) => connection.execute(sql));
   }
 
+  /** "" also if the task has never had a `shard-mode`. */
   async holdsText(id: string): Promise<string> {
-    const { rows } = await this.#access.query(`SELECT holds FROM ${this.#sources} WHERE id = ${textLiteral(id)}`);
-    return textOf(rows[0]?.[0] ?? "");
+    try {
+      const { rows } = await this.#access.query(`SELECT holds FROM ${this.#sources} WHERE id = ${textLiteral(id)}`);
+      return textOf(rows[0]?.[0] ?? "");
+    } catch (error) {
+      if (lacksTables(error)) return "";
+      throw error;
+    }
   }
 
   /** For the transaction of a checkpoint. `binlog_name` is the oldest file that a relay must keep. */
@@ -128,6 +134,10 @@ export class GroupStore {
       return result;
     });
   }
+}
+
+export function lacksTables(error: unknown): boolean {
+  return error instanceof Error && error.cause instanceof MysqlServerError && [1049, 1146].includes(error.cause.errno);
 }
 
 function where({ schema, table }: TableRef): string {

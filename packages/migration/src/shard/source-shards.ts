@@ -2,6 +2,7 @@
 import type { World } from "@skein/base";
 import { formatPosition, type Position, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors } from "../errors.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { EventPlace, LogOrder } from "../sync/core/log-order.ts";
@@ -12,11 +13,10 @@ import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
-import { decide, isWaiting } from "./core/decide.ts";
-import { type Group, type Member, memberOf, type Rules, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
+import { type Group, type Member, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
 import { type Cause, Holds } from "./core/holds.ts";
 import { structureOf } from "./core/structure.ts";
-import { noWaits, type Waits, waitsOf } from "./core/waits.ts";
+import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
 import { createShardTables, GroupStore } from "./group-store.ts";
 
 export interface SourceShardsOptions {
@@ -30,19 +30,25 @@ export interface SourceShardsOptions {
   readonly operators: Operators;
   /** The stream starts at a time, so what earlier runs have left says nothing. */
   readonly isAnew: boolean;
+  readonly checkpoint: Position;
 }
 
 const heldPollMs = 100;
 const idlePollMs = 1000;
 
-export async function openSourceShards(options: SourceShardsOptions, signal: AbortSignal): Promise<SourceShards> {
+/** Null for a task without `shard-mode`. */
+export async function openSourceShards(options: SourceShardsOptions, signal: AbortSignal): Promise<SourceShards | null> {
   const { target, config, order, flavor, isAnew } = options;
-  await target.ensure(createShardTables(config), signal);
   const store = new GroupStore(
     { query: (sql) => target.query(sql, signal), transaction: (body) => target.transactionWith(body, { signal, repeat: () => [] }) },
     config,
   );
-  return new SourceShards(options, store, new Holds(order, isAnew ? "" : await store.holdsText(config.sourceId), flavor));
+  if (config.shardMode !== "") await target.ensure(createShardTables(config), signal);
+  const holds = new Holds(order, isAnew ? "" : await store.holdsText(config.sourceId), flavor);
+  if (config.shardMode !== "") return new SourceShards(options, store, holds);
+  holds.settle(options.checkpoint);
+  if (!holds.isEmpty) throw dmErrors.shardsHeld([config.sourceId]);
+  return null;
 }
 
 export class SourceShards {
@@ -222,14 +228,9 @@ export class SourceShards {
       operators.errorPosition = conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position);
       operators.isDdlError = conflict !== null;
     }
-    const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !this.#mustWait(cause, groups, rules));
+    const waiting = new Set(groups.flatMap((group) => stillWaiting(group, this.#source, rules).map(refKey)));
+    const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !waiting.has(refKey(cause.shard)));
     return new Map(released.map(([key, cause]) => [key, { ...cause, instructions: this.instructionsAt(cause.start) }]));
-  }
-
-  #mustWait({ target, shard }: Cause, groups: readonly Group[], rules: Rules): boolean {
-    const group = groups.find((each) => refKey(each) === refKey(target));
-    const member = group === undefined ? undefined : memberOf(group, this.#shard(shard));
-    return group !== undefined && member !== undefined && isWaiting(member) && decide(group, member, rules).kind === "wait";
   }
 
   instructionsAt(start: Cause["start"]): Cause["instructions"] {

@@ -1,6 +1,6 @@
 /** A master's view of a task's locks. It keeps nothing of them, so any master can answer at any time. */
 import type { World } from "@skein/base";
-import { type Connection, MysqlServerError, openConnection } from "@skein/mysql";
+import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -9,7 +9,7 @@ import { codedTargetError } from "../target/target.ts";
 import { stepsOf } from "../worker/core/subtask.ts";
 import { lockId, memberOf, type Shard, withoutMembers } from "./core/group.ts";
 import { type Lock, lockOf, relock, type Unlocking, unlock } from "./core/locks.ts";
-import { createShardTables, GroupStore } from "./group-store.ts";
+import { createShardTables, GroupStore, lacksTables } from "./group-store.ts";
 
 const answerMsMax = 5000;
 const unlockWaitMsMax = 15_000;
@@ -49,7 +49,7 @@ export async function readLocks(world: World, task: SubtaskConfig, outer: AbortS
     });
   } catch (error) {
     // The meta tables were dropped by hand, and no worker has made them again.
-    if (error instanceof Error && error.cause instanceof MysqlServerError && [1049, 1146].includes(error.cause.errno)) return [];
+    if (lacksTables(error)) return [];
     throw error;
   } finally {
     timer.cancel();

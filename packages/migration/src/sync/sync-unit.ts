@@ -250,10 +250,10 @@ class Syncer implements SyncUnit {
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
     const operators = this.#operators;
-    const shards =
-      config.shardMode === ""
-        ? null
-        : await openSourceShards({ world, config, flavor, target, order, router, online, operators, isAnew }, signal);
+    const shards = await openSourceShards(
+      { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start },
+      signal,
+    );
     const tables = new Tables({
       shards,
       pending,

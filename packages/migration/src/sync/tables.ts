@@ -169,8 +169,10 @@ export class Tables {
 
   /** The migrated tables where replication starts. Without a copy or a checkpoint, their structures can only be guessed. */
   async starting(signal: AbortSignal): Promise<{ readonly definition: TableDefinition; readonly isGuess: boolean }[]> {
+    const { copy, saved } = this.#options;
     const found = [];
-    for (const { schema, table } of this.#options.copy?.tables ?? (await this.#listSource(signal))) {
+    // The copy's list is out of date once replication has run.
+    for (const { schema, table } of (saved.size === 0 ? copy?.tables : undefined) ?? (await this.#listSource(signal))) {
       if (!this.isWanted(schema, table)) continue;
       const known = this.#known(schema, table);
       const definition = known ?? (await this.#guess(schema, table, signal));

@@ -3,6 +3,7 @@
 import type { Message } from "@skein/rpc";
 import { admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { withUntil } from "../../live/core/until.ts";
 import { updateInPlace } from "../../live/update-task.ts";
@@ -25,6 +26,12 @@ export function taskFileCommands(
     const file = text(request, "file");
     const options = { decrypt: (password: string) => cipher.decrypt(password), ...(file === "" ? {} : { file }) };
     return admitTask(text(request, "task"), sourcesOf(leader.state), options);
+  };
+  const expectShards = async (leader: Leader, ready: readonly SubtaskConfig[], signal: AbortSignal) => {
+    const [first] = ready;
+    if (first === undefined || !hasLocks(first)) return;
+    const sources = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, first.name)]);
+    await expectSources(context.world, first, [...sources], signal);
   };
   const latches = new Set<string>();
 
@@ -54,11 +61,7 @@ export function taskFileCommands(
             }
             for (const subtask of clear.slice(0, 1)) await parts.removeMeta(subtask, signal);
           }
-          const [first] = clear;
-          if (first !== undefined && hasLocks(first)) {
-            const all = new Set([...ready.map(({ sourceId }) => sourceId), ...sourcesOfTask(leader.state, task.name)]);
-            await expectSources(context.world, first, [...all], signal);
-          }
+          await expectShards(leader, ready, signal);
           const fresh = subtasks.filter((each) => leader.state.subtasks.get(each.sourceId)?.has(task.name) !== true);
           await leader.apply({
             kind: "addSubtasks",
@@ -109,6 +112,7 @@ export function taskFileCommands(
           const msg = request["dryRun"] === true ? "dry run: nothing was changed" : "";
           return { result: sources.every(({ result }) => result), msg, sources, checkResult: check.text };
         }
+        await expectShards(leader, ready, signal);
         for (const subtask of subtasks) {
           const toml = subtaskToToml(subtask);
           const worker = workerOf(leader.state, subtask.sourceId) ?? "";

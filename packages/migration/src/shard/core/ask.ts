@@ -39,7 +39,10 @@ export interface Answer {
 
 const historyMax = 100;
 
+/** Of a table that is dropped, emptied or renamed before the task has seen it. */
 const noStructure: Structure = { columns: [], indexes: [], foreignKeys: [], checks: [], charset: "", collation: "" };
+
+const isUnseen = ({ structure }: Member): boolean => structure.columns.length === 0;
 
 export function ask(before: Group, question: Question, rules: Rules): Answer {
   const { shard, place, request } = question;
@@ -47,10 +50,10 @@ export function ask(before: Group, question: Question, rules: Rules): Answer {
   if (last?.statement === place.statement && last.parts.includes(partKey(place, shard)))
     return { group: before, verdict: { kind: "pass" } };
   const known = memberOf(before, shard);
-  // A table that the task has never seen has no rows in the target, and must not take those of another with it.
+  // A table that the task has never seen must not take the rows of another with it.
   const isStranger = known === undefined && request.kind !== "alter" && request.kind !== "create";
-  if (isStranger && (before.members.length > 0 || question.isSkipped || request.kind === "rename"))
-    return { group: before, verdict: { kind: "pass" } };
+  const hasNoEffect = question.isSkipped || request.kind === "rename" || (before.members.length > 0 && request.kind !== "truncate");
+  if (isStranger && hasNoEffect) return { group: before, verdict: { kind: "pass" } };
   const isRepeat = known?.waiting?.place.statement === place.statement && sameText(known.waiting.request, request) && !question.isSkipped;
   const start = isRepeat ? before : withdraw(before, shard);
   const turn = start.members.reduce((most, { waiting }) => Math.max(most, waiting?.turn ?? 0), 0) + 1;
@@ -100,7 +103,7 @@ export function withdraw(group: Group, shard: Shard): Group {
   if (known?.waiting === undefined) return group;
   const { waiting, ...member } = known;
   const rest = withoutMembers(group, (other) => isShard(other, shard));
-  return waiting.request.kind === "create" ? rest : { ...withMember(group, member), running: rest.running };
+  return waiting.request.kind === "create" || isUnseen(member) ? rest : { ...withMember(group, member), running: rest.running };
 }
 
 /** The shard's statement has run in the target. */
@@ -121,7 +124,7 @@ function passed(before: Group, { waiting: { place, request }, ...member }: Waite
   switch (request.kind) {
     case "create":
     case "truncate":
-      return withMember(group, member);
+      return isUnseen(member) ? rest : withMember(group, member);
     case "rename":
       return withMember(rest, { ...member, ...request.to });
     case "drop":

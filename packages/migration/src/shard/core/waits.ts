@@ -1,7 +1,7 @@
 /** What `query-status` says about the locks that hold up a source, or wait for it. */
 import type { Blocker, UnresolvedGroup } from "../../unit.ts";
 import { decide } from "./decide.ts";
-import { type Group, lockId, type Member, type Rules, shardName, statementsOf, tableName, textOf } from "./group.ts";
+import { type Group, isShard, lockId, type Member, type Request, type Rules, shardName, statementsOf, tableName, textOf } from "./group.ts";
 import { arrivals, conflictOf, type LockConflict, waitersOf } from "./locks.ts";
 import { shellWord } from "./verdict.ts";
 
@@ -24,6 +24,21 @@ export function waitsOf(groups: readonly Group[], source: string, rules: Rules):
   const all = groups.map((group) => waitsIn(group, source, rules));
   const first = all.find(({ conflict }) => conflict !== null) ?? all.find(({ blocker }) => blocker !== null) ?? noWaits;
   return { ...first, statements: all.flatMap(({ statements }) => statements), groups: all.flatMap((each) => each.groups) };
+}
+
+/** The source's shards that would be told to wait again. */
+export function stillWaiting(group: Group, source: string, rules: Rules): Member[] {
+  // A thousand shards at one statement need one verdict, unless they differ in what it depends on.
+  const verdicts = new Map<Request, Map<string, boolean>>();
+  return waitersOf(group).filter((member) => {
+    const { request, ruling } = member.waiting;
+    if (member.source !== source || (group.running !== null && isShard(group.running.shard, member))) return false;
+    const known = verdicts.get(request) ?? new Map<string, boolean>();
+    const key = JSON.stringify([ruling, member.version, member.dropped]);
+    const waits = known.get(key) ?? decide(group, member, rules).kind === "wait";
+    verdicts.set(request, known.set(key, waits));
+    return waits;
+  });
 }
 
 function waitsIn(group: Group, source: string, rules: Rules): Waits {
