@@ -77,6 +77,8 @@ describe("a worker that dies between a DDL and its checkpoint", () => {
     const target = "isTranslated" in rest ? mysql : mariadb;
     await using watcher = await openSql(target);
     const config = testSubtask(source, target, { name: "once" });
+    // A target that is used for the first time has not seen it being created.
+    await source.sql("DROP DATABASE IF EXISTS skein_mark");
     let running = start(config);
     try {
       await synced(running, config);

@@ -37,7 +37,7 @@ import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./d
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { warnOfDifferentDefinitions } from "./definition-guard.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
-import { correctGeneratedCreate, dropImplicitDefaults } from "./generated-create.ts";
+import { correctGeneratedCreate } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
@@ -408,7 +408,6 @@ export class DdlHandler {
       );
     }
     await checkSurvivors?.();
-    if (place !== undefined) await dropImplicitDefaults(target, event, route(place.schema, place.name), signal);
     if (place !== undefined && numbersRows(outline, tracked)) {
       const to = route(place.schema, place.name);
       const definition = await tables.targetDefinition(to.schema, to.name, signal);
