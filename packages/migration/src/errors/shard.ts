@@ -5,24 +5,24 @@ const syncUnit = errorClass("sync-unit", "high");
 
 export const shardErrors = {
   shardRowsMixed: syncUnit(
-    36120,
+    36140,
     (action: string, shard: string, target: string) =>
       `cannot ${action} shard ${shard}: its rows in ${target} cannot be distinguished from those of other shards`,
     "Please delete or move the shard's rows in the target yourself, or leave them there, then use `binlog skip`. To always keep them, ignore the event in the task's `filters`.",
   ),
   shardOutdated: syncUnit(
-    36121,
+    36141,
     (shard: string, column: string, target: string) =>
       `shard ${shard} has rows with column ${column}, which has already been dropped or renamed in ${target}`,
     "Please stop the task, empty the target table, and start the task with --remove-meta once all shards have the same structure.",
   ),
   shardNumbers: syncUnit(
-    36122,
+    36142,
     (shard: string, target: string) => `cannot add an AUTO_INCREMENT column to shard ${shard}: ${target} would number its rows differently`,
     "Please stop the task, drop the target table, and start the task with --remove-meta once all shards have the column.",
   ),
   shardsHeld: syncUnit(
-    36123,
+    36143,
     (source: string) => `rows of source ${source} are waiting for a shard DDL lock, and a task without \`shard-mode\` would lose them`,
     "Please put `shard-mode` back into the task file until the lock is resolved and the task is synced.",
   ),

@@ -58,7 +58,7 @@ test("a task with held rows does not run without shard-mode, and --until waits f
   await source.sql(`USE held; ALTER TABLE t1 ${swap}; INSERT t1 VALUES (1, 1, 2); INSERT t2 VALUES (2, 1, 2)`);
   while ((await contents(target, "held.t")).length === 0) await world.clock.sleep(10);
   await first.unit.stop(10_000);
-  expect((await start({ ...config, shardMode: "" }).ended).error).toMatchObject({ code: 36123 });
+  expect((await start({ ...config, shardMode: "" }).ended).error).toMatchObject({ code: 36143 });
 
   const [end] = await source.sql("SHOW MASTER STATUS");
   const context = { world, start: plainStart, worker: "w1", signal: never, flagsUsed: async () => {}, streamId: async () => 7 };

@@ -181,7 +181,7 @@ export function enrol(group: Group, shard: Shard, structure: Structure, isGuess:
   return withMember(group, { ...newMember(group, shard, structure), ...(isGuess ? { isGuess } : {}) });
 }
 
-/** Rows with this structure are about to be applied. Throws 36121 if their columns have come to mean others. */
+/** Rows with this structure are about to be applied. Throws 36141 if their columns have come to mean others. */
 export function admit(group: Group, shard: Shard, structure: Structure): Group {
   const known = memberOf(group, shard);
   const { isGuess, ...member } = known === undefined ? newMember(group, shard, structure) : { ...known, structure };
