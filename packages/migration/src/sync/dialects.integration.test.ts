@@ -185,6 +185,23 @@ describe("definitions", () => {
     }
   });
 
+  test("a foreign key is dropped by the name that pt-online-schema-change gave it", async () => {
+    const table = (name: string, prefix: string) =>
+      `CREATE TABLE ${name} (id INT PRIMARY KEY, a INT, b INT, KEY a (a), KEY b (b),
+        CONSTRAINT ${prefix}a FOREIGN KEY (a) ${cascade}, CONSTRAINT ${prefix}b FOREIGN KEY (b) ${cascade})`;
+    const history = {
+      copied: `${withParent}; ${table("c", "fk_")}; INSERT INTO c VALUES (1, 1, NULL), (2, NULL, 1)`,
+      logged: `${table("_c_new", "_fk_")}; ALTER TABLE _c_new DROP FOREIGN KEY _fk_a, ADD n INT DEFAULT 2;
+        CREATE TRIGGER pt_osc_d_c_del AFTER DELETE ON c FOR EACH ROW DELETE FROM _c_new WHERE id = OLD.id;
+        INSERT INTO _c_new (id, a, b) SELECT * FROM c; RENAME TABLE c TO _c_old, _c_new TO c; DROP TABLE _c_old;
+        ALTER TABLE c DROP FOREIGN KEY _fk_b; DELETE FROM p`,
+    };
+    for (const target of [mariadb11, mysql9]) {
+      expect(await reportedDifferences(mariadb10, target, history)).toEqual([]);
+      expect(await target.sql("SELECT n FROM d.c")).toEqual([{ n: "2" }, { n: "2" }]);
+    }
+  });
+
   test("collations survive a rename in the same ALTER, and DEFAULT means the source's schema", async () => {
     const logged = `ALTER TABLE t ADD u CHAR(1), CHARSET utf8mb4, RENAME v;
       ALTER DATABASE d CHARSET latin1; CREATE TABLE w (u CHAR(1)) CHARSET ascii; ALTER TABLE w CONVERT TO CHARSET DEFAULT`;

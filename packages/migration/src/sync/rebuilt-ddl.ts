@@ -38,6 +38,7 @@ import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
@@ -125,7 +126,7 @@ export class RebuiltDdl {
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of this.#parse(ddl)) {
-            const real = mapTables(saved, (schema, table) =>
+            const real = mapTables(withDefaultSchema(saved, online.record.ghostSchema), (schema, table) =>
               schema === online.record.ghostSchema && table === online.record.ghostTable
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },
@@ -243,6 +244,10 @@ export class RebuiltDdl {
     } else if (statement.kind !== "createTable" && statement.kind !== "dropTables") {
       const renamed = rename === undefined ? null : { schema: rename.to.schema ?? event.schema, name: rename.to.name };
       for (const { schema, name } of names) before ??= (await tables.track(schema, name, signal, renamed)) ?? undefined;
+    }
+    if (statement.kind === "alterTable" && before !== undefined) {
+      const known = withKnownKeyNames(statement, before);
+      if (known !== statement) return await this.#real(known, event, signal);
     }
     if (statement.kind === "alterTable" && before !== undefined && this.#dialect === "mysql") {
       const effective = withoutSkippedChanges(statement, before);
