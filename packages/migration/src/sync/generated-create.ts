@@ -2,15 +2,12 @@
  * For CREATE TABLE … SELECT, and for LIKE with a temporary table, the server logs a statement that it generates itself. Running
  * that statement under the logged session does not always produce the same table.
  */
-import { outlineStatement, type QueryEvent, quoteTable, quoteText, sqlModeNames } from "@skein/mysql";
-import { bytesOf } from "../target/core/meta-tables.ts";
-import type { Target } from "../target/target.ts";
-import { concernedNames, type PlaceName } from "./core/written-statement.ts";
+import { outlineStatement, type QueryEvent, quoteText, sqlModeNames } from "@skein/mysql";
+import { concernedNames } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { inheritedCollation } from "./unlogged-options.ts";
 
 const generatedLayout = /^CREATE (?:OR REPLACE )?TABLE .*[`"] \(\n {2}[`"]/;
-const columnLine = /^ {2}(`(?:[^`]|``)+`)( .*)$/gm;
 const noBackslashEscapes = 1n << 20n;
 const utf8mb4GeneralCi = 45;
 
@@ -38,16 +35,6 @@ export async function correctGeneratedCreate(options: DdlHandlerOptions, event: 
   if (collation === null) return event;
   const sql = `${event.sql.slice(0, outline.optionsStart)} COLLATE ${quoteText(collation)}${event.sql.slice(outline.optionsStart)}`;
   return { ...event, sql, sqlBytes: Buffer.from(sql), clientCollation: utf8mb4GeneralCi };
-}
-
-/** MariaDB can give a selected column no default at all, which CREATE TABLE cannot express. Safe to repeat. */
-export async function dropImplicitDefaults(target: Target, event: QueryEvent, place: PlaceName, signal: AbortSignal): Promise<void> {
-  if (target.flavor !== "mariadb" || !isCreateSelect(event)) return;
-  const changes = [...event.sql.matchAll(columnLine)]
-    .filter(([, , definition = ""]) => !/ (?:DEFAULT|GENERATED|NOT NULL|AUTO_INCREMENT)\b/.test(definition))
-    .map(([, name = ""]) => `ALTER COLUMN ${bytesOf(name)} DROP DEFAULT`);
-  if (changes.length > 0)
-    await target.ddl(`ALTER TABLE ${bytesOf(quoteTable(place.schema, place.name))} ${changes.join(", ")}`, { signal });
 }
 
 /** No other CREATE TABLE is logged inside a transaction. */
