@@ -73,6 +73,8 @@ interface Batch {
 }
 
 const turnRowsMax = 8_000;
+/** While batches follow each other. A worker that keeps losing its source would otherwise repeat the same changes forever. */
+const busyFlushMsMax = 2000;
 
 export class Applier {
   readonly #options: ApplierOptions;
@@ -225,7 +227,12 @@ export class Applier {
 
   /** A batch is due to be written down, although nothing asks for it. */
   get isFlushDue(): boolean {
-    return this.#options.world.clock.monotonicMs() - this.#flushedMs >= this.#options.flushIntervalMs && this.#flushed !== this.#applied;
+    return this.#isOlderThan(this.#options.flushIntervalMs);
+  }
+
+  /** Whether the checkpoint is behind, and was written at least this long ago. */
+  #isOlderThan(ageMs: number): boolean {
+    return this.#options.world.clock.monotonicMs() - this.#flushedMs >= ageMs && this.#flushed !== this.#applied;
   }
 
   /** Nothing is held and nothing is in flight: the last boundary is reached. */
@@ -274,7 +281,8 @@ export class Applier {
     if (lanes.length === 1 && only !== undefined && batch.boundary !== null && !batch.isPartial) {
       return await this.#applyWithCheckpoint(only, batch.boundary);
     }
-    if (!guard.mayApply(batch.place) || this.isFlushDue) await this.#save([], guard.nextHorizon(batch.place));
+    if (!guard.mayApply(batch.place) || this.#isOlderThan(Math.min(busyFlushMsMax, this.#options.flushIntervalMs)))
+      await this.#save([], guard.nextHorizon(batch.place));
     const running: Promise<unknown>[] = [];
     let rows = 0;
     for (const lane of lanes) {
