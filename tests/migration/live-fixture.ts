@@ -3,6 +3,7 @@ import { nodeWorld } from "@skein/base";
 import { compareSchemas } from "@skein/cli";
 import { openSql, startMariadb } from "@skein/servers";
 import { expect } from "vitest";
+import { runDmctl } from "../../packages/migration/src/control/dmctl.ts";
 import { MigrationCluster } from "../support/cluster.ts";
 import { untilApplied } from "./migrate.ts";
 
@@ -44,6 +45,16 @@ export async function startLiveFixture({ start = startMariadb, gtid = true } = {
       const { json, stdout, stderr } = await cluster.dmctl(...args);
       if (json.result !== true) throw new Error(stdout + stderr);
       return json.sources?.[0]?.msg;
+    },
+    /** Runs dmctl in this process, and returns all its output, followed by its exit code. */
+    dmctl: async (...args: string[]) => {
+      let output = "";
+      const print = (text: string) => {
+        output += text;
+      };
+      const io = { stdout: print, stderr: print, env: { DM_MASTER_ADDR: cluster.masters[0]?.address }, lines: async function* () {} };
+      const code = await runDmctl(world, { argv: args, io, signal: new AbortController().signal, versionText: "" });
+      return `${output}exit ${code}`;
     },
     why: async (task: string) => (await cluster.dmctl("query-status", task, "--why")).stdout,
     ids: async (table: string) => (await to.query(`SELECT id FROM ${table} ORDER BY id`)).map(({ id }) => Number(id)),

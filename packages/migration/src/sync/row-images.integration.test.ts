@@ -245,6 +245,29 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     await replicating(config, async () => expect(await expectEqual(source, target, "again")).toBe(1));
   });
 
+  test.each([
+    ["during", 36108],
+    ["after", null],
+  ])("a session's key change %s a copy without a snapshot", async (schema, code) => {
+    const table = `CREATE DATABASE ${schema}; CREATE TABLE ${schema}.t (id INT PRIMARY KEY, v INT); INSERT INTO ${schema}.t VALUES (1, 1)`;
+    await Promise.all([source.sql(table), target.sql(table)]);
+    await using connection = await openConnection(world, endpoint(source), { mode: "text" });
+    const low = await currentPosition(connection);
+    await minimal(schema, "UPDATE t SET v = 2");
+    const before = await currentPosition(connection);
+    await minimal(schema, "UPDATE t SET id = 2");
+    const high = schema === "during" ? await currentPosition(connection) : before;
+    const config = taskFor(schema, { mode: "all", enableGtid: true });
+    const running = start(config, "w1", world, {
+      lowest: low,
+      end: low,
+      table: (_, name) => (name === "t" ? { low, high, definition: null } : null),
+    });
+    if (code !== null) return expect((await running.ended).error).toMatchObject({ code });
+    await synced(running, config).finally(running.kill);
+    expect(await expectEqual(source, target, schema)).toBe(1);
+  });
+
   if (startSource !== startMariadb) return;
 
   test("sequences, periods and versioned tables", async () => {
