@@ -19,6 +19,7 @@ for (const seqno of [0, 1]) ledger.addWriter(node(seqno));
 
 const line = `dsc add-node 203.0.113.103 --node 203.0.113.101 --user admin --identity-file ${hosts.keyFile}`;
 const monitor = (command: string) => run(0, `dmcssm dmcssm.ini RET_FLAG=1 <<<'${command}'`);
+const serverCountOn = (seqno: number) => run(seqno, "pgrep -cf 'lib/dm(css|asmsvr|server)[.]mjs' || true");
 
 async function outcomeOf(command: LocalProcess, input = "") {
   command.child.stdin?.end(input);
@@ -36,12 +37,19 @@ async function snapshot(): Promise<string[]> {
   );
   const registry = run(0, `dmasmcmd <<<"export dcrdisk '/dev/raw/raw1' to '/tmp/dcr'" >/dev/null; cat /tmp/dcr`);
   const logs = run(0, "dmasmtool dmdcr.ini <<<'ls +DMLOG/log' | grep DSC");
-  return Promise.all([...files, registry, logs, run(2, "pgrep -x -l 'node|MainThread' || true")]);
+  return Promise.all([...files, registry, logs, serverCountOn(2)]);
 }
 
 async function killedAt(stage: RegExp, flags = ""): Promise<void> {
   const command = skein(`${line} --yes ${flags}`.trim());
   await command.printed(stage);
+  await command.kill("SIGKILL");
+}
+
+async function killedWhileStarting(program: string): Promise<void> {
+  const command = skein(`${line} --yes`);
+  await command.printed(/\] Start its servers/);
+  await run(2, `until pgrep -f 'lib/${program}[.]mjs'; do sleep 0.1; done`);
   await command.kill("SIGKILL");
 }
 
@@ -60,7 +68,7 @@ test("an unfit host, a wrong password, a dry run and a no change nothing", async
   expect(await attempt("--yes")).toEqual(failure(/cannot read and write the disks DMASMdcr, DMASMvote, DMASMLOG0, DMASMDATA0/));
   await attachDisks(2);
   expect(await attempt("--dry-run")).toEqual(success(/as node 2 \(CSS2, ASM2, DSC2\).*'\+DMLOG\/log\/DSC2_log01.log' size 256.*dry run/s));
-  expect(await outcomeOf(skein(line), "n\n")).toEqual(failure(/Start DSC2.*\[y\/N\].*aborted by user/s));
+  expect(await outcomeOf(skein(line), "n\n")).toEqual(failure(/Start its servers.*\[y\/N\].*aborted by user/s));
   expect(await attempt("--rollback")).toEqual(failure(/no unfinished operation/));
   expect(await snapshot()).toEqual(before);
 });
@@ -75,7 +83,7 @@ test("a dmserver that fails while it joins rolls everything back", async () => {
 
 test("a killed command is rolled back, also when the rollback is killed", async () => {
   const before = await snapshot();
-  await killedAt(/\] Start DSC2/);
+  await killedWhileStarting("dmserver");
   const journal = await readFile(join(hosts.folder, "tiup/storage/dsc/operations/203.0.113.103/operation.json"), "utf8");
   expect(journal).not.toContain("$(x)");
   await killedAt(/\] Undo: Admit/, "--rollback");
@@ -84,8 +92,14 @@ test("a killed command is rolled back, also when the rollback is killed", async 
 });
 
 test("a command that is killed in each of its stages is completed by repeating it", async () => {
-  const stages = ["Create the redo", "Configure", "Add it to the files", "Write it", "Admit it", "Start CSS2", "Start ASM2", "Start DSC2"];
+  const stages = ["Create the redo", "Configure", "Add it to the files", "Write it", "Admit it"];
   for (const stage of stages) await killedAt(new RegExp(`\\] ${stage}`));
+  await killedWhileStarting("dmcss");
+  const rollback = skein(`${line} --yes --rollback`);
+  await rollback.printed(/\] Undo: Admit/);
+  await run(0, "until pgrep -f 'lib/dmcssm[.]mjs'; do sleep 0.02; done");
+  await rollback.kill("SIGKILL");
+  await killedWhileStarting("dmasmsvr");
   expect(await attempt("--yes")).toEqual(success(/Will resume.*Node 2 serves at 203.0.113.103:5236/s));
   ledger.addWriter(node(2));
   await expectServing(node(2));
@@ -113,7 +127,7 @@ test("it refuses while a node is down, and adds a removed host again", async () 
   await monitor("ep halt GRP_DSC.DSC2");
   expect(await attempt("--yes")).toEqual(failure(/check that every node serves.*DSC2: not running.*next: /s));
   await monitor("shrink node 2");
-  await expect.poll(() => run(2, "pgrep -c -x 'node|MainThread' || true"), patiently).toBe("0\n");
+  await expect.poll(() => serverCountOn(2), patiently).toBe("0\n");
   expect(await attempt("--yes")).toEqual(success(/Node 2 serves/));
   await expectServing(node(2), node(3));
 });

@@ -18,6 +18,10 @@ test("a mirror is lost and replaced, and the control node killed, while a client
   const node = cluster.node(1);
   const asmtool = (...lines: string[]) => node.run(`dmasmtoolm DCR_INI=${example.dcrIni} RET_FLAG=1`, `${lines.join("\n")}\n`);
   await asmtool(diskGroupScript(cluster.layout), "mkdir +DMDATA/saved", `cp ${example.dcrIni} +DMDATA/saved`);
+  const spooled = ["spool /home/data/out", "iotest diskgroup=DMLOG size=2", "ls +DMLOG", "spool off", "pwd", "spool /home/data/out append"];
+  await asmtool(...spooled, "du +DMLOG");
+  expect(await node.read("/home/data/out")).toMatch(/sequential write: [\d.]+ MB.*random read: [\d.]+ IOPS.*total \[0\].*\n0\t\+DMLOG\n/s);
+  await expect(asmtool("spool /dev/raw/raw3")).rejects.toThrow("[-11025]");
 
   await using client = await connectToAsm(testTool(world, { env: node.env }), { dcrPaths: ["/dev/raw"], seqno: 1 });
   const model = Buffer.alloc(20 * 1024 * 1024);

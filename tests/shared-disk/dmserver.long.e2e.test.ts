@@ -121,8 +121,10 @@ test("with archives, a new node needs sections on all nodes, and a survivor arch
   }
   await cluster.startGroup("DB");
   const added = await cluster.prepareNode();
+  const planned = await second.read("/home/data/dsc1_config/dmarch.ini");
+  await writeArchIni(1, [0, 1]);
   expect(await cluster.monitor("extend node")).toContain("DSC2 needs exactly one REMOTE section");
-  for (const seqno of [0, 1, 2]) await writeArchIni(seqno, [0, 1, 2]);
+  await second.write("/home/data/dsc1_config/dmarch.ini", planned);
   await cluster.admitNode(added);
   await expectServing(added, first, second);
   await added.servers.DB?.kill("SIGKILL");

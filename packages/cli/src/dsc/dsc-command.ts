@@ -3,6 +3,7 @@ import { quote, type Surroundings, thisMachine } from "@skein/operator";
 import { type Command, UsageError } from "../command.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
 import { asTyped } from "../release.ts";
+import { addNode } from "./add-node.ts";
 
 const value = { type: "string" } as const;
 const toggle = { type: "boolean", default: false } as const;
@@ -20,20 +21,19 @@ const flags = {
   force: toggle,
 } as const;
 
-export const dscCommand = (console: Pick<Surroundings, "env" | "stdin" | "stdout" | "stderr">): Command => ({
+export const dscCommand = (launcher: Pick<Surroundings, "env" | "stdin" | "stdout" | "stderr">): Command => ({
   name: "dsc",
   parse({ args, world, signal }) {
     const { values, positionals } = parseFlags(args, flags);
     const [verb, host, extra] = positionals;
-    if (verb !== "add-node") throw new UsageError(`${verb === undefined ? "name a" : `unknown`} dsc command; choose from: add-node`);
+    if (verb !== "add-node") throw new UsageError("the only dsc command is add-node");
     if (host === undefined || extra !== undefined) throw new UsageError("add-node takes one host");
     if (values.force && !values.rollback) throw new UsageError("--force requires --rollback");
     const sshPort = numberFlag("ssh-port", values["ssh-port"], { byDefault: 22, min: 1, max: 65_535 });
     const waitMs = 1000 * numberFlag("wait-timeout", values["wait-timeout"], { byDefault: 120, min: 1, max: 86_400 });
     const repeated = args.filter((word) => !["--dry-run", "--rollback", "--force"].includes(word));
-    return async () => {
-      const { addNode } = await import("./add-node.ts"); // too large to load for every command
-      const { env, stdin, stdout, stderr } = console;
+    return () => {
+      const { env, stdin, stdout, stderr } = launcher;
       return addNode(
         { world, signal, env, stdin, stdout, stderr },
         {

@@ -1,7 +1,7 @@
 /** The steps of adding a node as a plan. Every step first looks at what is already done, in either direction. */
 import { posix } from "node:path";
 import { type Job, type Plan, quote, type ShellStep, type Stage } from "@skein/operator";
-import type { Addition, FileContent, GroupType } from "@skein/shared-disk";
+import { type Addition, type FileContent, type GroupType, groupTypes } from "@skein/shared-disk";
 import type { NewHost } from "./check-new-host.ts";
 import { asmWord, noServerRuns, replaceFunction, replaceLine, toolStep } from "./scripts.ts";
 import type { SurveyedCluster } from "./survey.ts";
@@ -20,9 +20,7 @@ export function planAddNode(cluster: SurveyedCluster, newHost: NewHost, addition
     peerFilesStage(scene),
     registryStage(scene),
     admissionStage(scene),
-    startStage(scene, "CSS"),
-    startStage(scene, "ASM"),
-    startStage(scene, "DB"),
+    startStage(scene),
     monitorStage(scene),
   ];
 }
@@ -92,10 +90,12 @@ function peerFilesStage(scene: Scene): Stage {
   return { title: "Add it to the files of the other nodes", jobs };
 }
 
+const extendCommand = ({ cluster }: Scene) => `extend dcrdisk ${cluster.disks.map(asmWord).join(", ")}`;
+const extendStatement = (scene: Scene) => `${extendCommand(scene)} from ${asmWord(scene.addition.registryFile.path)}`;
+
 function registryStage(scene: Scene): Stage {
-  const { model, disks } = scene.cluster;
-  const command = `extend dcrdisk ${disks.map(asmWord).join(", ")}`;
-  const statement = `${command} from ${asmWord(scene.addition.registryFile.path)}`;
+  const { model } = scene.cluster;
+  const [command, statement] = [extendCommand(scene), extendStatement(scene)];
   const extend = clusterStep(scene, model, `run: ${statement}`, `asmcmd ${quote(statement)}`);
   const cancel = clusterStep(scene, model, `run: ${command} cancel`, `if is_written; then asmcmd ${quote(`${command} cancel`)}; fi`);
   return { title: "Write it to the DCR", jobs: [jobOn(model, [extend], [cancel])] };
@@ -104,13 +104,20 @@ function registryStage(scene: Scene): Stage {
 function admissionStage(scene: Scene): Stage {
   const { model } = scene.cluster;
   const command = `shrink node ${scene.addition.seqno}`;
-  const extend = clusterStep(scene, model, "run: extend node", "is_admitted || monitor 'extend node'");
+  // The `shrink node` of an interrupted rollback has taken the node out of the DCR as well.
+  const rewrite = `is_written || asmcmd ${quote(extendStatement(scene))}`;
+  const extend = clusterStep(scene, model, "run: extend node", `is_admitted || { ${rewrite}; monitor 'extend node'; }`);
   const shrink = clusterStep(scene, model, `run: ${command}`, `if is_admitted; then monitor '${command}'; fi`);
   return { title: "Admit it to the cluster", jobs: [jobOn(model, [extend], [shrink])] };
 }
 
-/** There is no undo: `shrink node` stops the servers in order. */
-function startStage(scene: Scene, type: GroupType): Stage {
+/** One job, so that a resumed command starts whatever has ended meanwhile. There is no undo: `shrink node` stops them in order. */
+function startStage(scene: Scene): Stage {
+  const steps = groupTypes.map((type) => startStep(scene, type));
+  return { title: "Start its servers", jobs: [jobOn(scene.newHost, steps)] };
+}
+
+function startStep(scene: Scene, type: GroupType): ShellStep {
   const { cluster, newHost, addition } = scene;
   const { name } = addition.endpoints[type];
   const program = { CSS: "dmcss", ASM: cluster.config.diskLoadPath === "" ? "dmasmsvr" : "dmasmsvrm", DB: "dmserver" }[type];
@@ -133,7 +140,7 @@ function startStage(scene: Scene, type: GroupType): Stage {
     "  sleep 0.3",
     "done",
   );
-  return { title: `Start ${name}`, jobs: [jobOn(newHost, [{ ...step, costMs: 2000 }])] };
+  return { ...step, costMs: 2000 };
 }
 
 /** A monitor finds the new node by itself as long as an old one runs, so a failure here is no reason to remove the node. */

@@ -12,7 +12,9 @@ import { errors } from "../errors.ts";
 import { text } from "../text.ts";
 import { fileCommands } from "./file-commands.ts";
 import { groupCommands } from "./group-commands.ts";
+import { testIo } from "./io-test.ts";
 import type { Commands, Session } from "./session.ts";
+import { Spool } from "./spool.ts";
 
 const keywords = {
   DCR_INI: text("the path of dmdcr.ini", "dmdcr.ini 的路径"),
@@ -25,17 +27,23 @@ const keywords = {
 
 const flagsPattern = / \[-(\w+)\]/;
 
-export async function runDmasmtool(tool: Tool): Promise<number> {
+export async function runDmasmtool(plain: Tool): Promise<number> {
+  await using spool = new Spool(plain);
+  const { tool } = spool;
   const args = readArguments(tool, { program: "dmasmtool", keywords, positional: "DCR_INI" });
   if (args === null) return 0;
   tool.say("DMASMTOOL V8");
   const ini = dcrIniOf(await readIni(tool, args.required("DCR_INI")));
+  tool.openLog("dmasmtool", ini.file);
   const session: Session = { tool, client: await logIn(tool, ini, args), folder: "+" };
   await using resources = new AsyncDisposableStack();
   resources.defer(() => session.client[Symbol.asyncDispose]());
   const commands: Commands = {
     ...groupCommands,
     ...fileCommands,
+    "iotest [diskgroup=<group>] [asmfile=<path>] [size=<mb>]": testIo,
+    "spool off": () => spool.stop(),
+    "spool <file> [<mode>]": (_, values) => spool.start(values.one("file"), values.one("mode")),
     "password <new>": (_, values) => changePassword(tool, ini.dcrPaths, new Secret(values.one("new"))),
     login: async () => {
       const client = await logIn(tool, ini, args);
@@ -46,7 +54,7 @@ export async function runDmasmtool(tool: Tool): Promise<number> {
   };
   const end = await runConsole(tool, {
     prompt: "ASM>",
-    run: (statement) => runCommand(session, commands, statement),
+    run: (statement) => runCommand(session, commands, statement).finally(() => spool.flush()),
     scriptFile: args.optional("SCRIPT_FILE"),
     stopsOnFailure: args.optional("RET_FLAG") === "1",
     isTimed: true,

@@ -17,7 +17,7 @@ const setOnline = (isOnline: boolean) => (session: Session, values: Values) =>
   session.client.call("setOnline", { group: groupIn(values), disk: values.one("disk"), isOnline });
 
 export const groupCommands: Commands = {
-  [`create diskgroup <group> [<level> redundancy] ${disksForm}`]: ({ client }, values) => {
+  [`create diskgroup <group> [<level> redundancy] ${disksForm} [attribute au_size=<mb>]`]: ({ client }, values) => {
     const level = values.one("level").toUpperCase() || "EXTERNAL";
     const copyCount = (redundancies as readonly string[]).indexOf(level) + 1;
     if (copyCount === 0) throw errors.syntax(`${level} redundancy`);

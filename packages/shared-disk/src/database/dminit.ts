@@ -17,7 +17,7 @@ import { formatLogSet, openDataFile } from "./engine-files.ts";
 import { databaseErrors } from "./errors.ts";
 import { type InitIni, initIniOf, renderDmIni, renderMalIni, sharedPathsOf } from "./init-ini.ts";
 import { requireStopped } from "./require-stopped.ts";
-import { findFile } from "./shared-files.ts";
+import { findFile, removeIfPresent } from "./shared-files.ts";
 
 const usage = { program: "dminit", keywords: { CONTROL: text("the path of dminit.ini", "dminit.ini 的路径") } };
 
@@ -70,7 +70,7 @@ async function requireAbsent({ world }: Tool, files: AsmClient, init: InitIni): 
 }
 
 async function createFiles(tool: Tool, files: AsmClient, init: InitIni): Promise<void> {
-  for (const path of sharedPathsOf(init)) if (await findFile(files, path)) await files.call("remove", { path });
+  for (const path of sharedPathsOf(init)) await removeIfPresent(files, path);
   for (const { path, sizeMb } of init.dataFiles) await files.call("create", { path, sizeBytes: sizeMb * megabyte });
   for (const path of init.instances.flatMap(({ logPaths }) => logPaths)) {
     await files.call("create", { path, sizeBytes: init.logSizeMb * megabyte });

@@ -8,6 +8,10 @@ export async function findFile(files: AsmClient, written: string): Promise<Entry
   return findEntry(await files.call("catalog", { group: groupNameOf(path) }), path);
 }
 
+export async function removeIfPresent(files: AsmClient, path: string): Promise<void> {
+  if (await findFile(files, path)) await files.call("remove", { path });
+}
+
 /** Of the files whose paths begin with `prefix`, removes all but the last in the order of their names. */
 export async function keepNewest(files: AsmClient, prefix: string, count: number): Promise<void> {
   const start = resolvePath(prefix);

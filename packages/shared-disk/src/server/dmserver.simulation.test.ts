@@ -1,5 +1,7 @@
 import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
+import { runDmasmtool } from "../asmtool/dmasmtool.ts";
+import { example } from "../local/example-files.ts";
 import { namesOf, type SimulatedCluster } from "../monitor/testing/simulated-cluster.ts";
 import { addLogs, bringUp, configFolder, simulatedDatabase } from "./testing/simulated-database.ts";
 
@@ -68,6 +70,52 @@ test("a dead control node's open transaction vanishes, and its commits stay", as
   expect(await query(1, "select id from test.t for update")).toEqual(["1"]);
   expect(await query(1, "select DSC_ROLE from V$INSTANCE")).toEqual(["Control Node"]);
   expect(database.failuresOf(1)).toBe(0);
+});
+
+test("the views show who waits for whom across nodes", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, complete, query } = database;
+  await query(0, "create table test.t (id int primary key)");
+  const [holder, waiter] = await complete(Promise.all([database.node(0).connect(), database.node(1).connect()]));
+  await complete(holder.executeAll(["begin", "insert into test.t values (1)"]));
+  const waiting = waiter.execute("insert into test.t values (1)");
+  await cluster.pass(0.5);
+  const join = "from V$DSC_TRXWAIT w join V$DSC_LOCK l on l.ROW_IDX = w.WAIT_FOR_ID";
+  const rows = await query(0, `select w.EP_SEQNO, WAIT_SEQNO, l.EP_SEQNO, BLOCKED ${join} where w.WAIT_SEQNO = 0 order by 4`);
+  expect(rows).toEqual(expect.arrayContaining(["1 0 0 0", "1 0 1 1"]));
+  await complete(Promise.all([holder.execute("rollback"), waiting]));
+  expect(await query(1, "select MAL_INST_NAME, MAL_PORT from V$ASM_MAL_INI")).toEqual(["ASM0 7236", "ASM1 7237", "ASM2 7238"]);
+});
+
+test("adding log files can be repeated after the server was killed in the middle of it", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, query } = database;
+  let catalogWrites = 0;
+  cluster.onWrite = ({ name }, path) =>
+    void (name === "ASM0" && path === "/dev/raw/raw3" && ++catalogWrites === 12 && cluster.kill("DSC1"));
+  await expect(query(1, addLogs)).rejects.toThrow();
+  await database.expectServing(0);
+  await query(0, addLogs);
+  const sizes = await query(
+    0,
+    "select PATH, SIZE_BYTES >> 20 from V$ASMFILE where PATH like '+DMLOG/%' and PATH not like '%/log%' order by 1",
+  );
+  expect(sizes).toEqual(["+DMLOG/a 64", "+DMLOG/b 64"]);
+});
+
+test("a full disk group fails statements with a coded error, until it has room again", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, query } = database;
+  const asmtool = (line: string) => cluster.run(runDmasmtool, { argv: [example.dcrIni], input: [line] });
+  const [freeMb] = await query(0, "select FREE_MB from V$ASMGROUP where GROUP_NAME = 'DMDATA'");
+  await asmtool(`create asmfile '+DMDATA/filler' size ${freeMb}`);
+  await query(0, "create table test.t (id int primary key, content longtext)");
+  const insert = "insert into test.t values (1, repeat('x', 5000000))";
+  await expect(query(1, insert)).rejects.toMatchObject({ errno: 11100 });
+  await asmtool("delete asmfile '+DMDATA/filler'");
+  await query(1, insert);
+  expect(await query(0, "select length(content) from test.t")).toEqual(["5000000"]);
+  await database.expectServing(0, 1);
 });
 
 test("a host that wakes up after it was expelled begins no write but heartbeats, and exits", async () => {

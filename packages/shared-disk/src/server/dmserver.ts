@@ -36,7 +36,10 @@ export async function runDmserver(tool: Tool): Promise<number> {
 
   await using tasks = new TaskGroup();
   if (!given.has("-NOCONSOLE")) tasks.spawn((signal) => serveConsole(setup, signal));
-  await obeyCss(setup);
+  await obeyCss(setup).catch((error: unknown) => {
+    tool.world.log.fatal("[for dem]SYSTEM SHUTDOWN ABORT.");
+    throw error;
+  });
   tool.world.log.info("[for dem]SYSTEM SHUTDOWN SUCCESS.");
   tool.world.log.info("DM Database Server shutdown successfully.");
   tool.say("DM Database Server shutdown successfully.");

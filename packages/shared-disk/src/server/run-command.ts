@@ -1,4 +1,6 @@
+import { posix } from "node:path";
 import { assertNever } from "@skein/base";
+import type { AsmClient } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
 import { sameName } from "../config/ini.ts";
 import { logSetOf, logSetsOf, logSizeRange, type Tablespace } from "../database/control-file.ts";
@@ -6,7 +8,7 @@ import type { StoredControl } from "../database/control-store.ts";
 import { isAsmPath } from "../database/dm-ini.ts";
 import { formatLogSet } from "../database/engine-files.ts";
 import { databaseErrors } from "../database/errors.ts";
-import { findFile } from "../database/shared-files.ts";
+import { findFile, removeIfPresent } from "../database/shared-files.ts";
 import { nodesMax, seqnosOf } from "../dcr/core/cluster-config.ts";
 import { serverErrors } from "./errors.ts";
 import type { Instance } from "./instance.ts";
@@ -56,9 +58,14 @@ async function addNodeLogs({ files, setup }: Instance, control: StoredControl, w
   const node = Array.from({ length: nodesMax }, (_, seqno) => logSetOf(control, seqno)).indexOf(undefined);
   if (node === -1) throw serverErrors.full();
   await using undo = new AsyncDisposableStack();
+  for (const path of paths) if (await findFile(files, path)) throw databaseErrors.exists(path);
+  // The files get their names last, so a crash during the slow part leaves nothing that a second attempt would refuse.
   for (const { path, sizeMb } of wanted) {
-    if (await findFile(files, path)) throw databaseErrors.exists(path);
-    await files.call("create", { path, sizeBytes: sizeMb * megabyte });
+    undo.defer(() => removeIfPresent(files, `${path}.part`));
+    await createInSteps(files, `${path}.part`, sizeMb);
+  }
+  for (const path of paths) {
+    await files.call("rename", { path: `${path}.part`, name: posix.basename(path) });
     undo.defer(() => files.call("remove", { path }));
   }
   const logSet: Tablespace = { name: "RLOG", node, paths, createdAt: tool.localTime(tool.world.clock.nowMs()).slice(0, 19) };
@@ -66,6 +73,15 @@ async function addNodeLogs({ files, setup }: Instance, control: StoredControl, w
   await formatLogSet(tool.world, files, logSet);
   undo.move();
   return changed;
+}
+
+/** ASM clears new space under a lock that the growing data file needs too. */
+async function createInSteps(files: AsmClient, path: string, sizeMb: number): Promise<void> {
+  const stepMb = 16;
+  await removeIfPresent(files, path);
+  await files.call("create", { path, sizeBytes: 0 });
+  for (let doneMb = 0; doneMb < sizeMb; doneMb += stepMb)
+    await files.call("grow", { path, sizeBytes: Math.min(doneMb + stepMb, sizeMb) * megabyte });
 }
 
 function checkedPaths(wanted: readonly LogFileRequest[]): string[] {

@@ -1,12 +1,12 @@
 /** The V$ views of the instance and the cluster's configuration. */
 import { builtFrom } from "@skein/base";
-import { columnsOf, type EngineTable, type Fields, integerField as integer, listing, textField as text } from "@skein/sql";
-import { redundancies, totalMb } from "../asm/core/catalog.ts";
-import { freeMbOf, stateOf } from "../asm/core/placement.ts";
+import { type EngineTable, integerField as integer, textField as text } from "@skein/sql";
 import { dbVersion, logSetOf, tablespaceIds } from "../database/control-file.ts";
 import { parameterNames, parameters } from "../database/dm-ini.ts";
 import { findFile } from "../database/shared-files.ts";
+import { asmViews } from "./asm-views.ts";
 import type { Instance, NodeReport, Setup } from "./instance.ts";
+import { view } from "./view.ts";
 
 export function viewsOf(instance: Instance): Record<string, EngineTable> {
   return {
@@ -19,10 +19,6 @@ export function viewsOf(instance: Instance): Record<string, EngineTable> {
     ...clusterViews(instance.setup),
     ...settingViews(instance.setup),
   };
-}
-
-function view<T>(items: () => readonly T[] | Promise<readonly T[]>, fields: Fields<NoInfer<T>>): EngineTable {
-  return { columns: columnsOf(fields), rows: async () => listing(await items(), fields).batches[0].map((row) => [...row]) };
 }
 
 const roleOf = (isControl: boolean) => (isControl ? "Control Node" : "Normal Node");
@@ -62,6 +58,15 @@ function logFileView({ control, files, setup }: Instance): EngineTable {
 function engineViews(instance: Instance): Record<string, EngineTable> {
   const { engine } = instance;
   const transactions = async () => (await instance.allReports()).flatMap((node) => node.transactions.map((each) => ({ ...each, node })));
+  const waits = async () => {
+    const all = await transactions();
+    return all.flatMap((each) => (each.waitsFor === null ? [] : [{ ...each, holder: all.find(({ id }) => id === each.waitsFor) }]));
+  };
+  // As in DM, row locks appear as one lock on the id of their transaction, which its waiters ask for.
+  const locks = async () =>
+    (await transactions()).flatMap((each) =>
+      [each.lockCount > 0 ? each.id : null, each.waitsFor].flatMap((lockedId) => (lockedId === null ? [] : [{ ...each, lockedId }])),
+    );
   return {
     V$DSC_TRX: view(transactions, {
       EP_SEQNO: integer((each) => each.node.seqno),
@@ -69,10 +74,23 @@ function engineViews(instance: Instance): Record<string, EngineTable> {
       STATUS: text((each) => (each.waitsFor === null ? "ACTIVE" : "LOCK WAIT")),
       WAITING: integer((each) => each.waitsFor ?? undefined),
     }),
-    V$DSC_TRXWAIT: view(async () => (await transactions()).filter(({ waitsFor }) => waitsFor !== null), {
+    V$DSC_TRXWAIT: view(waits, {
       EP_SEQNO: integer((each) => each.node.seqno),
       TRX_ID: integer((each) => each.id),
-      WAIT_FOR_ID: integer((each) => each.waitsFor ?? undefined),
+      WAIT_FOR_ID: integer((each) => each.holder?.id),
+      WAIT_SEQNO: integer((each) => each.holder?.node.seqno),
+    }),
+    V$DSC_LOCK: view(locks, {
+      EP_SEQNO: integer((each) => each.node.seqno),
+      TRX_ID: integer((each) => each.id),
+      LTYPE: text("TID"),
+      LMODE: text("X"),
+      BLOCKED: integer((each) => Number(each.lockedId !== each.id)),
+      ROW_IDX: integer((each) => each.lockedId),
+    }),
+    V$DSC_LBS_POOL: view(() => [engine.status()], {
+      N_CTL: integer(({ latches }) => latches.length),
+      N_GBS_REQUEST: integer(({ requests }) => requests.latch.count),
     }),
     V$DSC_LBS_CTL: view(() => engine.status().latches, {
       TS_ID: integer(tablespaceIds.MAIN),
@@ -85,39 +103,6 @@ function engineViews(instance: Instance): Record<string, EngineTable> {
       TYPE: text(([type]) => type),
       TOTAL_REQUEST_COUNT: integer(([, { count }]) => count),
       AVERAGE_REQUEST_TIME: integer(([, { count, totalMs }]) => Math.round((totalMs * 1000) / Math.max(1, count))),
-    }),
-  };
-}
-
-function asmViews({ files, setup }: Instance): Record<string, EngineTable> {
-  const disks = async () => (await files.groups()).flatMap((group) => group.disks.map((disk) => ({ ...disk, group })));
-  const entries = async () => (await files.groups()).flatMap((group) => group.entries.map((entry) => ({ ...entry, group })));
-  return {
-    V$ASMGROUP: view(() => files.groups(), {
-      GROUP_ID: integer((group) => group.id),
-      GROUP_NAME: text((group) => group.name),
-      N_DISK: integer((group) => group.disks.length),
-      TOTAL_FILE_NUM: integer((group) => group.entries.length),
-      TYPE: text((group) => redundancies[group.copyCount - 1]),
-      TOTAL_MB: integer((group) => totalMb(group.disks)),
-      FREE_MB: integer((group) => group.disks.reduce((sum, disk) => sum + freeMbOf(group, disk), 0)),
-    }),
-    V$ASMDISK: view(disks, {
-      GROUP_ID: integer((disk) => disk.group.id),
-      DISK_ID: integer((disk) => disk.id),
-      DISK_NAME: text((disk) => disk.name),
-      DISK_PATH: text((disk) => disk.path),
-      SIZE: integer((disk) => disk.sizeMb),
-      FAILGROUP_NAME: text((disk) => disk.failGroup),
-      FREE_MB: integer((disk) => freeMbOf(disk.group, disk)),
-      STATUS: text((disk) => stateOf(disk.group, disk)),
-    }),
-    V$ASMFILE: view(entries, {
-      TYPE: text((entry) => (entry.isFolder ? "DIRECTORY" : "FILE")),
-      PATH: text((entry) => entry.path),
-      SIZE_BYTES: integer((entry) => entry.sizeBytes),
-      CREATE_TIME: text((entry) => setup.tool.localTime(entry.createdMs).slice(0, 19)),
-      GROUP_ID: integer((entry) => entry.group.id),
     }),
   };
 }

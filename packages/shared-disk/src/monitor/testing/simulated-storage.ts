@@ -13,7 +13,8 @@ export interface Attachment {
 
 const folder = "/dev/raw";
 const sectorBytes = 512;
-const diskBytes = 1024 * 1024 * 1024;
+/** The example keeps its redo logs on raw3. */
+const bytesOf = (path: string) => (path.endsWith("raw3") ? 512 : 64) * 1024 * 1024;
 
 /** The disks that all simulated hosts share. I/O waits on the caller's clock, so the write of a frozen process arrives late. */
 export class SimulatedStorage {
@@ -31,7 +32,7 @@ export class SimulatedStorage {
       list: async (path) => (path === folder ? [...this.disks.keys()].map((each) => posix.basename(each)) : local.list(path)),
       stat: async (path) => {
         if (path !== folder && !this.disks.has(path)) return local.stat(path);
-        return { kind: path === folder ? "folder" : "file", sizeBytes: diskBytes, modifiedMs: 0 };
+        return { kind: path === folder ? "folder" : "file", sizeBytes: bytesOf(path), modifiedMs: 0 };
       },
       readFile: async (path, options) => {
         const content = systemFile(path);
@@ -54,7 +55,7 @@ export class SimulatedStorage {
         this.#write(path, offset, isWhole ? data : data.subarray(0, sectorBytes * random.below(Math.ceil(data.length / sectorBytes))));
         if (!isWhole) await new Promise(() => {});
       },
-      size: async () => diskBytes,
+      size: async () => bytesOf(path),
       sync: nothing,
       truncate: nothing,
       close: nothing,

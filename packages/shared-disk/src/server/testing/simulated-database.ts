@@ -74,7 +74,7 @@ async function createDatabase(cluster: SimulatedCluster): Promise<void> {
   cluster.start("CSS0", "CSS1", "ASM0", "ASM1");
   await cluster.until(() => cluster.process("ASM1").output().includes("REAL OPEN"));
   await cluster.run(runDmasmtool, { argv: [dcrIni], input: files.diskGroupScript(cluster.layout).split("\n") });
-  await cluster.write(0, "/home/data/dminit.ini", files.initIni(cluster.layout));
+  await cluster.write(0, "/home/data/dminit.ini", files.initIni(cluster.layout).replaceAll("_size = 128", "_size = 4"));
   await cluster.run(runDminit, { argv: ["control=/home/data/dminit.ini"] });
   const dm = await cluster.read(0, `${configFolder}/dm.ini`);
   const mal = `${await cluster.read(0, `${configFolder}/dmmal.ini`)}[third]\nmal_inst_name = DSC2\nmal_host = 10.0.2.103\nmal_port = 9342\n`;
