@@ -104,9 +104,9 @@ describe("without installing or writing anything", () => {
     expect((await skein("")).stdout).toContain(`\n  ${command} `);
     for (const line of [`help ${command}`, `${command} --help`])
       expect(await skein(line)).toMatchObject({ code: 0, stdout: helpText(command) });
-    expect(await skein(`${command} --dry-run`)).toMatchObject({
+    expect(await skein(`${command} --wet-run`)).toMatchObject({
       code: 2,
-      stderr: `skein: unknown option: --dry-run\nTry: ./skein ${command} --help\n`,
+      stderr: `skein: unknown option: --wet-run\nTry: ./skein ${command} --help\n`,
     });
     expect(await skein(`${command} extra-word`)).toMatchObject({ code: 2, stderr: expect.stringContaining("extra-word") });
   });

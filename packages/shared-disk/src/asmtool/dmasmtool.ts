@@ -54,7 +54,10 @@ export async function runDmasmtool(plain: Tool): Promise<number> {
   };
   const end = await runConsole(tool, {
     prompt: "ASM>",
-    run: (statement) => runCommand(session, commands, statement).finally(() => spool.flush()),
+    run: async (statement) => {
+      await runCommand(session, commands, statement);
+      await spool.flush();
+    },
     scriptFile: args.optional("SCRIPT_FILE"),
     stopsOnFailure: args.optional("RET_FLAG") === "1",
     isTimed: true,
