@@ -13,7 +13,7 @@ import type { BenchCase, BenchContext, Benchmark } from "@skein/cli";
 import { type DatabaseServer, makePrivateFolder, memoryOf, startMariadb } from "@skein/servers";
 import { type Backlog, catchUp, checkEqual, positionOf } from "./support/catch-up.ts";
 import { startMigration } from "./support/migration.ts";
-import { applyThreads, copyDataFolder, durableSettings, onTarget, pointReplica, replicaMustRun } from "./support/replica.ts";
+import { applyThreads, copyDataFolder, durableSettings, onTarget, pointReplica, replicaCatchUp } from "./support/replica.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";
 
 const rowsPerTable = 100_000;
@@ -158,26 +158,14 @@ async function worker(
 }
 
 async function replica(
-  { world, signal }: BenchContext,
+  context: BenchContext,
   source: DatabaseServer,
   target: DatabaseServer,
   { from, to }: Backlog,
   count: number,
 ): Promise<Record<string, number>> {
   await pointReplica(target, source, from);
-  const startedMs = world.clock.monotonicMs();
-  await target.sql("START SLAVE");
-  for (;;) {
-    const [row] = await target.sql(`SELECT MASTER_POS_WAIT('${to.file}', ${to.offset}, 1) AS done`);
-    if (row?.["done"] === null) {
-      await replicaMustRun(target);
-      throw new Error("the replica does not wait for the position");
-    }
-    if (row?.["done"] !== "-1") break;
-    signal.throwIfAborted();
-  }
-  const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
-  await target.sql("STOP SLAVE");
+  const seconds = await replicaCatchUp(context, target, to);
   return { transactions: count / seconds };
 }
 

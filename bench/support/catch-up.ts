@@ -22,8 +22,13 @@ export async function catchUp(
   source: DatabaseServer,
   target: DatabaseServer,
   { from, to }: Backlog,
+  settings: Parameters<typeof testSubtask>[2] = {},
 ): Promise<{ readonly seconds: number }> {
-  const task = testSubtask(source, target, { name: "bench", meta: { binlogName: from.file, binlogPos: from.offset, binlogGtid: "" } });
+  const task = testSubtask(source, target, {
+    name: "bench",
+    ...settings,
+    meta: { binlogName: from.file, binlogPos: from.offset, binlogGtid: "" },
+  });
   const config = { ...task, syncer: { ...task.syncer, workerCount: applyThreads } };
   const unit = createSyncUnit({ world, config, start: plainStart, worker: "bench", signal, copy: null });
   const startedMs = world.clock.monotonicMs();

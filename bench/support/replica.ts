@@ -70,3 +70,21 @@ export async function replicaMustRun(target: DatabaseServer): Promise<void> {
   if (status?.["Slave_SQL_Running"] !== "Yes" || status["Slave_IO_Running"] === "No")
     throw new Error(`the replica stopped: ${status?.["Last_Error"]} ${status?.["Last_IO_Error"]}`);
 }
+
+/** Runs the replica up to the position, and returns the seconds that it took. */
+export async function replicaCatchUp({ world, signal }: BenchContext, target: DatabaseServer, to: LogPosition): Promise<number> {
+  const startedMs = world.clock.monotonicMs();
+  await target.sql("START SLAVE");
+  for (;;) {
+    const [row] = await target.sql(`SELECT MASTER_POS_WAIT('${to.file}', ${to.offset}, 1) AS done`);
+    if (row?.["done"] === null) {
+      await replicaMustRun(target);
+      throw new Error("the replica does not wait for the position");
+    }
+    if (row?.["done"] !== "-1") break;
+    signal.throwIfAborted();
+  }
+  const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
+  await target.sql("STOP SLAVE");
+  return seconds;
+}
