@@ -41,6 +41,9 @@ export class SharedTransaction implements Transaction {
   readonly #writes = new WriteBuffer(transactionBytesMax);
   /** An optimistic transaction takes these locks at its commit. */
   readonly #locked = new Set<string>();
+  /** The stamps of the keys that were read before there was a snapshot, and the redo that they wait for. */
+  readonly #peeked = new Map<string, number>();
+  #peekedLogged: Promise<void> | undefined;
   #statement: StatementOptions = {};
   #snapshotLsn: Promise<number> | undefined;
   /** The statement's first snapshot. */
@@ -93,8 +96,10 @@ export class SharedTransaction implements Transaction {
 
   async lock(keys: readonly string[], options?: LockOptions): Promise<(string | null)[]> {
     this.#noteLocks(keys);
-    if (this.#isOptimistic) return this.latest().getMany(keys);
-    return (await this.#acquire(keys, options)).map((newest) => (this.#writes.get(newest.key) ?? newest).value);
+    const canPeek = this.#options.isSingleWrite === true && this.#latestLsn === undefined && keys.length <= keysPerStep;
+    if (this.#isOptimistic && !canPeek) return this.latest().getMany(keys);
+    const found = await (this.#isOptimistic ? this.#peek(keys) : this.#acquire(keys, options));
+    return found.map((newest) => (this.#writes.get(newest.key) ?? newest).value);
   }
 
   async lockUnchanged(keys: readonly string[], options?: LockOptions): Promise<void> {
@@ -136,7 +141,7 @@ export class SharedTransaction implements Transaction {
     try {
       const changes = this.#writes.changes();
       const written = changes.map(({ key }) => key);
-      if (written.length === 0) return;
+      if (written.length === 0) return await this.#peekedLogged;
       await (this.#isOptimistic ? this.#checkConflicts(written) : this.finishStatement());
       // A lock counts as a write for later optimistic commits.
       const keys = [...written, ...this.#owner.keys.filter((key) => this.#writes.get(key)?.isKept !== false)];
@@ -153,6 +158,8 @@ export class SharedTransaction implements Transaction {
   async rollback(): Promise<void> {
     this.#tools.locks.release(this.#owner);
     this.#tools.snapshots.release(this);
+    // Not even an error may tell of a change that is not durable.
+    if (this.#peekedLogged !== undefined) await Promise.allSettled([this.#peekedLogged]);
   }
 
   #install(draft: Draft, keys: readonly string[]): void {
@@ -203,10 +210,22 @@ export class SharedTransaction implements Transaction {
     }
   }
 
+  /** Saves the round trip for a snapshot, and fetches the latches that the commit needs. The commit's redo follows that of what was read. */
+  async #peek(keys: readonly string[]): Promise<Newest[]> {
+    const step = (draft: Draft) => ({ found: draft.map(keys, (key) => newestOf(draft, key)), logged: draft.logged });
+    const { found, logged } = await this.#tools.pages.run(step, true);
+    for (const { key, stamp } of found) if (!this.#peeked.has(key)) this.#peeked.set(key, stamp);
+    if (logged !== undefined) {
+      await this.#peekedLogged;
+      this.#peekedLogged = logged;
+    }
+    return found;
+  }
+
   async #checkConflicts(written: readonly string[]): Promise<void> {
     const startLsn = (await this.#statementLsn) ?? Infinity;
     const found = await this.#acquire([...new Set([...written, ...this.#locked])]);
-    const changed = found.find(({ stamp }) => stamp > startLsn);
+    const changed = found.find(({ key, stamp }) => stamp > startLsn || stamp !== (this.#peeked.get(key) ?? stamp));
     if (changed !== undefined) throw engineErrors.writeConflict(changed.key);
     this.#refuseDuplicates(found);
   }

@@ -15,6 +15,8 @@ export interface ReadView extends Overlay {
 /** A long scan lets other sessions and the heartbeat run. */
 const leavesPerTurn = 64;
 const longValuesPerBatchMax = 8;
+/** Batches grow from one leaf to this size: a LIMIT reads little, and an aggregate returns each group seldom. */
+const batchBytesMax = 256 * 1024;
 
 /** Reads a snapshot of the tree with a transaction's buffered writes laid over it. */
 export class TreeReader implements Reader {
@@ -60,12 +62,23 @@ export class TreeReader implements Reader {
   }
 
   async *#stored(whole: KeyRange, reverse: boolean, snapshot: number): AsyncGenerator<readonly Pair[]> {
+    let pairs: Pair[] = [];
+    let bytes = 0;
+    let bytesWanted = 0;
     for (let rest: KeyRange | null = whole; rest !== null; ) {
       const range: KeyRange = rest;
       await this.#pace();
       const batch: Batch = await this.#tools.pages.run((draft) => readBatch(draft, range, reverse, snapshot));
       rest = batch.rest;
-      yield batch.pairs;
+      for (const pair of batch.pairs) {
+        pairs.push(pair);
+        bytes += pair.key.length + pair.value.length;
+      }
+      if (rest !== null && bytes < bytesWanted) continue;
+      yield pairs;
+      bytesWanted = Math.min(2 * bytes, batchBytesMax);
+      pairs = [];
+      bytes = 0;
     }
   }
 

@@ -23,6 +23,8 @@ export interface TransactionOptions {
   readonly isReadCommitted?: boolean;
   /** A promise that the transaction reads one key, once, and writes nothing. It then needs no snapshot. */
   readonly isSingleRead?: boolean;
+  /** A promise that the transaction is one statement that returns no rows. Its locks may then read newer values than its snapshot's. */
+  readonly isSingleWrite?: boolean;
   /** The version that `snapshot` reads, for a transaction that writes nothing. Reads fail once it has been garbage collected. */
   readonly asOf?: bigint;
 }

@@ -78,7 +78,7 @@ export class Bank {
   #work(node: SimulatedNode): Promise<void> {
     const random = this.#random;
     const draw = random.float();
-    if (draw < 0.7) return this.#transfer(node, random.pick(modes));
+    if (draw < 0.7) return this.#transfer(node, random.pick([...modes, { isOptimistic: true, isSingleWrite: true }]));
     if (draw < 0.82) return this.audit(node, random.pick(modes), random.pick([0, 100, 2500]));
     return draw < 0.94 ? this.#lookUpReceipt(node) : this.#fillAndDropSpace(node);
   }
