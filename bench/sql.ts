@@ -2,9 +2,9 @@
  * One tidb-server on three stores, compared with MariaDB with two semi-synchronous replicas. CPU time is per transaction or row and
  * includes the work that replicas do afterwards; on a busy machine it says more than the rate.
  */
-import { join } from "node:path";
 import type { BenchCase, BenchContext, Benchmark, Contender } from "@skein/cli";
 import { cpuSecondsOf, sql } from "@skein/servers";
+import { prepareOrders, scanOrders } from "./support/orders.ts";
 import { type SqlDatabase, startSemiSyncMariadb, startSkein } from "./support/sql-databases.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";
 
@@ -23,12 +23,13 @@ export const benchmark: Benchmark = {
     const seconds = Math.ceil(8 * context.scale);
     await using stack = new AsyncDisposableStack();
     const databases = [await startSkein(context, stack), await startSemiSyncMariadb(context, stack)];
-    const load = await prepareLoad(context, bulkRows);
-    const scanOrders: Work = (database) => scan(database, bulkRows);
+    const loadOrders = await prepareOrders(context, bulkRows);
+    const load: Work = ({ endpoint }) => loadOrders(endpoint, schema).then(() => bulkRows);
+    const scan: Work = ({ endpoint }) => scanOrders(endpoint, schema, bulkRows);
     const loadAndScan: Work = async (database) => {
       if ((await sql(database.endpoint, `SHOW TABLES FROM ${schema} LIKE 'orders'`)).length === 0) await load(database);
       await database.settle();
-      const { rows = 0 } = await measure(context, database, "rows", scanOrders);
+      const { rows = 0 } = await measure(context, database, "rows", scan);
       context.say(`${database.name} scans ${Math.round(rows)} rows/s the first time`);
       return bulkRows;
     };
@@ -61,7 +62,7 @@ export const benchmark: Benchmark = {
         compare("oltp_read_only", "transactions", 0.2, 0.5, oltp("oltp_read_only")),
         compare("oltp_write_only", "transactions", 0.3, 1, oltp("oltp_write_only")),
         { ...compare("LOAD DATA", "rows", 0.1, 0.5, load, null), runsMax: 3 },
-        compare("scan with aggregate", "rows", 0.1, 0.5, scanOrders, loadAndScan),
+        compare("scan with aggregate", "rows", 0.1, 0.5, scan, loadAndScan),
       ],
       [Symbol.asyncDispose]: () => owned.disposeAsync(),
     };
@@ -94,27 +95,5 @@ async function measure({ world }: BenchContext, database: SqlDatabase, unit: str
     [unit]: count / seconds,
     "cpu of the SQL server": ((after.server - before.server) / count) * 1e6,
     "cpu of all servers": ((after.all - before.all) / count) * 1e6,
-  };
-}
-
-async function scan({ endpoint }: SqlDatabase, rowCount: number): Promise<number> {
-  const groups = await sql(endpoint, `SELECT shop, COUNT(*) AS n, SUM(amount) FROM ${schema}.orders WHERE amount >= 0 GROUP BY shop`);
-  const counted = groups.reduce((sum, { n }) => sum + Number(n), 0);
-  if (counted !== rowCount) throw new Error(`the scan counted ${counted} rows instead of ${rowCount}`);
-  return rowCount;
-}
-
-/** The work replaces the table `orders` with the contents of a file, in one transaction. */
-async function prepareLoad({ world, folder, signal }: BenchContext, rowCount: number): Promise<Work> {
-  const lines = Array.from({ length: rowCount }, (_, id) => `${id}\t${id % 100}\t${((id * 7919) % 100_000) / 100}\torder number ${id}\n`);
-  await world.disk.writeFileAtomic(join(folder, "orders.tsv"), lines.join(""));
-  const statements = `DROP TABLE IF EXISTS orders;
-    CREATE TABLE orders (id INT PRIMARY KEY, shop INT NOT NULL, amount DECIMAL(10, 2) NOT NULL, note VARCHAR(40) NOT NULL);
-    LOAD DATA LOCAL INFILE 'orders.tsv' INTO TABLE orders`;
-  return async ({ endpoint: { host, port, user, password } }) => {
-    const args = ["--no-defaults", "--local-infile", `--host=${host}`, `--port=${port}`, `--user=${user}`, schema, "-e", statements];
-    const { code, stderr } = await world.processes.run("mariadb", args, { cwd: folder, env: { MYSQL_PWD: password }, signal });
-    if (code !== 0) throw new Error(`LOAD DATA failed: ${stderr}`);
-    return rowCount;
   };
 }

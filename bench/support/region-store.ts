@@ -11,11 +11,12 @@ export async function startRegionStore(
   name: string,
   storeConfig?: string,
   network: NetworkKind = "loopback",
+  stores = 3,
 ): Promise<RegionCluster> {
   const own = join(folder, name);
   await world.disk.makeFolder(own);
   const cluster = await startRegionCluster(world, own, {
-    topology: planTopology({ pds: 1, stores: 3, labels: [] }),
+    topology: planTopology({ pds: 1, stores, labels: [] }),
     network,
     ...(storeConfig === undefined ? {} : { storeConfig }),
   });

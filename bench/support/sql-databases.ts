@@ -18,9 +18,9 @@ const idlePollMs = 500;
 const idleCpuSeconds = 0.1;
 const idlePollsMax = 240;
 
-export async function startSkein(context: BenchContext, stack: AsyncDisposableStack): Promise<SqlDatabase> {
+export async function startSkein(context: BenchContext, stack: AsyncDisposableStack, stores = 3): Promise<SqlDatabase> {
   const { world, signal } = context;
-  const cluster = stack.use(await startRegionStore(context, "regions"));
+  const cluster = stack.use(await startRegionStore(context, "regions", undefined, "loopback", stores));
   const server = await cluster.addSqlServer();
   const [host = "", port] = server.address.split(":");
   const pids = [server, ...cluster.stores, ...cluster.pds].map(({ pid }) => pid);
