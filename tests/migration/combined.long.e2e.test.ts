@@ -2,6 +2,7 @@
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { type LiveFixture, patience, startLiveFixture } from "./live-fixture.ts";
+import { startRelayFixture } from "./relay-fixture.ts";
 
 const shows = (live: LiveFixture, line: string, text: string | RegExp) =>
   expect.poll(() => live.dmctl(...line.split(" ")), patience).toMatch(text);
@@ -57,8 +58,8 @@ test.each([
   600_000,
 );
 
-test("--until from a relay log ends exactly, leaves a prepared transaction out, and can be moved", async () => {
-  await using live = await startLiveFixture();
+test("--until from a relay log ends exactly, and a prepared transaction follows after the source has purged it", async () => {
+  await using live = await startRelayFixture();
   const { from, source, must } = live;
   await from.query("CREATE DATABASE shop; CREATE TABLE shop.t (id INT)");
   const file = await live.file("shop", ["t"]);
@@ -76,7 +77,8 @@ test("--until from a relay log ends exactly, leaves a prepared transaction out, 
   expect(await live.ids("shop.t")).toEqual([3]);
   expect(await live.dmctl("cutover", "shop", "--timeout", "20s")).toContain("exit 1");
   expect(await from.query("SELECT @@read_only + 0 r")).toEqual([{ r: "0" }]);
+  await live.purgeSource();
   await must("update-task", file, "--until", "none");
   await live.applied("shop");
   expect(await live.ids("shop.t")).toEqual([1, 3, 4]);
-}, 400_000);
+}, 600_000);

@@ -8,6 +8,7 @@ import { type BinlogEvent, type Connection, listBinlogs, type MysqlEndpoint, typ
 import { dmErrors } from "../errors.ts";
 import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
+import { binlogsIn } from "../relay/segment.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
 
 export interface TransactionEnd {
@@ -54,7 +55,11 @@ export class LogHistory {
   }
 
   async #findPrepared(xid: string, end: Position, signal: AbortSignal): Promise<Position | null> {
-    const files = (await listBinlogs(await this.#source(), signal)).map(({ file }) => file);
+    const inSource = (await listBinlogs(await this.#source(), signal)).map(({ file }) => file);
+    // A relay log may still have files that the source has purged.
+    const segment = this.#relay?.()?.segment ?? null;
+    const inRelay = segment === null ? [] : await binlogsIn(this.#world, segment.path);
+    const files = [...inRelay.filter((file) => !inSource.includes(file)), ...inSource];
     // Usually it was prepared a moment before: the newest file comes first.
     for (const file of files.slice(0, files.indexOf(end.file) + 1).reverse()) {
       let found: Position | null = null;
