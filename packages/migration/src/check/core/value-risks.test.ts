@@ -39,3 +39,7 @@ test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'"])
   const column = `g INT AS (${sql})`;
   expect([codes(column), codes(column, false, true)]).toEqual([[], [26106]]);
 });
+
+test("a generated time with fewer fractional digits than its input differs between the families", () => {
+  expect(codes("t6 DATETIME(6), g DATETIME AS (`t6`)", false, true)).toEqual([26106]);
+});

@@ -30,7 +30,8 @@ export function valueRisks(
       const settings = settingsOf(column, target.columns);
       if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
     }
-    if (isOtherFamily && dependsOnFamily(column.generated?.expression)) risks.push(dmErrors.familyDependentColumn([name]));
+    if (isOtherFamily && (dependsOnFamily(column.generated?.expression) || losesFractions(column, target.columns)))
+      risks.push(dmErrors.familyDependentColumn([name]));
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
     if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }
@@ -50,6 +51,14 @@ export function addedRisks(change: TrackedChange, isTiDB: boolean, isOtherFamily
   const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before, isTiDB, isOtherFamily) : [];
   return valueRisks(change.table, change.table, isTiDB, isOtherFamily).filter(
     ({ message }) => !known.some((risk) => risk.message === message),
+  );
+}
+
+/** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */
+function losesFractions({ type, generated }: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
+  if (generated === undefined || !type.name.includes("time")) return false;
+  return columns.some(
+    (input) => generated.expression.includes(quoteIdentifier(input.name)) && (input.type.decimals ?? 0) > (type.decimals ?? 0),
   );
 }
 
