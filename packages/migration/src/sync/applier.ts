@@ -52,8 +52,8 @@ export interface BatchPlace {
   readonly gtid: string | null;
   /** Number of the rows event in its transaction. */
   readonly rowsEvent: number;
-  /** Changes of that transaction so far, by `keyOf`. The reader goes on counting in this map. */
-  readonly changes: ReadonlyMap<string, number>;
+  /** Changes of that transaction so far, by `keyOf`. The reader goes on counting in it. */
+  readonly changes: Iterable<readonly [string, number]>;
 }
 
 export interface RowFacts {
@@ -189,7 +189,7 @@ export class Applier {
     }
     const batch: Batch = {
       changes: this.#changes,
-      place: { ...this.#place, changes: new Map(this.#place.changes) },
+      place: { ...this.#place, changes: [...this.#place.changes] },
       boundary: this.#boundary,
       isPartial: this.#isPartial,
     };
@@ -306,11 +306,12 @@ export class Applier {
   /** The checkpoint lags behind this batch, so its tables record their own progress. */
   async #applyOnce(lane: Lane, { end, gtid, rowsEvent, changes }: BatchPlace): Promise<void> {
     const { store, target, placeStatement, signal } = this.#options;
+    const counts = new Map(changes);
     const placeOf = ({ schema, table }: SourceTable) => ({
       position: end,
       rowsEvent,
       gtid,
-      changes: changes.get(keyOf(schema, table)) ?? 0,
+      changes: counts.get(keyOf(schema, table)) ?? 0,
     });
     const [table] = lane.onceTables;
     if (table === undefined) return;

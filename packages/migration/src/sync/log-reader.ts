@@ -11,6 +11,7 @@ import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Applier } from "./applier.ts";
+import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { guardedFilter, lacksComputedColumn, partialChanges, withDefaults } from "./core/partial-rows.ts";
@@ -65,7 +66,7 @@ interface Transaction {
   /** Looked up in advance, because the transaction was too large to buffer. */
   knownEnd: TransactionEnd | null;
   /** Changes so far, by `keyOf`. */
-  readonly changes: Map<string, number>;
+  readonly changes: ChangeCounts;
 }
 
 const noChanges: ReadonlyMap<string, number> = new Map();
@@ -236,7 +237,7 @@ export class LogReader {
       held: [],
       heldBytes: 0,
       knownEnd: null,
-      changes: new Map(),
+      changes: new ChangeCounts(),
     };
     return this.#transaction;
   }
@@ -356,9 +357,8 @@ export class LogReader {
     let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
     const { sourceKey } = rows.plan;
     const perChange = action === "update" ? 2 : 1;
-    const before = transaction.changes.get(sourceKey) ?? 0;
     const count = changes.length / perChange;
-    transaction.changes.set(sourceKey, before + count);
+    const before = transaction.changes.add(sourceKey, count);
     const passed = places.passed(sourceKey, { event: at, rowsEvent: number, before, count });
     if (passed > 0) changes = changes.slice(passed * perChange);
     if (this.#committedMs === 0) this.#committedMs = event.timestamp * 1000;

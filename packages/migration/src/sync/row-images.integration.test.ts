@@ -264,7 +264,8 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
       table: (_, name) => (name === "t" ? { low, high, definition: null } : null),
     });
     if (code !== null) return expect((await running.ended).error).toMatchObject({ code });
-    await synced(running, config).finally(running.kill);
+    await synced(running, config);
+    await running.kill();
     expect(await expectEqual(source, target, schema)).toBe(1);
   });
 
