@@ -63,3 +63,60 @@ test("a snapshot that is being agreed on while a node joins hides that node's la
   await write(nodes, 2, [["ta", "after"]]);
   expect(await simulation.complete(transaction.snapshot().get("ta"))).toBe("before");
 });
+
+test("a snapshot hides the later commits of a node that was behind the others", async () => {
+  const nodes = await startNodes({ nodeCount: 3 });
+  await write(nodes, 0, rowsOf("tb", 50, 300));
+  await write(nodes, 1, [["tz", "1"]]);
+  for (const value of ["first", "before"]) await write(nodes, 2, [["ta", value]]);
+  for (let count = 0; count < 20; count++) await write(nodes, 1, [[`tz${count}`, "1"]]);
+  const transaction = nodes.node(0).engine.storage.begin();
+  await nodes.simulation.complete(transaction.takeSnapshot());
+  await write(nodes, 2, [["ta", "after"]]);
+  expect(await nodes.simulation.complete(transaction.snapshot().get("ta"))).toBe("before");
+});
+
+test("a checkpoint writes the pages of its redo that another node has taken", async () => {
+  const nodes = await startNodes();
+  await write(nodes, 1, rowsOf("tb", 50, 300));
+  await nodes.simulation.complete(nodes.node(1).engine.checkpoint());
+  await write(nodes, 0, [["tz", "moved"]]);
+  await nodes.simulation.complete(nodes.node(1).engine.storage.begin().lock(["tz"]));
+  await nodes.simulation.complete(nodes.node(0).engine.checkpoint());
+  await nodes.restart();
+  expect((await read(nodes, 1)).get("tz")).toBe("moved");
+});
+
+test("a recovery makes a lost node's last redo durable before it uses it", async () => {
+  const nodes = await startNodes();
+  const { simulation, database } = nodes;
+  const log = database.logs[1]?.[0];
+  const transaction = nodes.node(1).engine.storage.begin({ isOptimistic: true });
+  transaction.put("ta", "unsynced");
+  void Promise.allSettled([transaction.commit()]);
+  await simulation.run({ until: () => log?.bytes.includes("unsynced") === true });
+  nodes.node(1).kill();
+  await simulation.pass(10);
+  expect(log?.durable.includes("unsynced")).toBe(false);
+  nodes.expel(nodes.node(1));
+  expect((await read(nodes, 0)).get("ta")).toBe("unsynced");
+});
+
+test("a recovery waits for the commit in flight on a slow survivor", async () => {
+  const nodes = await startNodes({ nodeCount: 3 });
+  const { simulation } = nodes;
+  const slow = nodes.node(1);
+  await write(nodes, 1, [["ta", "old"]]);
+  const { lsn } = slow.engine.status();
+  const transaction = slow.engine.storage.begin({ isOptimistic: true });
+  transaction.put("tb", "in flight");
+  const commit = transaction.commit();
+  await simulation.run({ until: () => slow.engine.status().lsn > lsn });
+  simulation.freeze(slow.name);
+  nodes.crash(nodes.node(2));
+  await simulation.pass(500);
+  simulation.thaw(slow.name);
+  await simulation.complete(commit);
+  await nodes.settle();
+  expect((await read(nodes, 0)).get("tb")).toBe("in flight");
+});
