@@ -110,6 +110,11 @@ const fromMariadb: Record<string, History> = {
     logged: "CREATE TABLE v (id INT PRIMARY KEY, a INT WITH SYSTEM VERSIONING); INSERT INTO v VALUES (1, 1); UPDATE v SET a = 2",
   },
   "ON UPDATE without the column's precision": { copied: oneRow, logged: "CREATE TABLE u (at DATETIME(6) ON UPDATE CURRENT_TIMESTAMP)" },
+  "a fraction is rounded to a TIME": {
+    copied: "CREATE TABLE t (a DECIMAL(9,7)); INSERT INTO t VALUES (0.9999999)",
+    logged: "SET sql_mode = 'TIME_ROUND_FRACTIONAL'; ALTER TABLE t MODIFY a TIME(3)",
+    stopsWith: 36061,
+  },
   "text becomes an address": { copied: oneRow, logged: "UPDATE t SET s = '::0A'; ALTER TABLE t MODIFY s INET6", stopsWith: 36061 },
   "existing rows get the nil UUID": { copied: oneRow, logged: "ALTER TABLE t ADD u UUID NOT NULL", stopsWith: 36061 },
 };

@@ -84,7 +84,7 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   if (to.name === "year" && family === "temporal") return `${value} IS NOT NULL`;
   if (to.name === "set" && from.name !== "set") return isText ? matches("^[0-9]+$") : `${value} IS NOT NULL`;
   if (to.name === "time" && isText) return `NOT ${matches("^-?[0-9]+(:[0-9]+)*([.][0-9]+)?$")}`;
-  if (to.name === "time" && (isFractional || family === "integer")) return `ABS(${value}) > 8385959`;
+  if (to.name === "time" && (isFractional || family === "integer")) return `ABS(${value}) > 8385959 OR ${value} <> FLOOR(${value})`;
   if (newFamily === "temporal" && isText) return matches(":[0-9.]+[-+][0-9]+:[0-9]+$");
   if (isFractional && (newFamily === "temporal" || newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
   if (family === "float" && newFamily === "integer") return `ABS(${value}) > 9e18`;
