@@ -48,7 +48,8 @@ export async function runInTransaction(state: SessionState, request: Request, si
 function autocommitTraits(state: SessionState, { effect, tables }: Plan, retries: number): TransactionTraits {
   if (tables.length === 0 && effect !== "write") return withoutTables;
   const { isReadOnly, position } = takeTraits(state);
-  return { isReadOnly, position, isOptimistic: effect === "write" && retries === 0, isSingleRead: effect === "singleRead" };
+  const isSingleWrite = effect === "write";
+  return { isReadOnly, position, isOptimistic: isSingleWrite && retries === 0, isSingleRead: effect === "singleRead", isSingleWrite };
 }
 
 /** An attempt that read outdated rows keeps its locks, so the next one gets further. */
