@@ -5,7 +5,7 @@ function run(...probes: readonly (readonly [number, "alive" | "refused" | "silen
   let state: Liveness = aliveAt(0);
   let isGone = false;
   for (const [nowMs, result] of probes) {
-    const next = afterProbe(state, result, nowMs);
+    const next = afterProbe(state, result, nowMs, false);
     state = next;
     isGone = next.isGone;
   }
@@ -30,6 +30,13 @@ describe("liveness", () => {
     expect(run([60_000, "silent"])).toBe(false);
     expect(run([60_000, "silent"], [61_000, "alive"])).toBe(false);
     expect(run([60_000, "silent"], [63_000, "silent"])).toBe(true);
+  });
+
+  test("the only worker may be silent until another arrives, but not refuse connections", () => {
+    const silent = afterProbe({ lastAliveMs: 0, refusedCount: 0, silentCount: 9 }, "silent", 20_000, true);
+    expect(silent.isGone).toBe(false);
+    expect(afterProbe(silent, "silent", 22_000, false).isGone).toBe(true);
+    expect(afterProbe(afterProbe(silent, "refused", 21_000, true), "refused", 21_500, true).isGone).toBe(true);
   });
 
   test("the limits add up to less than 5 s", () => {

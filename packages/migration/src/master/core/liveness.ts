@@ -4,7 +4,8 @@
  * a busy machine.
  *
  * Two refused connections in a row are enough. Silence may be just a long pause, and elapsed time alone proves nothing: a master that was
- * itself paused also sees its probe time out.
+ * itself paused also sees its probe time out. The only worker may be silent until its lease expires: nobody could take its sources, and an
+ * overloaded one would be restarted again and again.
  */
 export const livenessLimits = {
   probePauseMs: 500,
@@ -29,10 +30,11 @@ export function afterProbe(
   state: Liveness,
   result: "alive" | "refused" | "silent",
   nowMs: number,
+  isOnlyWorker: boolean,
 ): Liveness & { readonly isGone: boolean } {
   if (result === "alive") return { ...aliveAt(nowMs), isGone: false };
   const refusedCount = result === "refused" ? state.refusedCount + 1 : 0;
   const silentCount = result === "silent" ? state.silentCount + 1 : state.silentCount;
-  const isSilent = silentCount >= livenessLimits.silentCountMax && nowMs - state.lastAliveMs >= livenessLimits.silentMsMax;
+  const isSilent = !isOnlyWorker && silentCount >= livenessLimits.silentCountMax && nowMs - state.lastAliveMs >= livenessLimits.silentMsMax;
   return { lastAliveMs: state.lastAliveMs, refusedCount, silentCount, isGone: refusedCount >= livenessLimits.refusedCountMax || isSilent };
 }
