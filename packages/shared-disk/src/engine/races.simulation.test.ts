@@ -120,3 +120,16 @@ test("a recovery waits for the commit in flight on a slow survivor", async () =>
   await nodes.settle();
   expect((await read(nodes, 0)).get("tb")).toBe("in flight");
 });
+
+test("a snapshot of a new database keeps its versions through a recovery", async () => {
+  const nodes = await startNodes();
+  const rows = rowsOf("ta", 50, 300);
+  await write(nodes, 0, rows);
+  const transaction = nodes.node(0).engine.storage.begin();
+  await nodes.simulation.complete(transaction.takeSnapshot());
+  await write(nodes, 0, rowsOf("ta", 50, 400));
+  nodes.crash(nodes.node(1));
+  await nodes.simulation.pass(2000);
+  await write(nodes, 0, rowsOf("ta", 50, 500));
+  expect(await nodes.simulation.complete(transaction.snapshot().getMany([...rows.keys()]))).toEqual([...rows.values()]);
+});

@@ -30,7 +30,7 @@ export class Snapshots {
 
   /** Older versions may have been purged before this node's first view. */
   enterView(): void {
-    this.#floor ||= this.#mesh.lsn;
+    this.#raiseFloor();
   }
 
   /** Its versions are kept until `release`. Readers of one turn share a round trip. */
