@@ -141,7 +141,7 @@ export class SharedTransaction implements Transaction {
     try {
       const changes = this.#writes.changes();
       const written = changes.map(({ key }) => key);
-      if (written.length === 0) return await this.#peekedLogged;
+      if (written.length === 0) return await this.#peekedLogged?.catch(throwLogFailure);
       await (this.#isOptimistic ? this.#checkConflicts(written) : this.finishStatement());
       // A lock counts as a write for later optimistic commits.
       const keys = [...written, ...this.#owner.keys.filter((key) => this.#writes.get(key)?.isKept !== false)];
@@ -216,7 +216,7 @@ export class SharedTransaction implements Transaction {
     const { found, logged } = await this.#tools.pages.run(step, true);
     for (const { key, stamp } of found) if (!this.#peeked.has(key)) this.#peeked.set(key, stamp);
     if (logged !== undefined) {
-      await this.#peekedLogged;
+      await this.#peekedLogged?.catch(throwLogFailure);
       this.#peekedLogged = logged;
     }
     return found;
@@ -265,4 +265,8 @@ export class SharedTransaction implements Transaction {
 function newestOf(draft: Draft, key: string): Newest {
   const { cell } = seek(draft, key, "write");
   return { key, value: valueAt(draft, cell), stamp: cell?.stamp ?? 0 };
+}
+
+function throwLogFailure(): never {
+  throw engineErrors.transactionLost("the redo log cannot be written");
 }
