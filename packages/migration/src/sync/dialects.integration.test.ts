@@ -275,6 +275,7 @@ describe("between versions", () => {
 
 test.each(
   Object.entries({
+    "a selected column without a default": "ALTER TABLE t ALTER a DROP DEFAULT; CREATE TABLE u SELECT * FROM t",
     "the session's engine, if the table is renamed later":
       "SET default_storage_engine = MyISAM; CREATE TABLE u (a INT, INDEX (a)); RENAME TABLE u TO v; CREATE SEQUENCE q",
     "CREATE … SELECT in a session with other escapes and another charset": String.raw`ALTER TABLE t ALTER s SET DEFAULT 'é\\';
