@@ -165,7 +165,7 @@ export const configErrors = {
   importMode: config(
     20053,
     (text: string) => `invalid load mode '${text}'`,
-    `${taskFile("import-mode")} This build imports with \`logical\`.`,
+    `${taskFile("import-mode")} It can be \`logical\`, \`physical\` or \`import-into\`.`,
   ),
   onDuplicate: config(
     20054,
