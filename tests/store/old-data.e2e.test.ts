@@ -33,13 +33,15 @@ test("a store and a placement driver of the first format open whole, and know th
     expect(pairs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()])).toEqual(expected);
     await raw.put(Buffer.from("raw-0"), Buffer.from("third value"));
     const pd = createPdClient(world, { endpoints: cluster.pdEndpoints });
+    const ages = async () => (await pd.getStores()).map(({ folderAge }) => folderAge);
     try {
-      expect((await pd.getStores()).map(({ folderAge }) => folderAge)).toEqual([1]);
+      expect(await ages()).toEqual([1]);
       const [store] = cluster.stores;
       await store?.kill("SIGTERM");
       await store?.start();
       expect(Buffer.from((await raw.get(Buffer.from("raw-0"))) ?? []).toString()).toBe("third value");
-      expect((await pd.getStores()).map(({ folderAge }) => folderAge)).toEqual([2]);
+      // A store answers as soon as its regions are open, and registers after that.
+      await expect.poll(ages, { timeout: 30_000 }).toEqual([2]);
     } finally {
       pd.close();
     }
