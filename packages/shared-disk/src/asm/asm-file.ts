@@ -34,13 +34,18 @@ export class AsmFile implements AsyncDisposable {
     this.#refreshedMs = session.clock.monotonicMs();
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array> {
+  get copyCount(): number {
+    return this.#layout.copyCount;
+  }
+
+  /** While disks are missing, several values of `copy` may read the same one. */
+  async read(offset: number, length: number, copy = 0): Promise<Uint8Array> {
     const skipped = offset % blockBytes;
     const data = new Uint8Array(wholeBlocks(skipped + length));
     await this.#access(offset - skipped, data.length, async (piece) => {
-      const [first] = piece.locations;
-      assert(first !== undefined, "the last copy is never given up");
-      data.set(await this.#session.disks.read(first, piece.length), piece.start);
+      const location = piece.locations[copy % piece.locations.length];
+      assert(location !== undefined, "the last copy is never given up");
+      data.set(await this.#session.disks.read(location, piece.length), piece.start);
     });
     return data.subarray(skipped, skipped + length);
   }
@@ -48,7 +53,7 @@ export class AsmFile implements AsyncDisposable {
   async write(offset: number, data: Uint8Array): Promise<void> {
     assert(offset % blockBytes === 0 && data.length % blockBytes === 0, "ASM files are written in whole blocks");
     await this.#access(offset, data.length, async ({ start, length, locations }) => {
-      // The copy that is read goes last: what recovery sees after the writer's crash is on all mirrors.
+      // The copy that is read first goes last: what recovery sees after the writer's crash is on all mirrors.
       for (const location of locations.toReversed()) await this.#session.disks.write(location, data.subarray(start, start + length));
     });
   }

@@ -1,8 +1,8 @@
 import type { World } from "@skein/base";
 import { type DataFile, inParallel } from "../pages/files.ts";
-import { cellsBytes, linkCell } from "../pages/page.ts";
+import { cellsBytes, linkCell, spacePage } from "../pages/page.ts";
 import { PageFile } from "../pages/page-file.ts";
-import { fixedPageCount, spacePage } from "../tree/space.ts";
+import { fixedPageCount } from "../tree/space.ts";
 
 /** Each node also needs a log; see `formatLog`. */
 export async function createDatabase({ random }: World, data: DataFile, pageBytes: number): Promise<void> {

@@ -46,11 +46,21 @@ export async function openEngine(options: EngineOptions): Promise<SharedEngine> 
 }
 
 function createTools({ world, seqno, addressOf, cacheBytes, archive, halt, language = "en" }: EngineOptions, file: PageFile): Tools {
-  const { clock } = world;
+  const { clock, log: logger } = world;
   const mesh = new Mesh({ world, seqno, addressOf, secret: file.secret });
   const locks = new RowLocks(clock, mesh);
   const framesMax = Math.ceil(cacheBytes / file.pageBytes);
-  const pages = new PageStore({ clock, mesh, file, framesMax, archive, halt, language, beforeGrant: (peer) => locks.announce(peer) });
+  const pages = new PageStore({
+    clock,
+    logger,
+    mesh,
+    file,
+    framesMax,
+    archive,
+    halt,
+    language,
+    beforeGrant: (peer) => locks.announce(peer),
+  });
   let latestMs = 0;
   const nowMs = (atLeastMs = 0) => {
     latestMs = Math.max(latestMs, atLeastMs, clock.nowMs());

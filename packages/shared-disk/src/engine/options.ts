@@ -18,6 +18,8 @@ export interface EngineOptions {
   readonly language?: Language;
   /** Gets redo in order before its space is reused, also that of lost nodes. After a crash, a position may come again. */
   readonly archive?: (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
+  /** A recovery by this node in its first view ends a damaged log at the damage, and so may lose commits or parts of them. */
+  readonly isSalvaging?: boolean;
   /** Answers `askPeers`; both travel as JSON. A view change may repeat a request. */
   readonly answer?: (request: unknown) => unknown;
   /** The node cannot continue, for example because its redo cannot be written. */

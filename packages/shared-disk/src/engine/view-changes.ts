@@ -44,9 +44,8 @@ export class ViewChanges {
     if (joined.includes(mesh.seqno)) await this.#resume(signal);
   }
 
-  async #recover({ number, members, control }: View, signal: AbortSignal): Promise<void> {
-    const { world, mesh, pages, locks } = this.#tools;
-    const { logs, archive } = this.#options;
+  async #recover({ kind, number, members, control }: View, signal: AbortSignal): Promise<void> {
+    const { mesh, pages, locks } = this.#tools;
     const suspended = pages.suspend();
     for (const peer of mesh.peers) if (!members.includes(peer)) locks.forgetNode(peer);
     mesh.setMembers(number, members);
@@ -55,7 +54,8 @@ export class ViewChanges {
     // Links keep the order, so no request of the old view can follow this barrier.
     await this.#meet(2 * number, number, signal);
     pages.forget();
-    if (mesh.seqno === control) mesh.lsn = Math.max(await recover(this.#file, await logs(), world.random, archive), mesh.lsn);
+    const options = { ...this.#options, isSalvaging: kind === "start" && this.#options.isSalvaging === true };
+    if (mesh.seqno === control) mesh.lsn = Math.max(await recover(this.#file, await options.logs(), options), mesh.lsn);
     await this.#meet(2 * number + 1, number, signal);
     await this.#resume(signal);
   }

@@ -1,5 +1,6 @@
 import { pageErrors } from "../pages/errors.ts";
 import { type Cell, cellsBytes, unreadablePage } from "../pages/page.ts";
+import type { PageFile } from "../pages/page-file.ts";
 import type { Frame } from "./page-cache.ts";
 
 const pageMissing = new Error("a page is not in the cache");
@@ -18,8 +19,10 @@ export class Draft {
   logged: Promise<void> | undefined;
   #loggedLsn = 0;
   readonly #frames: ReadonlyMap<number, Frame>;
+  readonly #path: string;
 
-  constructor(frames: ReadonlyMap<number, Frame>, lsn: number, roomBytes: number) {
+  constructor(frames: ReadonlyMap<number, Frame>, lsn: number, { path, roomBytes }: PageFile) {
+    this.#path = path;
     this.#frames = frames;
     this.lsn = lsn;
     this.roomBytes = roomBytes;
@@ -31,7 +34,7 @@ export class Draft {
     const frame = this.#frames.get(id);
     if (frame === undefined || (isExclusive && !frame.isExclusive)) this.missing.set(id, isExclusive || this.missing.get(id) === true);
     if (frame === undefined) throw pageMissing;
-    if (frame.page === unreadablePage) throw pageErrors.damagedPage(id);
+    if (frame.page === unreadablePage) throw pageErrors.damagedPage(id, this.#path);
     frame.wasUsed = true;
     if (frame.logged !== undefined && frame.page.lsn > this.#loggedLsn) {
       this.logged = frame.logged;

@@ -1,7 +1,7 @@
 import { Interrupted } from "../link/mesh.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { inParallel } from "../pages/files.ts";
-import { unreadablePage } from "../pages/page.ts";
+import { spacePage, unreadablePage } from "../pages/page.ts";
 import { encodeRecord } from "../redo/core/records.ts";
 import { type Archive, checkpointBytes } from "../redo/log-ring.ts";
 import type { LogWriter } from "../redo/log-writer.ts";
@@ -20,6 +20,7 @@ export class Journal {
   /** The LSN of each page's last record since the checkpoint began. */
   readonly #logged = new Map<number, number>();
   #checkpoint: Promise<void> | undefined;
+  #labelling: Promise<void> | undefined;
 
   constructor(tools: JournalTools, cache: PageCache, log: LogWriter) {
     this.#tools = tools;
@@ -66,9 +67,19 @@ export class Journal {
     return this.#checkpoint;
   }
 
+  /** Prepares so many pages of the data file for use. If that is already under way for fewer, it only waits. */
+  async grow(pageCount: number): Promise<void> {
+    const roomCount = await this.#tools.file.grow(pageCount);
+    if (roomCount <= this.#tools.file.pageCount) return;
+    this.#labelling ??= this.#label(roomCount).finally(() => {
+      this.#labelling = undefined;
+    });
+    await this.#labelling;
+  }
+
   /** Waits for the writes in flight. */
   async settle(): Promise<void> {
-    await Promise.allSettled([this.#checkpoint, this.log.flushed]);
+    await Promise.allSettled([this.#checkpoint, this.#labelling, this.log.flushed]);
   }
 
   #recordsOf(changed: Draft["changed"]): Buffer[] {
@@ -80,6 +91,25 @@ export class Journal {
     return records;
   }
 
+  /** The pin keeps peers from taking unused pages. */
+  async #label(pageCount: number): Promise<void> {
+    const { file } = this.#tools;
+    const frame = await this.cache.pin(spacePage, true);
+    try {
+      this.cache.requireCurrent();
+      const usedCount = frame.page.cells[0]?.stamp;
+      if (usedCount === undefined) throw pageErrors.damagedPage(spacePage, file.path);
+      await file.label(usedCount, pageCount).catch(this.#halt);
+    } finally {
+      this.cache.unpin(frame);
+    }
+  }
+
+  readonly #halt = (error: unknown): never => {
+    if (!(error instanceof Interrupted)) this.#tools.halt(error);
+    throw error;
+  };
+
   /** Pages that have moved on are fetched back, so a checkpoint never waits for that of a peer. */
   async #takeCheckpoint(): Promise<void> {
     const { cache, log } = this;
@@ -90,16 +120,12 @@ export class Journal {
     this.#logged.clear();
     for (const [id, { isDirty }] of cache.frames) if (isDirty) ids.add(id);
     if (ids.size === 0 && checkpoint === log.ring.header.checkpoint) return;
-    const halt = (error: unknown): never => {
-      if (!(error instanceof Interrupted)) this.#tools.halt(error);
-      throw error;
-    };
     await log.flushed;
-    await inParallel([...ids], (id) => this.#writePage(id)).catch(halt);
-    await file.sync().catch(halt);
+    await inParallel([...ids], (id) => this.#writePage(id)).catch(this.#halt);
+    await file.sync().catch(this.#halt);
     cache.trim(2 * cache.frames.size);
     await log.ring.archive(checkpoint, archive);
-    await log.ring.advance({ ...log.ring.header, checkpoint, lsn: mesh.lsn }).catch(halt);
+    await log.ring.advance({ checkpoint, lsn: mesh.lsn }).catch(this.#halt);
   }
 
   /** The pin keeps peers from writing a newer version first. Nodes that share a page write the same bytes. */

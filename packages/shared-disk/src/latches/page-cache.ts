@@ -2,7 +2,7 @@
  * The pages that this node has latched. A latch stays until a peer asks for it. To get one, a node takes the page's turn from the
  * control node and asks every peer, which sends its copy once its redo is durable. A cache lasts until the next recovery.
  */
-import { type Clock, Semaphore } from "@skein/base";
+import { type Clock, type Logger, Semaphore } from "@skein/base";
 import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { type Page, unreadablePage } from "../pages/page.ts";
@@ -27,6 +27,7 @@ export type Requests = Record<"latch" | "remoteRead" | "diskRead", { count: numb
 
 export interface CacheTools {
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly mesh: Mesh;
   readonly file: PageFile;
   readonly framesMax: number;
@@ -168,10 +169,13 @@ export class PageCache {
 
   async #read(id: number, startMs: number): Promise<Frame> {
     using _slot = await this.#diskReads.acquire();
-    const page = await this.#tools.file.read(id);
+    const { file, logger } = this.#tools;
+    const { page = unreadablePage, isFromMirror = false } = (await file.read(id)) ?? {};
     this.requireCurrent();
     this.#count("diskRead", startMs);
-    return this.add(id, page ?? unreadablePage, false);
+    if (isFromMirror) logger.warn("a damaged page was read from a mirror; the next checkpoint repairs it", { file: file.path, page: id });
+    // The intact mirror gets the bytes that it already has, so that write needs no redo.
+    return this.add(id, page, isFromMirror);
   }
 
   #receive(id: number, copy: Uint8Array, startMs: number): Frame {

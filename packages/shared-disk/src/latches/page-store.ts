@@ -11,7 +11,7 @@ import { Draft } from "./draft.ts";
 import { Journal, type JournalTools } from "./journal.ts";
 import { type Frame, PageCache, type Requests, type Revocation } from "./page-cache.ts";
 
-export interface PageStoreOptions extends Pick<JournalTools, "clock" | "mesh" | "file" | "framesMax" | "archive" | "halt"> {
+export interface PageStoreOptions extends Pick<JournalTools, "clock" | "logger" | "mesh" | "file" | "framesMax" | "archive" | "halt"> {
   readonly language: Language;
   /** What this sends reaches the peer before the latch does. */
   readonly beforeGrant: (peer: number) => void;
@@ -72,10 +72,10 @@ export class PageStore {
         // Nothing else runs between here and the end of the step.
         for (const frame of pinned) cache.unpin(frame);
         cache.requireCurrent();
-        const draft = new Draft(cache.frames, mesh.lsn + 1, file.roomBytes);
+        const draft = new Draft(cache.frames, mesh.lsn + 1, file);
         const result = draft.attempt(step) as Result;
         if (draft.missing.size > 0) wanted = await prefetch(cache, draft.missing, wanted);
-        else if (draft.pageCount > file.pageCount) await file.grow(draft.pageCount);
+        else if (draft.pageCount > file.pageCount) await journal.grow(draft.pageCount);
         else if (draft.changed.size === 0) return isPeek ? result : await after(draft.logged, result);
         else if (journal.apply(draft)) return await after(log.flushed.catch(throwUndetermined), result);
         else await journal.checkpoint();

@@ -2,22 +2,34 @@ import { defineError } from "../errors.ts";
 import { text } from "../text.ts";
 
 export const pageErrors = {
-  notADatabase: defineError(-11900, () =>
+  notADatabase: defineError(-11900, (path: string) =>
     text(
-      "the data file has no valid header; check the paths in dm.ctl, or run dminit",
-      "数据文件头无效；请检查 dm.ctl 中的路径，或执行 dminit",
+      `the data file ${path} has no valid header; check the paths in dm.ctl, or run dminit`,
+      `数据文件 ${path} 的文件头无效；请检查 dm.ctl 中的路径，或执行 dminit`,
     ),
   ),
-  damagedPage: defineError(-11901, (page: number) =>
+  damagedPage: defineError(-11901, (page: number, path: string) =>
     text(
-      `page ${page} of the data file is damaged; check the disks and restore a backup`,
-      `数据文件第 ${page} 页已损坏；请检查磁盘并从备份还原`,
+      `page ${page} of ${path} is damaged; check the disks and restore a backup`,
+      `${path} 的第 ${page} 页已损坏；请检查磁盘并从备份还原`,
     ),
   ),
-  damagedLog: defineError(-11902, (seqno: number) =>
+  damagedLog: defineError(-11902, (path: string, offset: number) =>
     text(
-      `the redo log of node ${seqno} is missing or damaged; check its files in dm.ctl and the disks`,
-      `节点 ${seqno} 的联机日志缺失或已损坏；请检查 dm.ctl 中的日志文件和磁盘`,
+      `the redo in ${path} is damaged from byte ${offset} on; check the disks, or give up its commits with dmserver -SALVAGE`,
+      `${path} 中从字节 ${offset} 起的联机日志已损坏；请检查磁盘，或用 dmserver -SALVAGE 放弃其中的提交`,
+    ),
+  ),
+  damagedLogHeader: defineError(-11902, (path: string) =>
+    text(
+      `the redo file ${path} has no valid header; check the paths in dm.ctl and the disks`,
+      `联机日志 ${path} 的文件头无效；请检查 dm.ctl 中的路径和磁盘`,
+    ),
+  ),
+  missingLog: defineError(-11902, (seqno: number) =>
+    text(
+      `a redo file of node ${seqno} is missing or has shrunk; check its files in dm.ctl`,
+      `节点 ${seqno} 的联机日志文件缺失或变小；请检查 dm.ctl 中的日志文件`,
     ),
   ),
   redoTooLarge: defineError(-11904, (bytes: number, bytesMax: number) =>

@@ -1,6 +1,11 @@
+import { bufferOf } from "./page.ts";
+
 /** A file on the shared disks. Offsets and lengths are multiples of `blockBytes`. The caller guards writes with its lease. */
 export interface BlockFile {
-  read(offset: number, length: number): Promise<Uint8Array>;
+  readonly path: string;
+  /** More than one with mirrors. A write goes to all of them. */
+  readonly copyCount: number;
+  read(offset: number, length: number, copy?: number): Promise<Uint8Array>;
   write(offset: number, data: Uint8Array): Promise<void>;
   sync(): Promise<void>;
 }
@@ -16,6 +21,20 @@ export interface LogFile extends BlockFile {
 }
 
 const transfersMax = 32;
+
+/** Tries one mirror after another, until `decode` accepts one. */
+export async function firstIntact<Value>(
+  file: BlockFile,
+  offset: number,
+  length: number,
+  decode: (bytes: Buffer) => Value | null,
+): Promise<{ readonly value: Value; readonly copy: number } | null> {
+  for (let copy = 0; copy < file.copyCount; copy++) {
+    const value = decode(bufferOf(await file.read(offset, length, copy)));
+    if (value !== null) return { value, copy };
+  }
+  return null;
+}
 
 /** Runs a few at a time. Nothing is in flight when it ends, even after a failure. */
 export async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<unknown>): Promise<void> {

@@ -1,25 +1,32 @@
-/** The data file: a header, then pages of checksum (4 bytes), id (4), LSN (6), length (2) and cells. */
+/**
+ * The data file: a header, then pages. A page's label has a checksum of its own, so it can be trusted when the rest is torn.
+ *
+ *   checksum (4 bytes) · label: checksum (4), id (4), LSN (6) · length (2) · cells
+ */
 import type { Random } from "@skein/base";
 import { pageErrors } from "./errors.ts";
-import type { DataFile } from "./files.ts";
+import { type DataFile, firstIntact } from "./files.ts";
 import { bufferOf, type Page, readCells, writeCells } from "./page.ts";
 import { blockBytes, isSealed, seal } from "./seal.ts";
 
-const formatMark = 0x534b_4431;
-const headerBytes = 16;
+const formatMark = 0x534b_4432;
+const labelEnd = 18;
+const headerBytes = 20;
 const growthPages = 512;
 
 export class PageFile {
+  readonly path: string;
   readonly pageBytes: number;
   /** The room for cells. */
   readonly roomBytes: number;
   readonly secret: Buffer;
-  /** The file is known to have room for so many pages. */
+  /** So many pages are known to have a label. */
   pageCount = 0;
   readonly #file: DataFile;
 
   private constructor(file: DataFile, header: Buffer) {
     this.#file = file;
+    this.path = file.path;
     this.pageBytes = header.readUInt32LE(4);
     this.roomBytes = this.pageBytes - headerBytes;
     this.secret = header.subarray(8, 40);
@@ -36,26 +43,38 @@ export class PageFile {
   }
 
   static async open(file: DataFile): Promise<PageFile> {
-    const header = Buffer.from(await file.read(0, blockBytes));
-    if (!isSealed(header, formatMark)) throw pageErrors.notADatabase();
-    return new PageFile(file, header);
+    const header = await firstIntact(file, 0, blockBytes, (block) => (isSealed(block, formatMark) ? block : null));
+    if (header === null) throw pageErrors.notADatabase(file.path);
+    return new PageFile(file, header.value);
   }
 
-  async grow(pageCount: number): Promise<void> {
+  /** Makes room for at least so many pages, and returns for how many. */
+  async grow(pageCount: number): Promise<number> {
     const withHeader = Math.ceil((pageCount + 1) / growthPages) * growthPages;
     await this.#file.grow(withHeader * this.pageBytes);
-    this.pageCount = Math.max(this.pageCount, withHeader - 1);
+    return withHeader - 1;
   }
 
-  /** Null if the page is torn or was never written. */
-  async read(id: number): Promise<Page | null> {
-    return this.#decode(id, await this.#file.read((id + 1) * this.pageBytes, this.pageBytes));
+  /** Labels pages before their first use, so that a recovery can tell them from pages that have been wiped. No peer may use them meanwhile. */
+  async label(usedCount: number, pageCount: number): Promise<void> {
+    for (let first = Math.max(usedCount, this.pageCount); first < pageCount; first += growthPages) {
+      const pages = Buffer.alloc(Math.min(growthPages, pageCount - first) * this.pageBytes);
+      for (let at = 0; at < pages.length; at += this.pageBytes) this.#writeLabel(pages.subarray(at), first + at / this.pageBytes, 0);
+      await this.#file.write((first + 1) * this.pageBytes, pages);
+    }
+    await this.#file.sync();
+    this.pageCount = Math.max(this.pageCount, pageCount);
   }
 
-  /** Trusts the page's header without its checksum. 0 if the page was never written; null if the header is garbage. */
+  /** Null if the page is damaged on all mirrors, or was never written. */
+  async read(id: number): Promise<{ readonly page: Page; readonly isFromMirror: boolean } | null> {
+    const found = await firstIntact(this.#file, (id + 1) * this.pageBytes, this.pageBytes, (block) => this.#decode(id, block));
+    return found && { page: found.value, isFromMirror: found.copy > 0 };
+  }
+
+  /** What the page's label says: 0 if the page was never written; null if the label is damaged. */
   async storedLsn(id: number): Promise<number | null> {
-    const header = bufferOf(await this.#file.read((id + 1) * this.pageBytes, blockBytes)).subarray(0, headerBytes);
-    return header.readUInt32LE(4) === id || header.every((byte) => byte === 0) ? header.readUIntLE(8, 6) : null;
+    return (await firstIntact(this.#file, (id + 1) * this.pageBytes, blockBytes, (block) => this.#readLabel(block, id)))?.value ?? null;
   }
 
   write(id: number, page: Page): Promise<void> {
@@ -74,21 +93,31 @@ export class PageFile {
   }
 
   decodeCopy(id: number, copy: Uint8Array): { readonly page: Page | null; readonly isDirty: boolean } {
-    return { page: this.#decode(id, copy), isDirty: copy.at(-1) === 1 };
+    return { page: this.#decode(id, bufferOf(copy)), isDirty: copy.at(-1) === 1 };
   }
 
   #encode(id: number, { lsn, cells, bytes }: Page, block: Buffer): Uint8Array {
-    block.writeUInt32LE(id, 4);
-    block.writeUIntLE(lsn, 8, 6);
-    block.writeUInt16LE(bytes, 14);
+    this.#writeLabel(block, id, lsn);
+    block.writeUInt16LE(bytes, labelEnd);
     writeCells(block, headerBytes, cells);
     return seal(block, this.secret.readInt32LE());
   }
 
-  #decode(id: number, image: Uint8Array): Page | null {
-    const block = bufferOf(image);
-    if (!isSealed(block, this.secret.readInt32LE()) || block.readUInt32LE(4) !== id) return null;
-    const bytes = block.readUInt16LE(14);
-    return { lsn: block.readUIntLE(8, 6), cells: readCells(block.subarray(headerBytes, headerBytes + bytes)), bytes };
+  #decode(id: number, block: Buffer): Page | null {
+    const lsn = isSealed(block, this.secret.readInt32LE()) ? this.#readLabel(block, id) : null;
+    if (lsn === null) return null;
+    const bytes = block.readUInt16LE(labelEnd);
+    return { lsn, cells: readCells(block.subarray(headerBytes, headerBytes + bytes)), bytes };
+  }
+
+  #writeLabel(block: Buffer, id: number, lsn: number): void {
+    block.writeUIntLE(lsn, block.writeUInt32LE(id, 8), 6);
+    seal(block.subarray(4, labelEnd), this.secret.readInt32LE());
+  }
+
+  #readLabel(block: Buffer, id: number): number | null {
+    return isSealed(block.subarray(4, labelEnd), this.secret.readInt32LE()) && block.readUInt32LE(8) === id
+      ? block.readUIntLE(12, 6)
+      : null;
   }
 }

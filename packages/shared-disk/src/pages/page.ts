@@ -21,6 +21,8 @@ export interface Cell {
 export const cellHeaderBytes = 16;
 /** Stands in the cache for a page that is damaged on the disk. It can only be overwritten. */
 export const unreadablePage: Page = { lsn: 0, cells: [], bytes: 0 };
+/** The stamp of its first cell is the count of pages ever used. */
+export const spacePage = 0;
 const nullMark = 0xffff;
 const chainMark = 0xfffe;
 

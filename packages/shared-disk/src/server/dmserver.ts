@@ -18,6 +18,7 @@ const keywords = {
   PATH: text("the path of dm.ini", "dm.ini 的路径"),
   DCR_INI: text("the path of dmdcr.ini", "dmdcr.ini 的路径"),
   "-NOCONSOLE": text("do not read commands from standard input", "不从标准输入读取命令"),
+  "-SALVAGE": text("when the group starts, give up the commits in damaged redo", "组启动时放弃已损坏的联机日志中的提交"),
 };
 
 export async function runDmserver(tool: Tool): Promise<number> {
@@ -29,7 +30,7 @@ export async function runDmserver(tool: Tool): Promise<number> {
   const dcrIni = dcrIniOf(await readIni(tool, given.required("DCR_INI")));
   tool.openLog(ini.instanceName, dcrIni.file);
   const member = await joinCluster({ tool, dcrIni, type: "DB" });
-  const setup = { tool, ini, dcrIni, member };
+  const setup = { tool, ini, dcrIni, member, isSalvaging: given.has("-SALVAGE") };
   // Mistakes in local files must show before CSS involves the other nodes.
   if (!sameName(ini.instanceName, member.endpoint.name)) throw serverErrors.otherInstance(ini.instanceName, member.endpoint.name);
   await readPeers(tool, ini, member.config, dcrIni.seqno);

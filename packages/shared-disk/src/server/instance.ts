@@ -25,6 +25,7 @@ export interface Setup {
   readonly ini: DmIni;
   readonly dcrIni: DcrIni;
   readonly member: Member;
+  readonly isSalvaging: boolean;
 }
 
 /** The name of both the lock and the notification. */
@@ -187,6 +188,7 @@ export class Instance implements AsyncDisposable {
         return this.#logs.of(control, seqnos);
       },
       language: tool.language,
+      isSalvaging: this.setup.isSalvaging,
       cacheBytes: ini.values.BUFFER * megabyte,
       ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
       answer: (request) => (request === "report" ? this.report() : storeParameter(tool, ini, request as ParameterChange)),

@@ -3,9 +3,8 @@
  * and links to a further list of free pages. The other cells link to free pages.
  */
 import type { Draft } from "../latches/draft.ts";
-import { type Cell, cellHeaderBytes, linkCell, type Stored } from "../pages/page.ts";
+import { type Cell, cellHeaderBytes, linkCell, type Stored, spacePage } from "../pages/page.ts";
 
-export const spacePage = 0;
 export const rootPage = 1;
 export const nodesMax = 16;
 export const undoAnchorPage = (seqno: number): number => 2 + seqno;

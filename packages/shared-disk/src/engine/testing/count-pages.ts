@@ -1,7 +1,7 @@
 import { assert } from "@skein/base";
-import type { Cell, Stored } from "../../pages/page.ts";
+import { type Cell, type Stored, spacePage } from "../../pages/page.ts";
 import type { PageFile } from "../../pages/page-file.ts";
-import { fixedPageCount, nodesMax, rootPage, spacePage, undoAnchorPage } from "../../tree/space.ts";
+import { fixedPageCount, nodesMax, rootPage, undoAnchorPage } from "../../tree/space.ts";
 
 export interface PageCounts {
   /** Ever taken from the file. */
@@ -18,8 +18,8 @@ export async function countPages(file: PageFile): Promise<PageCounts> {
   };
   const visit = async (id: number): Promise<readonly Cell[]> => {
     claim(id);
-    const page = await file.read(id);
-    assert(page !== null, `page ${id} is intact`);
+    const page = (await file.read(id))?.page;
+    assert(page !== undefined, `page ${id} is intact`);
     for (const { key, value } of page.cells) for (const stored of [key, value]) await visitChain(stored);
     return page.cells;
   };

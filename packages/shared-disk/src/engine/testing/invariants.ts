@@ -46,7 +46,9 @@ class Invariants {
   constructor(nodes: Watched) {
     this.#nodes = nodes;
     nodes.database.data.onWrite = (offset, data, writer) => {
-      this.#violation ??= this.#checkWrite(offset / pageBytes - 1, bufferOf(data).readUIntLE(8, 6), writer);
+      const held = this.#heldElsewhere(writer);
+      for (let at = 0; at < data.length; at += pageBytes)
+        this.#violation ??= this.#checkWrite((offset + at) / pageBytes - 1, bufferOf(data).readUIntLE(at + 12, 6), held);
     };
     for (const files of nodes.database.logs) watchRedo(files, (id, lsn) => this.#durable.set(id, Math.max(lsn, this.#durableLsn(id))));
   }
@@ -70,14 +72,17 @@ class Invariants {
     return lsn > durableLsn && this.#authorOf(page, lsn, node) !== node ? "redo first" : undefined;
   }
 
-  #checkWrite(page: number, lsn: number, writer: Attachment): string | undefined {
+  #checkWrite(page: number, lsn: number, heldElsewhere: ReadonlySet<number>): string | undefined {
     const broken = (what: string) => `write of page ${page} at LSN ${lsn}: ${what}`;
     if (lsn > this.#durableLsn(page)) return broken("redo first");
     if (lsn < (this.#written.get(page) ?? 0)) return broken("no going back");
     this.#written.set(page, lsn);
-    const isHeldElsewhere = (node: SimulatedNode) =>
-      node !== writer && node.engine.status().latches.some((latch) => latch.page === page && latch.isExclusive);
-    return !this.#running().some(isHeldElsewhere) ? undefined : broken("no stray write");
+    return heldElsewhere.has(page) ? broken("no stray write") : undefined;
+  }
+
+  #heldElsewhere(writer: Attachment): Set<number> {
+    const latches = this.#running().flatMap((node) => (node === writer ? [] : node.engine.status().latches));
+    return new Set(latches.filter(({ isExclusive }) => isExclusive).map(({ page }) => page));
   }
 
   #running(): SimulatedNode[] {

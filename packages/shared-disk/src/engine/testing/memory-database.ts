@@ -12,11 +12,13 @@ export function faultless({ random, clock }: World): Attachment {
 
 /** The files of a database, with two redo files for each node. */
 export class MemoryDatabase {
-  readonly data = new MemoryFile(0);
+  readonly data: MemoryFile;
   readonly logs: readonly (readonly MemoryFile[])[];
 
-  constructor(nodeCount: number, logFileBytes: number) {
-    this.logs = Array.from({ length: nodeCount }, () => [new MemoryFile(logFileBytes), new MemoryFile(logFileBytes)]);
+  constructor(nodeCount: number, logFileBytes: number, hasMirrors = false) {
+    const file = (path: string, bytes: number) => new MemoryFile(path, bytes, hasMirrors ? new MemoryFile(path, bytes) : undefined);
+    this.data = file("+DMDATA/main.dbf", 0);
+    this.logs = Array.from({ length: nodeCount }, (_, seqno) => ["a", "b"].map((name) => file(`+DMLOG/${seqno}${name}.log`, logFileBytes)));
   }
 
   async create(world: World): Promise<void> {

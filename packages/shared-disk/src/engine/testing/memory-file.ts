@@ -21,6 +21,8 @@ export interface Attachment {
 
 /** A shared file with a volatile write cache. A write lands in two parts, in either order, and may be torn between them. */
 export class MemoryFile {
+  readonly path: string;
+  readonly mirror: MemoryFile | undefined;
   /** What reads see. */
   bytes: Buffer;
   /** What is sure to survive a power cut. */
@@ -31,7 +33,9 @@ export class MemoryFile {
   onSync: (offsets: readonly number[]) => void = () => {};
   readonly #unsynced = new Set<number>();
 
-  constructor(sizeBytes: number) {
+  constructor(path: string, sizeBytes: number, mirror?: MemoryFile) {
+    this.path = path;
+    this.mirror = mirror;
     this.bytes = Buffer.alloc(sizeBytes);
     this.durable = Buffer.alloc(sizeBytes);
   }
@@ -52,13 +56,18 @@ export class MemoryFile {
         for (let at = from; at < to; at += sectorBytes) this.#unsynced.add(offset + at);
       }
     };
+    const mirror = this.mirror?.open(attachment);
     return {
+      path: this.path,
+      copyCount: mirror ? 2 : 1,
       sizeBytes: this.bytes.length,
-      read: async (offset, length) => {
+      read: async (offset, length, copy) => {
+        if (mirror && copy === 1) return mirror.read(offset, length);
         await pause(clock, false);
         return Buffer.from(this.bytes.subarray(offset, offset + length));
       },
       write: async (offset, data) => {
+        await mirror?.write(offset, data);
         await pause(clock, false);
         try {
           await write(offset, data);
@@ -68,10 +77,12 @@ export class MemoryFile {
         }
       },
       sync: async () => {
+        await mirror?.sync();
         await pause(clock, true);
         this.#flush([...this.#unsynced]);
       },
       grow: async (sizeBytes) => {
+        await mirror?.grow(sizeBytes);
         await pause(clock, false);
         if (sizeBytes <= this.bytes.length) return;
         if (sizeBytes > this.sizeBytesMax) throw asmErrors.noSpace("DMDATA", 1);
@@ -83,6 +94,7 @@ export class MemoryFile {
 
   /** Keeps all of the unsynced sectors, none, or some. */
   cutPower(random: Random): void {
+    this.mirror?.cutPower(random);
     const chance = random.pick([0, 0.5, 0.9, 1]);
     const lost = [...this.#unsynced].filter(() => !random.chance(chance));
     for (const at of lost) this.durable.copy(this.bytes, at, at, at + sectorBytes);
@@ -91,6 +103,10 @@ export class MemoryFile {
 
   flipByte(offset: number): void {
     for (const bytes of [this.bytes, this.durable]) bytes.writeUInt8(bytes.readUInt8(offset) ^ 0xff, offset);
+  }
+
+  wipe(offset: number, length: number): void {
+    for (const bytes of [this.bytes, this.durable]) bytes.fill(0, offset, offset + length);
   }
 
   #flush(offsets: readonly number[]): void {

@@ -6,7 +6,7 @@ import type { EngineOptions, SharedEngine } from "../options.ts";
 import type { MemoryDatabase } from "./memory-database.ts";
 import type { Attachment } from "./memory-file.ts";
 
-export interface NodeSettings extends Pick<EngineOptions, "cacheBytes" | "archive"> {
+export interface NodeSettings extends Pick<EngineOptions, "cacheBytes" | "archive" | "isSalvaging"> {
   readonly diskDelayMsMax: number;
 }
 

@@ -12,6 +12,9 @@ export interface NodesSettings extends NodeSettings {
   readonly seed: number;
   readonly nodeCount: number;
   readonly logFileBytes: number;
+  readonly hasMirrors?: boolean;
+  /** For tests that give up commits, which the invariants would not let pass. */
+  readonly isUnwatched?: boolean;
   /** How long a view may take to reach a member. */
   readonly viewDelayMsMax: number;
 }
@@ -21,7 +24,7 @@ const defaults: NodesSettings = { seed: 1, nodeCount: 2, logFileBytes: 1 << 20, 
 export async function startNodes(settings: Partial<NodesSettings> = {}): Promise<SimulatedNodes> {
   const nodes = new SimulatedNodes({ ...defaults, ...settings });
   await nodes.database.create(nodes.simulation.world("dminit"));
-  watchInvariants(nodes);
+  if (!settings.isUnwatched) watchInvariants(nodes);
   await nodes.start();
   await nodes.settle();
   return nodes;
@@ -31,7 +34,8 @@ export async function startNodes(settings: Partial<NodesSettings> = {}): Promise
 export class SimulatedNodes {
   readonly simulation: Simulation;
   readonly database: MemoryDatabase;
-  readonly settings: NodesSettings;
+  /** Nodes read them when they start. */
+  settings: NodesSettings;
   /** The first is the control node. */
   members: SimulatedNode[] = [];
   /** The latest process of each seqno. */
@@ -42,7 +46,7 @@ export class SimulatedNodes {
   constructor(settings: NodesSettings) {
     this.settings = settings;
     this.simulation = new Simulation({ seed: settings.seed });
-    this.database = new MemoryDatabase(settings.nodeCount, settings.logFileBytes);
+    this.database = new MemoryDatabase(settings.nodeCount, settings.logFileBytes, settings.hasMirrors);
   }
 
   get isSettled(): boolean {
@@ -106,7 +110,7 @@ export class SimulatedNodes {
     const world = this.simulation.world("check");
     const { data, logs } = this.database.open(faultless(world));
     const file = await PageFile.open(data);
-    await recover(file, await logs(), world.random);
+    await recover(file, await logs(), { world });
     return countPages(file);
   }
 

@@ -36,7 +36,7 @@ export function planReplay(logs: readonly ReplayedLog[]): Replay {
 }
 
 /**
- * `storedLsn` is what the page's first sector says, even if the rest is torn or damaged; null if that sector is garbage, which no torn
+ * `storedLsn` is what the page's label says, even if the rest is torn or damaged; null if the label is damaged or wiped, which no torn
  * write leaves. A damaged page must stay damaged rather than return to an older version.
  * An equal page is written again, since it may have reached only one mirror.
  */
