@@ -72,7 +72,7 @@ describe("task.yaml", () => {
       metaSchema: "dm_meta",
       onlineDdl: true,
       dumper: { threads: 8, chunkFilesizeBytes: 64 * 2 ** 20 },
-      loader: { poolSize: 3, dir: "./dumped_data.t1", onDuplicateLogical: "replace" },
+      loader: { poolSize: 3, dir: "./dumped_data.t1", onDuplicateLogical: "" },
       syncer: { workerCount: 5, batch: 100, checkpointFlushIntervalMs: 30_000, safeModeDurationMs: 60_000 },
       routes: [{ schemaPattern: "shop*", tablePattern: "ord_*", targetSchema: "shop", targetTable: "ord" }],
       blockAllowList: { doDbs: ["shop*"] },

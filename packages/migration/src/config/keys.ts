@@ -29,7 +29,7 @@ export interface ApiKey {
   readonly path: string;
   /** Others are shown only where they are not what they are by default. */
   readonly isAlwaysShown?: boolean;
-  /** A second place that is read, and never shown. */
+  /** A second place that is read as the file would be, and never shown. */
   readonly also?: string;
   /** Converts between the OpenAPI form and the file form. `put` also receives the file's value. */
   readonly get?: (raw: unknown) => unknown;

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { taskYaml } from "../openapi/task-conversion.ts";
+import { taskFromYaml, taskYaml } from "../openapi/task-conversion.ts";
 import { createPasswordCipher, parseSecretKey } from "./crypto.ts";
 import { parseSource } from "./source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "./stored.ts";
@@ -282,4 +282,14 @@ describe("data stored by version 0.1.0", () => {
     expect(made).toMatchObject({ filters: [{ events: ["drop table"], action: "Ignore" }], dumper: { threads: 2 } });
     expect(subtaskFromToml(data("task-oat-pay-02.toml"), sources.get("pay-02") ?? null)).toEqual(made);
   });
+});
+
+test.each(["", "replace", "ignore"])("on-duplicate-logical %j stays what it is when stored and when printed", (word) => {
+  const yaml = `{name: t, task-mode: all, target-database: {host: h, port: 1, user: u},
+    mysql-instances: [{source-id: s, loader: {on-duplicate-logical: "${word}"}}]}`;
+  const source = parseSource("{source-id: s, from: {host: h, port: 2, user: u}}");
+  for (const file of [yaml, taskYaml(taskFromYaml(yaml))]) {
+    const stored = makeSubtasks(parseTask(file), new Map([["s", source]])).map((subtask) => subtaskToToml(subtask));
+    expect(stored.map((toml) => subtaskFromToml(toml, source).loader.onDuplicateLogical)).toEqual([word]);
+  }
 });

@@ -79,6 +79,9 @@ export function subtaskToToml(subtask: SubtaskConfig, source?: SourceConfig): st
     }),
     ...dumperToShape(subtask.dumper),
     ...loaderToShape(subtask.loader),
+    // Stored tasks have `replace` by default, so the former key says that it was asked for.
+    "on-duplicate": subtask.loader.onDuplicateLogical === "replace" ? "replace" : "",
+    "on-duplicate-logical": subtask.loader.onDuplicateLogical || "replace",
     ...syncerToShape(subtask.syncer),
     from: endpointToShape(subtask.from),
     to: endpointToShape(subtask.to),
@@ -100,6 +103,7 @@ export function subtaskFromToml(
   const decrypt = options.decrypt ?? ((password: string) => password);
   if (shape.name === "" || shape["source-id"] === "" || shape.mode === "")
     throw dmErrors.configToml(["decode stored subtask failed"], new Error("it has no name, source-id or mode"));
+  const isDefault = shape["on-duplicate-logical"] === "replace" && shape["on-duplicate"] !== "replace";
   const { meta, blockAllowList, ...own } = subtaskKeys.read(shape, "");
   return withSource(
     {
@@ -109,7 +113,7 @@ export function subtaskFromToml(
       ...experimentalKeys.read(shape.experimental, "experimental"),
       to: dbConfigOf(endpointFromShape(shape.to, "to"), decrypt),
       dumper: dumperOf(shape, ""),
-      loader: loaderOf(shape, own.name, own.mode, ""),
+      loader: loaderOf(isDefault ? { ...shape, "on-duplicate-logical": "" } : shape, own.name, own.mode, ""),
       syncer: syncerOf(shape, shape.to.session, ""),
       validator: validatorOf(shape.ValidatorCfg, "ValidatorCfg"),
     },

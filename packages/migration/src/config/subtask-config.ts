@@ -79,7 +79,8 @@ export interface LoaderConfig {
   /** With the task's suffix. */
   readonly dir: string;
   readonly importMode: "logical" | "physical" | "import-into";
-  readonly onDuplicateLogical: "replace" | "error" | "ignore";
+  /** Unset, it replaces every row but another shard's. */
+  readonly onDuplicateLogical: "" | "replace" | "error" | "ignore";
   /** Kept for the file's sake; every import mode runs as the same copy. */
   readonly physical: {
     readonly onDuplicate: "none" | "manual";

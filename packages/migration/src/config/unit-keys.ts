@@ -31,6 +31,25 @@ export const dumperKeys = block({
   extraArgs: text("extra-args", "", "further arguments of the dump, such as `--consistency none`", { api: consistency }),
 });
 
+const onDuplicateKey = choice(
+  "on-duplicate-logical",
+  ["replace", "error", "ignore"],
+  "what happens to a row whose key is in the target; unset, it replaces every row but [another shard's](sharding.md#keys)",
+  {
+    refuse: (value) => dmErrors.onDuplicate([value]),
+    fallback: "",
+    old: "on-duplicate",
+    // The OpenAPI requires `on_duplicate`, so its `replace` is no choice to lose rows of shards. The optional field is.
+    api: {
+      path: "on_duplicate",
+      isAlwaysShown: true,
+      also: "source_config.full_migrate_conf.on_duplicate_logical",
+      get: (raw) => (raw === "" ? "replace" : raw),
+      put: (given) => (given === "replace" ? "" : given),
+    },
+  },
+);
+
 export const loaderKeys = block({
   poolSize: count("pool-size", 16, "connections that write rows at the same time", full("import_threads", always)),
   dir: text("dir", "./dumped_data", "folder or `s3://` URL of dump files; the task's name is appended", full("data_dir", always)),
@@ -41,12 +60,7 @@ export const loaderKeys = block({
     ...full("import_mode"),
   }),
   onDuplicateOld: idle("on-duplicate", "", "old name of `on-duplicate-logical`"),
-  onDuplicateLogical: choice("on-duplicate-logical", ["replace", "error", "ignore"], "what happens to a row whose key is in the target", {
-    refuse: (value) => dmErrors.onDuplicate([value]),
-    fallback: "",
-    old: "on-duplicate",
-    api: { path: "on_duplicate", isAlwaysShown: true, also: "source_config.full_migrate_conf.on_duplicate_logical" },
-  }),
+  onDuplicateLogical: { ...onDuplicateKey, read: (raw: string) => (raw.trim() === "" ? "" : onDuplicateKey.read(raw)), write: String },
   onDuplicate: choice("on-duplicate-physical", ["none", "manual"], "the same for physical import", {
     refuse: (value) => dmErrors.onDuplicatePhysical([value]),
     ...full("on_duplicate_physical"),

@@ -1,6 +1,7 @@
 /** Copies one chunk: finds its end, reads its rows, and commits them to the target together with the progress row. */
-import type { RowPacketBatch } from "@skein/mysql";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import type { MysqlServerError, RowPacketBatch } from "@skein/mysql";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { duplicateIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
 import {
   boundaryByCount,
@@ -12,11 +13,15 @@ import {
   nextNumber,
   type Stretch,
 } from "./core/chunk-plan.ts";
+import { collisionError, isProtected, Overtaken, writeAmongOthers } from "./merged-rows.ts";
 import type { PreparedStatements } from "./prepared-writer.ts";
 import { LoadWarnings, writeRows } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceReader } from "./source-link.ts";
-import { learn } from "./table-reading.ts";
+import { learn, protect } from "./table-reading.ts";
+
+/** Tries of a chunk whose keys other writers take meanwhile. */
+const refusalCountMax = 10;
 
 /** Cuts the next chunk off a table. Null when the table cannot be read any more as it was. */
 export async function cutChunk(
@@ -83,12 +88,20 @@ export async function copyChunk(
     counted = { rows: counted.rows + rows, bytes: counted.bytes + bytes };
     run.count(table, rows, bytes);
   };
+  const refusals: MysqlServerError[] = [];
   for (let tries = 1; ; tries++) {
+    if (!reading.isProtected && (await isProtected(run, table, signal))) protect(run, reading);
     try {
       await target.transactionWith(
         async (connection) => {
           uncount();
-          await writeRows(run, statements, connection, reading, readRows(source, sql, signal), onRows, signal);
+          const [refusal, wasProtected] = [refusals.at(-1), reading.isProtected];
+          await withRows(readRows(source, sql, signal), table.snapshot !== null, (rows) =>
+            refusal === undefined
+              ? writeRows(run, statements, connection, reading, rows, onRows, signal)
+              : writeAmongOthers(run, connection, { table, reading, refusal }, rows, onRows, signal),
+          );
+          if (!wasProtected && (await isProtected(run, table, signal))) throw new Overtaken();
           await connection.execute(store.saveChunk(table.schema, table.table, { ...chunk, ...counted }), signal);
         },
         { signal, wasApplied: (connection) => store.hasChunk(connection, table.schema, table.table, chunk.number) },
@@ -102,9 +115,30 @@ export async function copyChunk(
         reading.useLoad = false; // an INSERT says which value it was, or shows that nothing is lost
         continue;
       }
+      const refusal = error instanceof Overtaken ? refusals.at(-1) : (duplicateIn(error) ?? undefined);
+      if (refusal !== undefined && reading.isProtected) {
+        if (reading.place.takesOnlyInserts || refusals.push(refusal) > refusalCountMax)
+          throw collisionError(table, textOf(refusal.message));
+        continue;
+      }
+      if (error instanceof Overtaken) continue;
       if (!(error instanceof SourceFailure)) throw error;
       if ((await source.recover(error, tries, signal)) === "broken") return move(table, { kind: "break" });
     }
+  }
+}
+
+/** Abandoning a result ends its connection, and with it a snapshot. So there, a failed write reads the rest. */
+async function withRows(
+  rows: AsyncGenerator<RowPacketBatch, void, void>,
+  isInSnapshot: boolean,
+  write: (rows: AsyncIterable<RowPacketBatch>) => Promise<void>,
+): Promise<void> {
+  if (!isInSnapshot) return await write(rows);
+  try {
+    await write({ [Symbol.asyncIterator]: () => ({ next: () => rows.next() }) });
+  } finally {
+    while ((await rows.next()).done !== true);
   }
 }
 

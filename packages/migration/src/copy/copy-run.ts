@@ -3,6 +3,7 @@ import type { World } from "@skein/base";
 import { type ByteString, type Position, quoteByteString } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Route, Router } from "../filter/core/router.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { CopyStore, CopyTableRow } from "./copy-store.ts";
@@ -24,6 +25,7 @@ export interface CopyLimits {
 export interface CopyRun {
   readonly world: World;
   readonly config: SubtaskConfig;
+  readonly subtasks: TaskSubtasks;
   readonly limits: CopyLimits;
   readonly target: Target;
   readonly store: CopyStore;
@@ -78,6 +80,8 @@ export interface TableReading {
   readonly constants: readonly ByteString[];
   readonly fields: readonly string[];
   useLoad: boolean;
+  /** Its rows must not replace another shard's. */
+  isProtected: boolean;
   /** Null if prepared statements are not used. */
   readonly prepared: PreparedShape | null;
 }
@@ -107,6 +111,11 @@ export async function saveWhole({ target, store }: Pick<CopyRun, "target" | "sto
 /** Other source tables with the same target table. */
 export function sharing({ tables }: CopyRun, table: CopyTable): CopyTable[] {
   return tables.filter((one) => one !== table && one.route.schema === table.route.schema && one.route.table === table.route.table);
+}
+
+/** Whether the target table has rows of other tables, of this source or another. */
+export async function isMerged(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<boolean> {
+  return sharing(run, table).length > 0 || (await run.store.otherSources(table.route.schema, table.route.table, signal)).length > 0;
 }
 
 /** The values of columns that a route adds. */

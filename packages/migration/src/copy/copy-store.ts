@@ -7,6 +7,7 @@
  */
 import { type Connection, type GtidSet, type Position, parseGtidSet, type ResultSet, type TableDefinition } from "@skein/mysql";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import type { Target } from "../target/target.ts";
 import type { Bound, Chunk } from "./core/chunk-plan.ts";
 import { lowerPosition } from "./core/lower-position.ts";
 
@@ -66,6 +67,7 @@ export interface Reader {
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
 }
 
+const savedAtOnce = 200;
 const tableColumns = "cp_schema, cp_table, state, low_file, low_pos, low_gtid, high_file, high_pos, high_gtid, table_info, target_is_ours";
 
 export function createCopyTables({ metaSchema, name }: Names): string[] {
@@ -113,8 +115,8 @@ export interface CopyStore {
   saveTable(row: Omit<CopyTableRow, "rows" | "bytes">): string;
   registerTable(schema: string, table: string): string;
   registerTarget(schema: string, table: string): string;
-  /** Another source of this task writes to the same table of the target. */
-  hasOtherSource(targetSchema: string, targetTable: string, signal?: AbortSignal): Promise<boolean>;
+  /** The other sources of this task that write to the same table of the target. */
+  otherSources(targetSchema: string, targetTable: string, signal?: AbortSignal): Promise<string[]>;
   saveChunk(schema: string, table: string, chunk: DoneChunk): string;
   removeChunks(schema: string, table: string): string;
 }
@@ -164,15 +166,23 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
       `INSERT IGNORE INTO ${tableName} (id, cp_schema, cp_table, state) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, 'waiting')`,
     registerTarget: (schema, table) =>
       `INSERT IGNORE INTO ${targetsName} (target_schema, target_table, id) VALUES (${textLiteral(schema)}, ${textLiteral(table)}, ${id})`,
-    async hasOtherSource(targetSchema, targetTable, signal) {
-      const sql = `SELECT 1 FROM ${targetsName} WHERE target_schema = ${textLiteral(targetSchema)} AND target_table = ${textLiteral(targetTable)} AND id <> ${id} LIMIT 1`;
-      return (await reader.query(sql, signal)).rows.length > 0;
+    async otherSources(targetSchema, targetTable, signal) {
+      const sql = `SELECT id FROM ${targetsName} WHERE target_schema = ${textLiteral(targetSchema)} AND target_table = ${textLiteral(targetTable)} AND id <> ${id} ORDER BY id`;
+      return (await reader.query(sql, signal)).rows.map(([source]) => textOf(source ?? ""));
     },
     saveChunk: (schema, table, chunk) =>
       `INSERT INTO ${chunkName} (id, cp_schema, cp_table, number, lower_bound, upper_bound, row_count, byte_count) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, ${chunk.number}, ` +
       `${orNull(chunk.lower === null ? null : JSON.stringify(chunk.lower))}, ${orNull(chunk.upper === null ? null : JSON.stringify(chunk.upper))}, ${chunk.rows}, ${chunk.bytes})`,
     removeChunks: (schema, table) => `DELETE FROM ${chunkName} WHERE ${at(schema, table)}`,
   };
+}
+
+/** Runs any number of repeatable statements, in transactions of a limited size. */
+export async function saveAll(target: Target, statements: readonly string[]): Promise<void> {
+  for (let from = 0; from < statements.length; from += savedAtOnce) {
+    const part = statements.slice(from, from + savedAtOnce);
+    await target.transaction(part, { repeat: () => part });
+  }
 }
 
 function tableRow(row: readonly (string | null)[], flavor: "mysql" | "mariadb"): CopyTableRow {

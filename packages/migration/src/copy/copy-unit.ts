@@ -16,13 +16,14 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
-import { createCopyStore, createCopyTables } from "./copy-store.ts";
+import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
@@ -39,6 +40,8 @@ export interface CopyUnitOptions {
   readonly worker: string;
   /** Replaces the task's tables and routes. */
   readonly selection?: TableSelection;
+  /** Whom to ask about a duplicate key in a merged table. Default: only this source. */
+  readonly subtasks?: TaskSubtasks | undefined;
   readonly pace?: Pace | undefined;
   /** Size of a chunk, and therefore of a target transaction. */
   readonly chunkBytes?: number;
@@ -50,7 +53,6 @@ export interface CopyUnitOptions {
 
 const defaultChunkBytes = 16 * 1024 * 1024;
 const defaultStatementBytes = 512 * 1024;
-const registeredAtOnce = 500;
 
 export function createCopyUnit(world: World, config: SubtaskConfig, options: CopyUnitOptions): Unit {
   return new CopyUnit(world, config, options);
@@ -187,6 +189,7 @@ class CopyUnit implements Unit {
     const run: CopyRun = {
       world: this.#world,
       config,
+      subtasks: this.#options.subtasks ?? (async () => [config]),
       limits: {
         chunkBytes: this.#options.chunkBytes ?? defaultChunkBytes,
         statementBytes: this.#options.statementBytes ?? defaultStatementBytes,
@@ -200,7 +203,7 @@ class CopyUnit implements Unit {
       tables: this.#tables,
       where: bytesOf(asked.where || config.dumper.where),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
-      canLoad: writer !== "insert" && config.loader.onDuplicateLogical === "replace" && (await takesLocalFiles(target, signal)),
+      canLoad: writer !== "insert" && ["", "replace"].includes(config.loader.onDuplicateLogical) && (await takesLocalFiles(target, signal)),
       count: (table, rows, bytes) => {
         table.rows += rows;
         table.bytes += bytes;
@@ -290,10 +293,10 @@ class CopyUnit implements Unit {
     const wanted = listed.filter(({ schema, table, kind }) => isAsked(schema, table) && (kind !== "sequence" || takesSequences));
     if (asked.tables.length + asked.databases.length === 0) await createEmptySchemas(run, wanted, filter, connection, signal);
     const fresh = wanted.filter(({ schema, table }) => !known.some((row) => row.schema === schema && row.table === table));
-    for (let from = 0; from < fresh.length; from += registeredAtOnce) {
-      const statements = fresh.slice(from, from + registeredAtOnce).map(({ schema, table }) => store.registerTable(schema, table));
-      await target.transaction(statements, { repeat: () => statements });
-    }
+    await saveAll(
+      target,
+      fresh.map(({ schema, table }) => store.registerTable(schema, table)),
+    );
     if (fresh.length > 0) known = await store.tables(signal);
     // Reported before any row is written, including for tables started by an earlier worker.
     const routes = new Map(
@@ -304,11 +307,10 @@ class CopyUnit implements Unit {
           return [targetName(to), to];
         }),
     );
-    const targets = [...routes.values()].map((to) => store.registerTarget(to.schema, to.table));
-    for (let from = 0; from < targets.length; from += registeredAtOnce) {
-      const statements = targets.slice(from, from + registeredAtOnce);
-      await target.transaction(statements, { repeat: () => statements });
-    }
+    await saveAll(
+      target,
+      [...routes.values()].map((to) => store.registerTarget(to.schema, to.table)),
+    );
     for (const row of known) {
       if (row.schema === "" || this.#tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
       const facts = listed.find(({ schema, table }) => schema === row.schema && table === row.table);

@@ -11,17 +11,19 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter, type Route } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
+import { protectsShards } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
-import { createCopyStore, createCopyTables } from "./copy-store.ts";
+import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump-files.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
 import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
+import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
@@ -174,6 +176,15 @@ class LoadUnit implements Unit {
     const done = await readOffsets(target, checkpoint, sourceId, signal);
 
     const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
+    const store = createCopyStore(target, config, flavor);
+    const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
+    const targets = [...byTarget.values()].flatMap((shards) =>
+      shards.slice(0, 1).map(({ route }) => store.registerTarget(route.schema, route.table)),
+    );
+    await saveAll(target, targets);
+    const isProtected = async ({ route }: LoadedTable) =>
+      protectsShards(config) &&
+      (byTarget.get(targetName(route))?.length !== 1 || (await store.otherSources(route.schema, route.table, signal)).length > 0);
     this.#files = [];
     for (const [fileName, sizeBytes] of sizes) {
       const file = parseDumpFileName(fileName);
@@ -191,7 +202,8 @@ class LoadUnit implements Unit {
     for (let index = 0; index < threads; index++) {
       group.spawn(async (inner) => {
         for (let file = waiting.shift(); file !== undefined && !this.#stopping; file = waiting.shift()) {
-          await this.#loadFile(folder, file, tables.get(`${file.schema}\0${file.table}`) as LoadedTable, target, checkpoint, inner);
+          const table = tables.get(`${file.schema}\0${file.table}`) as LoadedTable;
+          await this.#loadFile(folder, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner);
         }
       });
     }
@@ -270,15 +282,18 @@ class LoadUnit implements Unit {
     folder: DumpFolder,
     file: DataFile,
     table: LoadedTable,
-    target: Target,
-    checkpoint: string,
+    {
+      target,
+      checkpoint,
+      isProtected,
+    }: { readonly target: Target; readonly checkpoint: string; isProtected(this: void): Promise<boolean> },
     signal: AbortSignal,
   ): Promise<void> {
     const { clock } = this.#world;
     const begin = file.doneBytes;
     const splitter = new SqlSplitter({ statementBytesMax });
     const rewrite = {
-      verb: insertVerb(this.#config, table.place),
+      verb: insertVerb(this.#config, table.place, false),
       name: targetName(table.route),
       extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
       extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
@@ -295,7 +310,7 @@ class LoadUnit implements Unit {
         `${textLiteral(file.schema)}, ${textLiteral(file.table)}, ${offset}, ${file.sizeBytes})`;
       const isStrict = mayOverflow && statements.some((sql) => lateTime.test(sql));
       const session = table.place.session + (isStrict ? `, SESSION sql_mode = '${strictMode}'` : "");
-      const results = await target.transaction([session, ...statements, mark], {
+      const results = await commitRows(target, table, [session, ...statements, mark], isProtected, {
         signal,
         wasApplied: async (connection) => {
           const { rows } = await connection.query(
@@ -360,10 +375,7 @@ class LoadUnit implements Unit {
         store.saveTable({ schema, table, ...at, definition, isTargetOurs: place.isNew }),
       ),
     ];
-    for (let from = 0; from < statements.length; from += 200) {
-      const part = statements.slice(from, from + 200);
-      await target.transaction(part, { repeat: () => part });
-    }
+    await saveAll(target, statements);
   }
 }
 

@@ -18,8 +18,8 @@ import {
 import type { RowEncoder } from "./core/encode-rows.ts";
 
 export interface PreparedShape {
-  /** `REPLACE INTO … VALUES ` */
-  readonly head: ByteString;
+  /** `REPLACE INTO … VALUES `. It becomes INSERT when another shard joins the table. */
+  head: ByteString;
   /** Values that come with each row. */
   readonly columns: number;
   /** Literals that follow them. */

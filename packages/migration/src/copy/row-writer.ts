@@ -28,16 +28,16 @@ export async function writeRows(
   onRows: OnRows,
   signal: AbortSignal,
 ): Promise<void> {
-  const { prepared, useLoad, place, constants } = reading;
+  const { prepared, useLoad, place, constants, isProtected } = reading;
   await connection.execute(place.session, signal);
   if (prepared !== null && prepared.rowsPerStatement > 0) {
-    const encoder = textEncoder(run, place, constants);
+    const encoder = textEncoder(run, place, constants, isProtected);
     return await writePrepared(connection, statements, prepared, encoder, run.limits.statementBytes, batches, onRows, signal);
   }
   if (useLoad) return await load(connection, reading, batches, onRows, signal);
   let running: Promise<unknown> = Promise.resolve();
   try {
-    for await (const piece of pieces(textEncoder(run, place, constants), batches, onRows)) {
+    for await (const piece of pieces(textEncoder(run, place, constants, isProtected), batches, onRows)) {
       await running; // one statement runs while the next one is made
       running = connection.execute(piece.toString("latin1"), signal);
       running.catch(() => {}); // awaited above or below
@@ -47,37 +47,41 @@ export async function writeRows(
   }
 }
 
-/** These warnings would be errors with the other methods, so they are not tolerated here. */
+/** These warnings, of which an ignored duplicate is one, would be errors with the other methods. So they are not tolerated here. */
 async function load(
   connection: Connection,
-  { place, fields }: TableReading,
+  { place, fields, isProtected }: TableReading,
   batches: AsyncIterable<RowPacketBatch>,
   onRows: OnRows,
   signal: AbortSignal,
 ): Promise<void> {
   const encoder = createRowEncoder(place.columns.encoded, { format: "tsv", constants: fields, head: "", pieceBytes: loadPieceBytes });
   const result = await connection.loadData(
-    `LOAD DATA LOCAL INFILE 'rows' REPLACE INTO TABLE ${place.name} CHARACTER SET binary FIELDS TERMINATED BY '\\t' ESCAPED BY '\\\\' LINES TERMINATED BY '\\n' (${place.columns.insert})`,
+    `LOAD DATA LOCAL INFILE 'rows' ${isProtected ? "IGNORE" : "REPLACE"} INTO TABLE ${place.name} CHARACTER SET binary FIELDS TERMINATED BY '\\t' ESCAPED BY '\\\\' LINES TERMINATED BY '\\n' (${place.columns.insert})`,
     pieces(encoder, batches, onRows),
     signal,
   );
   if (result.warnings > 0) throw new LoadWarnings();
 }
 
-export function insertVerb({ loader }: SubtaskConfig, place: TargetTablePlace): "REPLACE" | "INSERT" | "INSERT IGNORE" {
-  if (place.takesOnlyInserts) return "INSERT";
-  return ({ replace: "REPLACE", error: "INSERT", ignore: "INSERT IGNORE" } as const)[loader.onDuplicateLogical];
+export function insertVerb(
+  { loader }: SubtaskConfig,
+  place: TargetTablePlace,
+  isProtected: boolean,
+): "REPLACE" | "INSERT" | "INSERT IGNORE" {
+  if (place.takesOnlyInserts || isProtected) return "INSERT";
+  return ({ "": "REPLACE", replace: "REPLACE", error: "INSERT", ignore: "INSERT IGNORE" } as const)[loader.onDuplicateLogical];
 }
 
-export function insertHead({ config }: CopyRun, place: TargetTablePlace): ByteString {
-  return `${insertVerb(config, place)} INTO ${place.name} (${place.columns.insert}) VALUES `;
+export function insertHead({ config }: CopyRun, place: TargetTablePlace, isProtected: boolean): ByteString {
+  return `${insertVerb(config, place, isProtected)} INTO ${place.name} (${place.columns.insert}) VALUES `;
 }
 
-export function textEncoder(run: CopyRun, place: TargetTablePlace, constants: readonly ByteString[]): RowEncoder {
+export function textEncoder(run: CopyRun, place: TargetTablePlace, constants: readonly ByteString[], isProtected: boolean): RowEncoder {
   return createRowEncoder(place.columns.encoded, {
     format: "sql",
     constants,
-    head: insertHead(run, place),
+    head: insertHead(run, place, isProtected),
     pieceBytes: run.limits.statementBytes,
   });
 }
@@ -85,7 +89,7 @@ export function textEncoder(run: CopyRun, place: TargetTablePlace, constants: re
 /** Statements, or parts of a file, of whole rows. */
 export async function* pieces(
   encoder: RowEncoder,
-  batches: AsyncIterable<RowPacketBatch>,
+  batches: AsyncIterable<RowPacketBatch> | Iterable<RowPacketBatch>,
   onRows: OnRows,
 ): AsyncGenerator<Buffer, void, void> {
   for await (const batch of batches) {

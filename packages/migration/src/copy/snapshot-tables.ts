@@ -6,7 +6,7 @@
 
 import { type Connection, comparePositions } from "@skein/mysql";
 import { readGrants } from "../check/source-facts.ts";
-import { type CopyRun, type CopyTable, move, referenceKey, sharing } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, isMerged, move, referenceKey } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { isLoggedInPart } from "./core/row-image.ts";
@@ -142,7 +142,7 @@ async function replayMayCollide(
   const { row, route } = table;
   if (row.isTargetOurs || !isUnread(table)) return false;
   if (!(await targetHasStricterKey(run.target, definition, route, signal))) return false;
-  if (sharing(run, table).length > 0 || (await run.store.hasOtherSource(route.schema, route.table, signal))) return false;
+  if (await isMerged(run, table, signal)) return false;
   if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);
   return grants.has("LOCK TABLES", table.schema) || (grants.has("RELOAD") && !ignoresSnapshots(definition));

@@ -2,7 +2,7 @@
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { type CopyRun, type CopyTable, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -51,7 +51,7 @@ export async function makePlace(
 export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   const { target, store } = run;
   const { schema, table: name, route } = table;
-  const isShared = sharing(run, table).length > 0 || (await store.hasOtherSource(route.schema, route.table, signal));
+  const isShared = await isMerged(run, table, signal);
   if (isShared && table.rows > 0) {
     throw dmErrors.loadRun(
       [],

@@ -22,11 +22,17 @@ export function planReading(run: CopyRun, table: CopyTable, text: string, key: C
     chunkRows: Math.min(firstChunkRows, chunkRows(run, mean, prepared)),
     isMeasured: false,
     isDense: false,
+    isProtected: false,
     constants,
     fields,
     useLoad: run.canLoad && !place.takesOnlyInserts && place.columns.isPlain && fields.every(isFieldText),
     prepared,
   };
+}
+
+export function protect(run: CopyRun, reading: TableReading): void {
+  reading.isProtected = true;
+  if (reading.prepared !== null) reading.prepared.head = insertHead(run, reading.place, true);
 }
 
 /** Sizes the next chunks from this one's rows and bytes. */
@@ -46,7 +52,7 @@ export function learn(run: CopyRun, reading: TableReading, chunk: Chunk, seen: {
 function preparedShape(run: CopyRun, place: TargetTablePlace, constants: readonly ByteString[], meanRowBytes: number): PreparedShape {
   const columns = place.columns.encoded.length;
   return {
-    head: insertHead(run, place),
+    head: insertHead(run, place, false),
     columns,
     constants,
     rowsPerStatement: rowsPerStatement(columns, meanRowBytes, run.limits.statementBytes),

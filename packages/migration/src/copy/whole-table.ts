@@ -2,6 +2,7 @@
 
 import { readRows } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, constantsOf, move } from "./copy-run.ts";
+import { commitRows, isProtected } from "./merged-rows.ts";
 import { pieces, textEncoder } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import type { SourceReader } from "./source-link.ts";
@@ -24,10 +25,13 @@ export async function copyWhole(
   const commit = async () => {
     const chunk = { number: ++number, lower: null, upper: null, ...counted };
     counted = { rows: 0, bytes: 0 };
-    const all = [place.session, ...statements, store.saveChunk(schema, name, chunk)];
+    const rows = statements;
     statements = [];
     size = 0;
-    await target.transaction(all, { signal, wasApplied: (other) => store.hasChunk(other, schema, name, chunk.number) });
+    await commitRows(target, table, [place.session, ...rows, store.saveChunk(schema, name, chunk)], () => isProtected(run, table, signal), {
+      signal,
+      wasApplied: (other) => store.hasChunk(other, schema, name, chunk.number),
+    });
   };
   const onRows = (rows: number, bytes: number) => {
     counted = { rows: counted.rows + rows, bytes: counted.bytes + bytes };
@@ -35,7 +39,7 @@ export async function copyWhole(
   };
   move(table, { kind: "readWhole" });
   try {
-    for await (const piece of pieces(textEncoder(run, place, constantsOf(table.route)), readRows(source, sql, signal), onRows)) {
+    for await (const piece of pieces(textEncoder(run, place, constantsOf(table.route), false), readRows(source, sql, signal), onRows)) {
       statements.push(piece.toString("latin1"));
       size += piece.length;
       if (size >= limits.chunkBytes / 2) await commit();

@@ -26,4 +26,9 @@ export const shardErrors = {
     (source: string) => `rows of source ${source} are waiting for a shard DDL lock, and a task without \`shard-mode\` would lose them`,
     "Please put `shard-mode` back into the task file until the lock is resolved and the task is synced.",
   ),
+  shardKeysCollide: syncUnit(
+    36144,
+    (target: string, problem: string) => `merged table ${target} can keep only one row per key: ${problem}`,
+    "Please change the key in one of the shards and remove its row from the target, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then start again with an empty table and `start-task --remove-meta`. To keep just one of the rows, set `on-duplicate-logical: replace`.",
+  ),
 } as const;

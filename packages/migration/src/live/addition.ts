@@ -13,6 +13,7 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { LogOrder } from "../sync/core/log-order.ts";
 import type { StreamGate, SyncUnit } from "../sync/sync-unit.ts";
 import { openTarget } from "../target/target.ts";
@@ -35,6 +36,7 @@ export interface ReplicationOptions {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly worker: string;
+  readonly subtasks?: TaskSubtasks | undefined;
   readonly throttle: Throttle | null;
   /** The task's own stream. */
   readonly openMain: (options: StreamOptions) => Promise<SyncUnit>;
@@ -138,11 +140,11 @@ export class Addition {
   }
 
   async #bringUp(kept: SyncUnit, signal: AbortSignal): Promise<SyncUnit> {
-    const { world, config, worker, throttle } = this.#options;
+    const { world, config, worker, throttle, subtasks } = this.#options;
     const id = this.#addedConfig.sourceId;
     if (!(await this.#ask((servers) => hasCheckpoint(servers, id), signal))) {
       await this.#ask((servers) => prepareCopy(servers, this.#split, id), signal);
-      this.#unit = createCopyUnit(world, this.#addedConfig, { worker, selection: this.#split.added, pace: throttle?.pace });
+      this.#unit = createCopyUnit(world, this.#addedConfig, { worker, subtasks, selection: this.#split.added, pace: throttle?.pace });
       await this.#runner.run(this.#unit, signal);
     }
     await world.faults.at("live:copied");

@@ -22,8 +22,10 @@ export function showKeys(keys: Keys, shape: object, target: Record<string, unkno
 export function changeKeys<T extends object>(keys: Keys, shape: T, given: object, seen: object | null): T {
   const changes: Record<string, unknown> = {};
   for (const { key, api } of keysWithApi(keys)) {
-    const [before, after] = [get(seen, api.path), get(given, api.also) ?? get(given, api.path)];
-    if (isDeepStrictEqual(before, after)) continue;
+    const exact = get(given, api.also);
+    if (exact !== undefined) changes[key.name] = exact;
+    const [before, after] = [get(seen, api.path), get(given, api.path)];
+    if (exact !== undefined || isDeepStrictEqual(before, after)) continue;
     const value = after ?? shown(api, defaultOf(key));
     changes[key.name] = api.put === undefined ? value : api.put(value, fieldOf(shape, key.name));
   }

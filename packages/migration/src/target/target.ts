@@ -55,6 +55,8 @@ export interface TransactionOptions {
   readonly wasApplied?: (connection: Connection) => Promise<boolean>;
   /** Statements that may run again after an unknown outcome (the safe mode form). */
   readonly repeat?: () => readonly string[];
+  /** For `transaction`: runs after the statements, and rolls them back by throwing. */
+  readonly beforeCommit?: () => Promise<void>;
 }
 
 export interface DdlOptions {
@@ -267,6 +269,7 @@ class FencedTarget implements Target {
         throw new StatementFailure(failed < 2 ? "BEGIN" : (current[failed - 2] as string), error);
       }
       this.#checkEpoch((settled[1] as PromiseFulfilledResult<ResultSet>).value);
+      if (options.beforeCommit !== undefined) await options.beforeCommit();
       await this.#commit(connection, signal);
       return settled.slice(2).map((result) => (result as PromiseFulfilledResult<ExecuteResult>).value);
     };

@@ -59,7 +59,7 @@ export function testSubtask(source: DatabaseServer, target: DatabaseServer, chan
       poolSize: 4,
       dir: "./dumped_data",
       importMode: "logical",
-      onDuplicateLogical: "replace",
+      onDuplicateLogical: "",
       physical: {
         onDuplicate: "none",
         sortingDir: "",

@@ -15,12 +15,12 @@ import type { StepKind } from "./core/subtask.ts";
 import type { FirstStep, OpenUnit, SyncControl, UnitContext } from "./unit-context.ts";
 
 export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) => {
-  const { world, config, worker } = context;
+  const { world, config, worker, subtasks } = context;
   const supervisor = new Supervisor(world, config);
   const pace = supervisor.throttle?.pace;
   switch (step) {
     case "copy":
-      return supervisor.supervise(createCopyUnit(world, config, { worker, pace }));
+      return supervisor.supervise(createCopyUnit(world, config, { worker, pace, subtasks }));
     case "dump":
       return supervisor.supervise(createDumpUnit(world, config, pace));
     case "load":
@@ -31,7 +31,7 @@ export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) =
 };
 
 async function openSync(context: UnitContext, supervisor: Supervisor): Promise<Unit & SyncControl> {
-  const { world, worker, signal } = context;
+  const { world, worker, signal, subtasks } = context;
   const config = { ...context.config, serverId: await context.streamId() };
   const start = { ...context.start, startTime: "", safeModeDurationMs: null };
   const replication = await openReplication(
@@ -39,6 +39,7 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
       world,
       config,
       worker,
+      subtasks,
       throttle: supervisor.throttle,
       openMain: async (stream) => createSyncUnit({ ...context, ...stream, config, copy: await watermarks(context) }),
       openAdded: async (added, stream) =>

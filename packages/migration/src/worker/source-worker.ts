@@ -233,6 +233,7 @@ export class SourceWorker implements AsyncDisposable {
       },
       streamIds: this.#streamIds,
       relay: this.#options.relay,
+      subtasks: () => this.#readSubtasks(task),
       ...(onFailed === undefined ? {} : { onFailed: (unit, canResume) => onFailed(task, unit, canResume) }),
     });
     const entry: Entry = {
@@ -287,6 +288,13 @@ export class SourceWorker implements AsyncDisposable {
       config: readSubtask(textOf(item), { ...source, from }),
       start: startOptions(args === null ? null : (JSON.parse(textOf(args)) as CliArgsValue)),
     };
+  }
+
+  async #readSubtasks(task: string): Promise<SubtaskConfig[]> {
+    const { store, readSubtask } = this.#options;
+    const sources = (await store.range({ prefix: prefixes.source })).items.map((item) => sourceFromToml(textOf(item)));
+    const items = await Promise.all(sources.map(({ sourceId }) => store.get(keys.subtask(sourceId, task))));
+    return items.flatMap((item, at) => (item === null ? [] : [readSubtask(textOf(item), sources[at] as SourceConfig)]));
   }
 
   /** Now, or when the store is back. */

@@ -32,6 +32,7 @@ export interface SubtaskOptions {
   readonly flagsUsed: () => Promise<void>;
   readonly streamIds: StreamIds;
   readonly relay?: UnitContext["relay"];
+  readonly subtasks?: UnitContext["subtasks"];
   readonly log: Logger;
   readonly onFailed?: (unit: string, isResumable: boolean) => void;
 }
@@ -185,6 +186,7 @@ export class Subtask {
       signal,
       flagsUsed: () => unlessAborted(flagsUsed(), signal),
       relay: this.#options.relay,
+      subtasks: this.#options.subtasks,
       streamId: () => streamIds.take(config, signal),
     };
   }

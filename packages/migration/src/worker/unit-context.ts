@@ -3,6 +3,7 @@
 import type { World } from "@skein/base";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import type { Relay } from "../relay/relay.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import type { Unit } from "../unit.ts";
 import type { StepKind } from "./core/subtask.ts";
 
@@ -12,6 +13,8 @@ export interface UnitContext {
   readonly start: StartOptions;
   /** The source's relay log on this worker, if one is running. */
   readonly relay?: (() => Relay | null) | undefined;
+  /** The task's other sources are asked about duplicate keys in merged tables. */
+  readonly subtasks?: TaskSubtasks | undefined;
   /** Name of the worker that runs the unit. */
   readonly worker: string;
   /** Aborts when the subtask is killed, also while the unit is being opened. */

@@ -30,6 +30,8 @@ export interface CopyColumns {
   /** Column list of the INSERT, the constant ones at the end. */
   readonly insert: ByteString;
   readonly encoded: readonly EncodedColumn[];
+  /** The source's column for each field of the select list; null if a field is not the column's own text. */
+  readonly fields: readonly (ColumnDefinition | null)[];
   /** LOAD DATA keeps every value exact: no column needs an introducer or hexadecimal. */
   readonly isPlain: boolean;
   /** Every value can go as bytes without a charset: no column needs an introducer. */
@@ -82,6 +84,7 @@ export function copyColumns(
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
     encoded,
+    fields: written.flatMap((column, at) => (encoded[at]?.kind === "json" ? [null, column] : [numbered.has(column) ? null : column])),
     isPlain: numbered.size === 0 && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
     isBytes: numbered.size === 0 && encoded.every(({ introducer }) => introducer === ""),
   };

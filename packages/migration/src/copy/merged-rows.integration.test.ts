@@ -1,0 +1,145 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { emptyTableFilter, type LoaderConfig, type SubtaskConfig } from "../config/subtask-config.ts";
+import { type CopyUnitOptions, createCopyUnit } from "./copy-unit.ts";
+import { createDumpUnit } from "./dump-unit.ts";
+import { createLoadUnit } from "./load-unit.ts";
+import { never, subtask, world } from "./testing/fixture.ts";
+
+let source: DatabaseServer;
+let target: DatabaseServer;
+
+beforeAll(async () => {
+  [source, target] = await Promise.all([startMariadb(world), startMariadb(world)]);
+}, 120_000);
+afterAll(() => Promise.all([source[Symbol.asyncDispose](), target[Symbol.asyncDispose]()]));
+beforeEach(async () => {
+  await target.sql("DROP DATABASE IF EXISTS merged; DROP DATABASE IF EXISTS dm_meta");
+  for (const [id, first] of Object.entries({ a: 1, b: 2 })) {
+    await source.sql(`DROP DATABASE IF EXISTS ${id}; CREATE DATABASE ${id}; USE ${id};
+      CREATE TABLE t (id INT PRIMARY KEY, name VARCHAR(20) CHARSET latin1, v FLOAT, UNIQUE (name));
+      INSERT t SELECT seq, CONCAT('é', seq), seq / 3 FROM seq_${first}_to_3000_step_2`);
+  }
+});
+
+const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+
+/** Source `id` is the schema of that name. */
+function shard(id: string, loader: Partial<LoaderConfig> = {}, change: Partial<SubtaskConfig> = {}): SubtaskConfig {
+  const usual = subtask(source, target);
+  return subtask(source, target, {
+    sourceId: id,
+    blockAllowList: { ...emptyTableFilter, doDbs: [id] },
+    routes: [{ schemaPattern: id, tablePattern: "t", targetSchema: "merged", targetTable: "t", ...noExtracts }],
+    loader: { ...usual.loader, ...loader },
+    ...change,
+  });
+}
+
+async function copy(config: SubtaskConfig, options: Partial<CopyUnitOptions> = {}, inWorld = world): Promise<void> {
+  const subtasks = async () => [shard("a"), shard("b")];
+  await using unit = createCopyUnit(inWorld, config, { worker: "w1", chunkBytes: 5000, subtasks, ...options });
+  await unit.run(never);
+}
+
+const merged = () => target.sql("SELECT * FROM merged.t ORDER BY id");
+const shards = () => source.sql("SELECT * FROM a.t UNION SELECT * FROM b.t ORDER BY id");
+const collision = (text: string) => ({ code: 36144, message: expect.stringContaining(text) as string });
+
+test.each([
+  ["auto", "INSERT b.t VALUES (1501, 'other', 0)", "id = 1501"],
+  ["insert", "UPDATE b.t SET name = 'x' WHERE id = 1500; UPDATE a.t SET name = 'X' WHERE id = 1501", "name = X"],
+  ["load", "INSERT b.t VALUES (1501, 'other', 0)", "id = 1501"],
+] as const)("a key in the middle of two shards stops the copy with the %s writer, also when it resumes", async (writer, sql, key) => {
+  await source.sql(sql);
+  await copy(shard("a"), { writer });
+  await expect(copy(shard("b"), { writer })).rejects.toMatchObject(collision(`\`merged\`.\`t\` can keep only one row per key`));
+  await expect(copy(shard("b"), { writer })).rejects.toMatchObject(collision(`have different rows with ${key}`));
+  expect((await merged()).filter(({ id }) => Number(id) % 2 === 1)).toEqual(await source.sql("SELECT * FROM a.t ORDER BY id"));
+});
+
+test("a shard that joins while a chunk of the first is being written loses no row", async () => {
+  await source.sql("INSERT b.t VALUES (1, 'other', 0)");
+  const first = shard("a");
+  let isJoined = false;
+  // The first read of rows comes after the copy has found the table to be its own.
+  const connect: typeof world.network.connect = async (...args) => {
+    const socket = await world.network.connect(...args);
+    const write = socket.write.bind(socket);
+    return Object.assign(socket, {
+      write: (bytes: Uint8Array) => {
+        if (isJoined || !/SELECT `id`, `name`/.test(Buffer.from(bytes).toString())) return write(bytes);
+        isJoined = true;
+        void copy(shard("b")).then(() => write(bytes));
+        return true;
+      },
+    });
+  };
+  const held = { ...world, network: Object.assign(Object.create(world.network) as typeof world.network, { connect }) };
+  await expect(copy({ ...first, dumper: { ...first.dumper, threads: 1 } }, {}, held)).rejects.toMatchObject(collision("id = 1"));
+  expect(await target.sql("SELECT name FROM merged.t WHERE id = 1")).toEqual([{ name: "other" }]);
+});
+
+test.each(["", "--consistency auto"])("equal rows and those of an earlier task are no collisions (%s)", async (extraArgs) => {
+  const dumper = { ...shard("a").dumper, extraArgs };
+  await source.sql("INSERT b.t SELECT * FROM a.t WHERE id = 1501");
+  for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
+  await target.sql("DROP DATABASE dm_meta");
+  await source.sql("UPDATE a.t SET v = 0 WHERE id < 1000; UPDATE b.t SET v = 0, id = id + 10000 WHERE id > 2000");
+  for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
+  expect(await merged()).toEqual(await shards());
+});
+
+test("a unique value that moves within a shard while its copy is interrupted is no collision", async () => {
+  await copy(shard("a"));
+  const second = shard("b", {}, { dumper: { ...shard("b").dumper, threads: 1 } });
+  const at = async (point: string) => {
+    if (point === "target:committed" && (await target.sql("SELECT 1 FROM merged.t WHERE id = 2")).length > 0) throw new Error("killed");
+  };
+  await expect(copy(second, {}, { ...world, faults: { ...world.faults, at } })).rejects.toThrow("killed");
+  await source.sql("REPLACE b.t VALUES (5000, 'é2', 7)");
+  await copy(second);
+  expect(await merged()).toEqual(await shards());
+});
+
+test.each([
+  ["left the task", () => [shard("b")], "source a is no longer in the task"],
+  ["refuses the account", () => [shard("a", {}, { from: { ...shard("a").from, user: "nobody" } }), shard("b")], "source a: "],
+])("a row in the way is kept if its source has %s", async (_, subtasks, reason) => {
+  await source.sql("INSERT b.t VALUES (1501, 'other', 0)");
+  await copy(shard("a"));
+  const copying = copy(shard("b"), { subtasks: async () => subtasks() });
+  await expect(copying).rejects.toMatchObject(collision(reason));
+  await expect(copying).rejects.toMatchObject(collision("Duplicate entry '1501'"));
+});
+
+test.each([
+  ["replace", "other"],
+  ["ignore", "é1501"],
+] as const)("on-duplicate-logical: %s keeps one of the rows", async (onDuplicateLogical, name) => {
+  await source.sql("INSERT b.t VALUES (1501, 'other', 0)");
+  for (const id of ["a", "b"]) await copy(shard(id, { onDuplicateLogical }));
+  expect(await target.sql("SELECT name FROM merged.t WHERE id = 1501")).toEqual([{ name }]);
+});
+
+test("a table without a primary key, and a load, stop at a duplicate", async () => {
+  await source.sql("ALTER TABLE a.t DROP PRIMARY KEY; ALTER TABLE b.t DROP PRIMARY KEY; UPDATE b.t SET name = 'é1501' WHERE id = 1500");
+  await copy(shard("a"));
+  await expect(copy(shard("b"))).rejects.toMatchObject(collision("1501' for key 'name'"));
+
+  await target.sql("DROP DATABASE merged; DROP DATABASE dm_meta");
+  const folder = await mkdtemp(join(tmpdir(), "skein-merged-"));
+  await using _removal = { [Symbol.asyncDispose]: () => rm(folder, { recursive: true }) };
+  const load = async (id: string) => {
+    const dir = join(folder, id);
+    await using dump = createDumpUnit(world, shard(id, { dir }, { mode: "dump" }));
+    await dump.run(never);
+    await using unit = createLoadUnit(world, shard(id, { dir }, { mode: "load" }), { worker: "w1" });
+    await unit.run(never);
+  };
+  await load("a");
+  await expect(load("b")).rejects.toMatchObject(collision("1501' for key 'name'"));
+});
