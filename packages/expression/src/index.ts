@@ -50,7 +50,7 @@ export {
   someNode,
 } from "./functions/expression.ts";
 export { jsonCell, jsonElements, jsonMatches } from "./functions/json-table.ts";
-export { bitsLiteral, numberLiteral, stringLiteral, temporalLiteral } from "./functions/literals.ts";
+export { bindLiteral, bitsLiteral, numberLiteral, stringLiteral, temporalLiteral } from "./functions/literals.ts";
 export { printExpression } from "./functions/print-expression.ts";
 export type { ScanAggregation, ScanProgram } from "./scan/scan-program.ts";
 export { canRunOnStore, decodeScanOutput, decodeScanTask, encodeScanOutput, encodeScanTask, type ScanTask } from "./scan/scan-task.ts";
@@ -87,5 +87,5 @@ export {
   timeType,
   unsignedType,
 } from "./values/sql-type.ts";
-export { checkTimeZone } from "./values/time-zone.ts";
+export { checkTimeZone, offsetSeconds } from "./values/time-zone.ts";
 export { decodeUtf8, encodeUtf8, type Integer, type PresentValue, type Row, type Value } from "./values/value.ts";

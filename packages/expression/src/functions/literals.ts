@@ -1,4 +1,6 @@
-import type { ByteString } from "@skein/mysql";
+import type { Ast, ByteString } from "@skein/mysql";
+import { fromCharset } from "../collations/charset.ts";
+import { collationOfCharset } from "../collations/collation.ts";
 import { valueErrors } from "../errors.ts";
 import { formatMoment } from "../values/calendar.ts";
 import { temporalType } from "../values/column-type.ts";
@@ -6,17 +8,44 @@ import { parseInteger } from "../values/exact.ts";
 import { parseExact } from "../values/number-text.ts";
 import {
   bigintType,
+  booleanType,
   coercibility,
   decimalDigitsMax,
   decimalScaleMax,
   decimalType,
   defaultCollationName,
   doubleType,
+  nullType,
   stringType,
   unsignedType,
 } from "../values/sql-type.ts";
 import { parseMoment, parseTime, writtenScale } from "../values/temporal-text.ts";
 import { type ConstantExpression, constant } from "./expression.ts";
+
+/** `collation` is that of strings without an introducer. */
+export function bindLiteral({ type, value, charset }: Ast.Literal, collation: string): ConstantExpression {
+  switch (type) {
+    case "null":
+      return constant(null, nullType);
+    case "boolean":
+      return constant(Number(value), booleanType);
+    case "integer":
+    case "decimal":
+    case "double":
+      return numberLiteral(value);
+    case "string":
+      if (charset === undefined) return stringLiteral(value, collation);
+      return stringLiteral(fromCharset(value, charset), collationOfCharset(charset).name);
+    case "hex":
+    case "bit":
+      return bitsLiteral(value);
+    case "date":
+    case "time":
+      return temporalLiteral(type, value);
+    case "timestamp":
+      return temporalLiteral("datetime", value);
+  }
+}
 
 /** `12`, `-1.50` or `1e3`. */
 export function numberLiteral(text: string): ConstantExpression {

@@ -13,6 +13,8 @@ const zones = new Map<string, TimeZone>();
 export const isTimeZone = (name: string): boolean => findZone(name) !== null;
 export const isUtc = (name: string): boolean => zoneNamed(name) === utc;
 
+export const offsetSeconds = (name: string, epochSeconds: number): number => zoneNamed(name)(epochSeconds);
+
 export function checkTimeZone(name: string): void {
   zoneNamed(name);
 }

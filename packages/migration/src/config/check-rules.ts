@@ -1,7 +1,7 @@
 /** Validates a file's rules when it is read, rather than when the task runs. */
 import { dmErrors } from "../errors.ts";
 import { compileExpression } from "../expression/core/compile.ts";
-import { ExpressionError } from "../expression/core/token-reader.ts";
+import { ExpressionError } from "../expression/core/parse.ts";
 import { createEventFilter, unknownEvents } from "../filter/core/event-filter.ts";
 import { PatternError } from "../filter/core/name-pattern.ts";
 import { createRouter } from "../filter/core/router.ts";

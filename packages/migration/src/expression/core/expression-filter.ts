@@ -6,8 +6,8 @@ import type { Row, TableDefinition } from "@skein/mysql";
 import type { ExpressionFilterRule } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { compileExpression, type Expression } from "./compile.ts";
-import { localTimeOf } from "./local-time.ts";
-import { ExpressionError } from "./token-reader.ts";
+import { type LocalTime, localTimeOf } from "./local-time.ts";
+import { ExpressionError } from "./parse.ts";
 import { truth } from "./values.ts";
 
 export interface RowFilter {
@@ -55,12 +55,7 @@ interface CompiledRule {
   readonly delete: Expression | null;
 }
 
-function compileRule(
-  rule: ExpressionFilterRule,
-  table: TableDefinition | null,
-  localTime: (utc: string) => string,
-  nowMs: () => number,
-): CompiledRule {
+function compileRule(rule: ExpressionFilterRule, table: TableDefinition | null, localTime: LocalTime, nowMs: () => number): CompiledRule {
   const compile = (text: string): Expression | null => {
     if (text === "") return null;
     try {
