@@ -9,12 +9,13 @@ import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
-import { withReferenceSystems } from "./core/create-text.ts";
+import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
 import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
+import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { openSnapshot } from "./snapshot.ts";
 import {
@@ -162,7 +163,8 @@ class DumpUnit implements Unit {
     const { clock } = this.#world;
     const source = await readDefinition(connection, schema, table, signal);
     if (source === null) return; // dropped since it was listed
-    const create = withReferenceSystems(source.create, await referenceSystems(connection, source, signal));
+    const exact = withFloatDefaults(source.create, await exactFloatDefaults(connection, source.definition, signal));
+    const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));

@@ -3,9 +3,9 @@ import { type Connection, quoteIdentifier, type TableDefinition } from "@skein/m
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { sourceTable } from "./source.ts";
 
-/** The exact defaults by column, where the printed ones are rounded. A NOT NULL column reveals its default only if the table has a row. */
+/** The exact defaults by column, where the printed ones are rounded. */
 export async function exactFloatDefaults(
-  connection: Connection,
+  connection: Pick<Connection, "query">,
   { schema, name, columns }: TableDefinition,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, number>> {
@@ -14,10 +14,10 @@ export async function exactFloatDefaults(
     return type.name === "float" && type.decimals === undefined && printed ? [{ column, printed }] : [];
   });
   if (floats.length === 0) return new Map();
-  const defaults = floats.map(({ column }) => `DEFAULT(${quoteIdentifier(bytesOf(column))}) + 0e0`).join(", ");
-  const table = sourceTable(schema, name);
-  const read = async (from: string) => (await connection.query(`SELECT ${defaults} FROM ${from} LIMIT 1`, signal)).rows[0];
-  const row = (await read(table)) ?? (await read(`(SELECT 1) AS skein_row LEFT JOIN ${table} ON FALSE`)) ?? [];
+  // A constant condition is evaluated even if the table is empty, which a selected DEFAULT() is not.
+  const sum = floats.map(({ column }, at) => `(@skein_${at} := DEFAULT(${quoteIdentifier(bytesOf(column))}) + 0e0)`).join(" + ");
+  await connection.query(`SELECT 1 FROM ${sourceTable(schema, name)} WHERE ${sum} < 1e300 LIMIT 1`, signal);
+  const [row = []] = (await connection.query(`SELECT ${floats.map((_, at) => `@skein_${at}`).join(", ")}`, signal)).rows;
   return new Map(
     floats.flatMap(({ column, printed }, at) => {
       const exact = Number(row[at] ?? printed);

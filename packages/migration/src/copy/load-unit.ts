@@ -18,6 +18,7 @@ import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
+import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump-files.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
@@ -272,7 +273,8 @@ class LoadUnit implements Unit {
       const route = router.route(schema, table);
       await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
       const log = this.#world.log.with({ component: "load", task: this.#config.name, source: this.#config.sourceId });
-      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log });
+      const floatDefaults = async () => floatDefaultsIn(source.create);
+      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
       tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, nextNumber: nextNumberOf(source.create) });
     }
     return tables;

@@ -113,6 +113,17 @@ export const commonErrors = {
     (table: string, differences: readonly string[]) => `the definition of ${table} differs in the target: ${differences.join("; ")}`,
     "Unless that is intended, please alter the table in the target before you switch over.",
   ),
+  charsetDependentColumn: check(
+    26108,
+    (column: string) => `generated column ${column} may depend on the charset of the session that defined it, which only MySQL keeps`,
+    "To keep the source's values, please make it a plain column in the target before the table is copied.",
+  ),
+  historyNotMigrated: check(
+    26109,
+    (table: string) =>
+      `only the current rows of ${table} are migrated: its history, the start of its rows' periods and its AUTO partitions can differ in the target`,
+    "If you need the history, please copy it yourself, for example with `mariadb-dump --dump-history`.",
+  ),
 
   metastoreTxn: ha(
     42501,

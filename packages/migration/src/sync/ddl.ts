@@ -18,7 +18,6 @@ import {
   sqlModeNames,
   statementTables,
 } from "@skein/mysql";
-import { addedRisks } from "../check/core/value-risks.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
@@ -83,7 +82,7 @@ export class DdlHandler {
   }
 
   async handle(logged: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { flavor, log, target, shards } = this.#options;
+    const { flavor, shards } = this.#options;
     const event = await correctGeneratedCreate(this.#options, logged, signal);
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     this.#isReady = false;
@@ -91,8 +90,6 @@ export class DdlHandler {
     const outcome = await (shards === null
       ? this.#instructed(event, place.start, sqlMode, null, signal)
       : this.#sharded(shards, event, place, sqlMode, signal).run());
-    for (const error of outcome.changes.flatMap((change) => addedRisks(change, target.isTiDB, target.flavor !== flavor)))
-      log.warn("data may differ in the target", { error });
     if (shards === null) await warnOfDifferentDefinitions(this.#options, outcome, event, signal);
     return outcome;
   }

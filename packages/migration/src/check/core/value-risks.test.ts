@@ -43,3 +43,15 @@ test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'"])
 test("a generated time with fewer fractional digits than its input differs between the families", () => {
   expect(codes("t6 DATETIME(6), g DATETIME AS (`t6`)", false, true)).toEqual([26106]);
 });
+
+test.each([
+  ["hex(_latin1'é')", [26108]],
+  ["length(concat(`a`,'é'))", [26108]],
+  ["charset(concat(`a`))", [26108]],
+  ["_latin1'a' = _latin1'A'", [26108]],
+  ["md5(concat(`a`,'-'))", []],
+  ["concat(`a`,'é','=')", []],
+])("between families, the session's charset gives %s the risks %j", (sql, expected) => {
+  const column = `g TEXT AS (${sql})`;
+  expect([codes(column), codes(column, false, true)]).toEqual([[], expected]);
+});

@@ -1,6 +1,6 @@
 /** Table structures whose data may differ in the target without any statement failing. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinition, type TrackedChange } from "@skein/mysql";
+import { type ColumnDefinition, hasHiddenPeriod, isRowEnd, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 
 /** Whether MySQL and MariaDB may compute different values from an expression. */
@@ -32,9 +32,11 @@ export function valueRisks(
     }
     if (isOtherFamily && (dependsOnFamily(column.generated?.expression) || losesFractions(column, target.columns)))
       risks.push(dmErrors.familyDependentColumn([name]));
+    if (isOtherFamily && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
     if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }
+  if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   return risks;
 }
 
@@ -45,13 +47,19 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
     .map((column) => dmErrors.jsonTypesLost([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
-/** The risks that a replicated schema change introduces, after the prechecks have run. */
-export function addedRisks(change: TrackedChange, isTiDB: boolean, isOtherFamily: boolean): CodedError[] {
-  if (change.kind !== "tableCreated" && change.kind !== "tableAltered") return [];
-  const known = change.kind === "tableAltered" ? valueRisks(change.before, change.before, isTiDB, isOtherFamily) : [];
-  return valueRisks(change.table, change.table, isTiDB, isOtherFamily).filter(
-    ({ message }) => !known.some((risk) => risk.message === message),
+/**
+ * MySQL keeps the charset that the defining session gave to literals. MariaDB does not, so a function of
+ * their bytes, or a comparison that no column's collation decides, can have another result.
+ */
+function dependsOnCharset({ generated }: ColumnDefinition): boolean {
+  const expression = generated?.expression ?? "";
+  const literals = (expression.match(/`[^`]*`|'(?:[^'\\]|\\.)*'/g) ?? []).filter((text) => text.startsWith("'"));
+  const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => text.charAt(0));
+  if (/\b(?:charset|collation|weight_string)\(|'\s*(?:[<=>]+|like)\s*(?:_\w+)?'/i.test(code)) return true;
+  const readsBytes = /\b(?:hex|(?:octet_|bit_)?length|md5|sha[12]?|crc32|ord|ascii|to_base64|compress|aes_encrypt)\(|\bbinary\b/i.test(
+    code,
   );
+  return readsBytes && literals.some((text) => /[^\0-~]/.test(text));
 }
 
 /** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */

@@ -64,6 +64,22 @@ export function withReferenceSystems(text: string, systems: ReadonlyMap<string, 
   });
 }
 
+const floatDefault = /^( {2}`((?:[^`]|``)+)` float(?!\()[^'\n]*? DEFAULT )'?([-+.\de]+)'?/gm;
+
+/** Puts exact defaults of FLOAT columns in place of the printed ones, which have six digits. */
+export function withFloatDefaults(text: string, defaults: ReadonlyMap<string, number>): string {
+  return text.replaceAll(floatDefault, (printed, head: string, name: string) => {
+    const exact = defaults.get(name.replaceAll("``", "`"));
+    return exact === undefined ? printed : `${head}${exact}`;
+  });
+}
+
+/** Those that `withFloatDefaults` has put into the text. */
+export function floatDefaultsIn(text: string): ReadonlyMap<string, number> {
+  const all = [...text.matchAll(floatDefault)].map(([, , name = "", value]) => [name.replaceAll("``", "`"), Number(value)] as const);
+  return new Map(all.filter(([, value]) => Number.isFinite(value) && value !== Number(value.toPrecision(6))));
+}
+
 /** One entry per column, index and check, even if a name or string contains line breaks. */
 function linesOf(text: string): string[] {
   const lines: string[] = [];
