@@ -24,6 +24,7 @@ import { buildLoad, loadKey, runLoad } from "./support/kvload.ts";
 import { runTxnLoad, txnKey } from "./support/txn-load.ts";
 
 const roundTripMs = 2;
+const closedPort = 9;
 const timeoutS = 10;
 const regionCount = 10_000;
 const splitsAtOnce = 100;
@@ -59,14 +60,15 @@ export const benchmark: Benchmark = {
       metrics: [
         { name: "requests", unit: "/s", better: "higher" },
         { name: "p99", unit: "ms", better: "lower" },
+        { name: "round trip", unit: "ms", better: "lower" },
       ],
       contenders: (["sync", "majority"] as const).map((state) =>
         contender(state, missing, async (started) => {
           const { cluster } = started;
           if (leaders === "on all voters") await (spread ??= spreadLeaders(context, started));
           await switchTo(context, cluster, state);
-          const { perSecond, p99us } = await run(cluster.pdEndpoints);
-          return { requests: perSecond, p99: p99us / 1000 };
+          const [{ perSecond, p99us }, roundTrip] = await Promise.all([run(cluster.pdEndpoints), timeLink(context, cluster, seconds)]);
+          return { requests: perSecond, p99: p99us / 1000, "round trip": roundTrip };
         }),
       ),
       goals: { majority: { must: 0.9, aim: 1 } },
@@ -152,6 +154,18 @@ async function spreadLeaders({ world, signal }: BenchContext, { cluster, client 
 async function switchTo({ world, signal }: BenchContext, cluster: RegionCluster, state: "sync" | "majority"): Promise<void> {
   await configure(cluster, "config/replication-mode", { "replication-mode": state === "sync" ? "dr-auto-sync" : "majority" });
   await untilDrState(world, cluster, state, signal);
+}
+
+/** The median time that a host in the west takes to refuse a connection: what the link really delays under this load. */
+async function timeLink({ world, signal }: BenchContext, cluster: RegionCluster, seconds: number): Promise<number> {
+  const { clock, network } = world;
+  const host = cluster.stores.find(({ name }) => name === westStores[0])?.address.split(":")[0] ?? "";
+  const timesMs: number[] = [];
+  for (const endMs = clock.monotonicMs() + seconds * 1000; clock.monotonicMs() < endMs; await clock.sleep(100, signal)) {
+    const startedMs = clock.monotonicMs();
+    await network.connect({ host, port: closedPort }).catch(() => timesMs.push(clock.monotonicMs() - startedMs));
+  }
+  return timesMs.sort((a, b) => a - b)[timesMs.length >> 1] ?? Number.NaN;
 }
 
 /** From the cut until a put that was sent right after it is acknowledged. */

@@ -36,10 +36,12 @@ export async function openSlowLink(
 ): Promise<SlowLink> {
   await using stack = new AsyncDisposableStack();
   const socket = join(folder, "link");
+  const priority = await realTimePrefix(world);
   // Each program creates its tap device, which disappears when the program ends.
   const plug = async (bridge: string, program: string, args: readonly string[]) => {
-    const line = await endsWithUs(world, { command: program, args: [], basedir: null });
-    const child = world.processes.spawn(line.command, [...line.args, ...args]);
+    const [command = program, ...rest] = [...priority, program, ...args];
+    const line = await endsWithUs(world, { command, args: rest, basedir: null });
+    const child = world.processes.spawn(line.command, line.args);
     child.stdout?.resume();
     child.stderr?.resume();
     stack.defer(async () => {
@@ -62,4 +64,11 @@ export async function openSlowLink(
     restore: () => ip("link", "set", `${far}t`, "master", far),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
+}
+
+/** A wire does not wait for a core. At normal priority, busy servers stretch a round trip of 2 ms to anything from 3 to 8 ms. */
+async function realTimePrefix(world: World): Promise<readonly string[]> {
+  if ((await findProgram(world, "chrt")) === null) return [];
+  const { code } = await world.processes.run("chrt", ["--fifo", "1", "true"]);
+  return code === 0 ? ["chrt", "--fifo", "1"] : [];
 }
