@@ -93,3 +93,21 @@ test.each([
   await expect(connection.prepare("x")).rejects.toMatchObject({ code: "PROTOCOL" });
   expect(connection.isOpen).toBe(false);
 });
+
+test("a pipeline takes two writes, however many commands it has", async () => {
+  const writes: number[] = [];
+  const answer = (count: number, done: () => void) => {
+    writes.push(count);
+    setImmediate(() => stream.push(Buffer.concat(Array.from({ length: count }, () => ok))));
+    done();
+  };
+  const stream: Duplex = new Duplex({
+    read: () => {},
+    write: (_chunk, _encoding, done) => answer(1, done),
+    writev: (chunks, done) => answer(chunks.length, done),
+  });
+  const endpoint = { host: "db", port: 3306, user: "u", password: { reveal: () => "" } as never };
+  const connection = new SocketConnection(new ServerSocket(nodeWorld(), stream, endpoint), endpoint, "text", 1, "8.0.1");
+  expect(await connection.executeAll(["a", "b", "c", "d"])).toHaveLength(4);
+  expect(writes).toEqual([1, 3]);
+});

@@ -62,8 +62,16 @@ export class ServerSocket {
       return;
     }
     const parts = Math.floor((framed.length - 1) / 0x100_0003) + 1;
+    if (!this.isIdle) this.#gatherWrites();
     this.#answers.push({ answer, sequence: parts & 0xff });
     this.#socket.write(framed);
+  }
+
+  /** Pipelined commands share one system call. Written one by one, each would wake the server, which costs more than a short one. */
+  #gatherWrites(): void {
+    if (this.#socket.writableCorked > 0) return;
+    this.#socket.cork();
+    queueMicrotask(() => this.#socket.uncork());
   }
 
   /** Sends a command that no server answers. */
