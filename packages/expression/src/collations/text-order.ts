@@ -97,12 +97,27 @@ function asciiWeights(table: CodePointTable): Uint16Array {
   return weights;
 }
 
+/** Fills `chunk` with the weights of the leading ASCII characters, up to the first space, and returns their number. */
+function writeSimpleWeights(bytes: ByteString, weights: Uint16Array, space: number): number {
+  const end = Math.min(bytes.length, chunk.length / 2 - 1);
+  for (let at = 0; at < end; at++) {
+    const code = bytes.charCodeAt(at);
+    const weight = code < 128 ? (weights[code] as number) : 0;
+    if (weight === 0 || weight === space) return at;
+    chunk[2 * at] = weight >> 8;
+    chunk[2 * at + 1] = weight;
+  }
+  return end;
+}
+
 /** Two bytes for each weight. If `space` is given, spaces are marked and trailing ones are dropped. */
 function encodeWeights(bytes: ByteString, table: CodePointTable, space = -1): ByteString {
-  const text = decodeUtf8(bytes);
   const simpleWeights = asciiWeights(table);
+  const simpleCount = writeSimpleWeights(bytes, simpleWeights, space);
+  if (simpleCount === bytes.length) return chunk.toString("latin1", 0, 2 * simpleCount);
+  const text = decodeUtf8(bytes);
   let encoded = "";
-  let used = 0;
+  let used = 2 * simpleCount;
   let pendingSpaces = 0;
   const write = (weight: number) => {
     chunk[used++] = weight >> 8;
@@ -111,7 +126,7 @@ function encodeWeights(bytes: ByteString, table: CodePointTable, space = -1): By
     encoded += chunk.toString("latin1");
     used = 0;
   };
-  for (let at = 0; at < text.length; at++) {
+  for (let at = simpleCount; at < text.length; at++) {
     const simple = simpleWeights[Math.min(text.charCodeAt(at), 128)] as number;
     if (simple !== 0 && pendingSpaces === 0 && simple !== space) {
       write(simple);
