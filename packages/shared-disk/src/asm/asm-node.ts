@@ -4,6 +4,7 @@ import type { Address } from "../config/address.ts";
 import type { View } from "../dcr/core/view.ts";
 import { errors } from "../errors.ts";
 import type { WriteLease } from "../member/write-lease.ts";
+import type { FailedDisk } from "../voting/core/heartbeat.ts";
 import { answerCalls } from "../voting/css-connection.ts";
 import { AsmPeer } from "./asm-peer.ts";
 import { CatalogStore } from "./catalog-store.ts";
@@ -43,9 +44,14 @@ export class AsmNode implements AsyncDisposable {
   };
   #view: Pick<View, "members" | "control"> = { members: [], control: -1 };
   #controlCalls: Promise<Handlers<ControlCalls>> | undefined;
+  #rebuilder: Rebuilder | undefined;
 
   constructor(options: AsmNodeOptions) {
     this.#options = options;
+  }
+
+  get failedDisks(): FailedDisk[] {
+    return this.#rebuilder?.failedDisks ?? [];
   }
 
   /** A node stays the control node for as long as it is a member. */
@@ -143,6 +149,7 @@ export class AsmNode implements AsyncDisposable {
       this.#retrying(true, () => Promise.all(this.#view.members.map((seqno) => this.#ask(seqno, question, {}) as Promise<string[]>)));
     const control = { world, disks, askAll, store: new CatalogStore(disks, await readRecord(), saveRecord) };
     const rebuilder = new Rebuilder(control);
+    this.#rebuilder = rebuilder;
     this.#tasks.spawn((signal) => tendGroups(control, rebuilder, signal));
     return { ...fileCalls(control), ...groupCalls(control), layout: (request) => rebuilder.layout(request) };
   }
@@ -153,7 +160,9 @@ async function tendGroups({ world, store }: Control, rebuilder: Rebuilder, signa
   const problems = new Map<string, string>();
   for (;;) {
     await world.clock.sleep(tendMs, signal);
-    for (const group of await store.names()) {
+    const groups = await store.names();
+    rebuilder.forgetAllBut(groups);
+    for (const group of groups) {
       const problem = await rebuilder.tend(group, signal).then(() => "", causeText);
       signal.throwIfAborted();
       if (problem !== "" && problem !== problems.get(group)) world.log.error("a disk group cannot be repaired", { group, problem });

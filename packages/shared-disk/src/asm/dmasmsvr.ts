@@ -116,7 +116,8 @@ class AsmMember implements MemberHandlers {
   health(): MemberHealth {
     const { checkIntervalSeconds, connectFailSeconds } = this.#mal;
     const silent = this.#node?.peersSilentFor(Math.max(checkIntervalSeconds, connectFailSeconds) * this.#around.tool.secondMs) ?? [];
-    return { status: "OPEN", isCrashOver: true, unreachable: checkIntervalSeconds === 0 ? [] : silent };
+    const failedDisks = this.#node?.failedDisks ?? [];
+    return { status: "OPEN", isCrashOver: true, unreachable: checkIntervalSeconds === 0 ? [] : silent, failedDisks };
   }
 }
 

@@ -2,6 +2,7 @@
  * Copies data to new and returning disks while clients write. A client asks for the layout after each write. If it asks before a step
  * begins, the step copies what it wrote. If it asks later, it learns of the new copy and writes again.
  */
+import type { FailedDisk } from "../voting/core/heartbeat.ts";
 import type { Control } from "./control.ts";
 import { type Catalog, type Layout, locationOf, megabyte } from "./core/catalog.ts";
 import { groupNameOf } from "./core/paths.ts";
@@ -13,10 +14,20 @@ const stepMbMax = 16;
 
 export class Rebuilder {
   readonly #control: Control;
+  /** By group: the names of the disks that were failed or missing when it was last tended. */
+  readonly #failed = new Map<string, string[]>();
   #step: { readonly repair: Repair; readonly ended: Promise<void> } | undefined;
 
   constructor(control: Control) {
     this.#control = control;
+  }
+
+  get failedDisks(): FailedDisk[] {
+    return [...this.#failed].flatMap(([group, names]) => names.map((name) => ({ group, name })));
+  }
+
+  forgetAllBut(groups: readonly string[]): void {
+    for (const group of this.#failed.keys()) if (!groups.includes(group)) this.#failed.delete(group);
   }
 
   async layout(request: LayoutRequest): Promise<Layout | null> {
@@ -35,6 +46,11 @@ export class Rebuilder {
     const { store, disks, world } = this.#control;
     const members = (await store.get(group)).disks;
     const present = (await disks.scan()).map(({ key }) => key);
+    const failed = members.filter(({ key, isFailed, isLeaving }) => !isLeaving && (isFailed || !present.includes(key)));
+    this.#failed.set(
+      group,
+      failed.map(({ name }) => name),
+    );
     const missing = members.filter(({ key, isFailed }) => !isFailed && !present.includes(key)).map(({ key }) => key);
     if (missing.length > 0 && canLose(await store.get(group), missing)) {
       world.log.error("ASM disks have vanished", { group, disks: missing.join() });

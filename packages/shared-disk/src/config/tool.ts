@@ -14,6 +14,8 @@ export interface Tool {
   readonly secondMs: number;
   readonly pid: number;
   readonly hostName: string;
+  /** Of this host's network interfaces that are up and have a carrier. */
+  readonly runningAddresses: () => string[];
   /** Prints a line in the user's language. */
   readonly say: (line: Text | string) => void;
   /** `2024-12-18 16:49:23.812`, in the local time zone. */

@@ -32,6 +32,8 @@ export async function runDminit(tool: Tool): Promise<number> {
   await using files = await connectToAsm(tool, { dcrPaths: init.dcrPaths, seqno: init.dcrSeqno });
   if (!init.overwrites) await requireAbsent(tool, files, init);
   await writeInstanceFiles(tool, init);
+  // DM's line for each of its buffer pools; this engine has one.
+  for (const pool of ["FAST", "DEFAULT", "RECYCLE", "KEEP", "ROLL"]) tool.say(`Normal of ${pool}`);
   await createFiles(tool, files, init);
   await using data = await openDataFile(files, control);
   await createDatabase(tool.world, data, control.pageKb * 1024);

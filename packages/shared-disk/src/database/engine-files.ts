@@ -4,7 +4,7 @@ import { type AsmClient } from "../asm/asm-client.ts";
 import type { AsmFile } from "../asm/asm-file.ts";
 import type { LogFile } from "../pages/files.ts";
 import { formatLog } from "../redo/log-ring.ts";
-import { type ControlFile, logSetsOf, type Tablespace } from "./control-file.ts";
+import { type ControlFile, type Tablespace } from "./control-file.ts";
 
 /** All pages are in MAIN. */
 export function openDataFile(files: AsmClient, { tablespaces }: ControlFile): Promise<AsmFile> {
@@ -13,40 +13,38 @@ export function openDataFile(files: AsmClient, { tablespaces }: ControlFile): Pr
   return files.open(path);
 }
 
-type OpenLog = AsmFile & LogFile;
-
-async function openLog(files: AsmClient, path: string): Promise<OpenLog> {
-  const file = await files.open(path);
-  return Object.assign(file, { sizeBytes: await file.size() });
-}
+const asLog = async (file: AsmFile): Promise<LogFile> => Object.assign(file, { sizeBytes: await file.size() });
 
 export async function formatLogSet(world: World, files: AsmClient, { paths }: Tablespace): Promise<void> {
   await using opened = new AsyncDisposableStack();
-  await formatLog(world, await Promise.all(paths.map(async (path) => opened.use(await openLog(files, path)))));
+  await formatLog(world, await Promise.all(paths.map(async (path) => asLog(opened.use(await files.open(path))))));
 }
 
-/** The log files of the cluster's nodes, each opened once. Open files cannot be deleted. */
+/** Log files, each opened once. Open files cannot be deleted. */
 export class OpenLogs {
   readonly #files: AsmClient;
-  readonly #open = new Map<number, Promise<OpenLog[]>>();
+  readonly #open = new Map<string, Promise<AsmFile>>();
 
   constructor(files: AsmClient) {
     this.#files = files;
   }
 
-  async of(control: ControlFile, seqnos: readonly number[]): Promise<Map<number, OpenLog[]>> {
-    const logs = new Map<number, OpenLog[]>();
-    for (const { node, paths } of logSetsOf(control).filter((each) => seqnos.includes(each.node))) {
-      const opening = this.#open.get(node) ?? Promise.all(paths.map((path) => openLog(this.#files, path)));
-      this.#open.set(node, opening);
-      logs.set(node, await opening);
-    }
-    return logs;
+  /** With the sizes that they have now. */
+  open({ paths }: Pick<Tablespace, "paths">): Promise<LogFile[]> {
+    return Promise.all(
+      paths.map(async (path) => {
+        const opening = this.#open.get(path) ?? this.#files.open(path);
+        this.#open.set(path, opening);
+        return asLog(await opening);
+      }),
+    );
   }
 
-  async close(seqno: number): Promise<void> {
-    const opening = this.#open.get(seqno);
-    this.#open.delete(seqno);
-    for (const file of (await opening) ?? []) await file.close();
+  async keepOnly(logSets: readonly Tablespace[]): Promise<void> {
+    for (const [path, opening] of this.#open) {
+      if (logSets.some(({ paths }) => paths.includes(path))) continue;
+      this.#open.delete(path);
+      await (await opening).close();
+    }
   }
 }

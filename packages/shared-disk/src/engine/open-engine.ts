@@ -36,9 +36,10 @@ export async function openEngine(options: EngineOptions): Promise<SharedEngine> 
       await unlessAborted(cluster.enterView(), signal);
     },
     checkpoint: () => pages.checkpoint(),
+    withEmptyLog: (work) => pages.withEmptyLog(work),
     askPeers: (request) => questions.gather(request),
     unreachable: (silenceMs) => mesh.unreachable(silenceMs),
-    status: () => statusOf(tools),
+    status: () => statusOf(tools, views),
     [Symbol.asyncDispose]: async () => {
       await Promise.all([pages.close(), ...[tasks, cluster, mesh].map((part) => part[Symbol.asyncDispose]())]);
     },
@@ -98,12 +99,18 @@ async function keepTidy(tools: Tools, signal: AbortSignal): Promise<void> {
   }
 }
 
-function statusOf({ mesh, pages, locks }: Tools): EngineStatus {
+function statusOf({ mesh, pages, locks, snapshots }: Tools, { crashLsns }: ViewChanges): EngineStatus {
   const log = pages.journal?.log;
   const frames = pages.cache.isRetired ? [] : [...pages.cache.frames];
   return {
     lsn: mesh.lsn,
     log: { checkpoint: log?.ring.header.checkpoint ?? 0, durable: log?.durablePosition ?? 0, capacityBytes: log?.ring.capacityBytes ?? 0 },
+    oldestLsn: pages.journal?.oldestLsn ?? null,
+    floorLsn: snapshots.floor,
+    crashLsns,
+    staleMessageCount: mesh.staleCount,
+    claims: pages.cache.isRetired ? [] : pages.cache.claims,
+    lockCounts: locks.counts,
     latches: frames.map(([id, { page, isExclusive, isDirty }]) => ({ page: id, lsn: page.lsn, isExclusive, isDirty })),
     transactions: [...locks.local.values()].map(({ id, keys, waitsFor }) => ({ id, lockCount: keys.length, waitsFor })),
     requests: pages.requests,

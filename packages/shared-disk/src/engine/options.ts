@@ -34,6 +34,8 @@ export interface SharedEngine extends AsyncDisposable {
   changeView(view: View, signal: AbortSignal): Promise<void>;
   /** Writes this node's changes to the data file and archives its redo. */
   checkpoint(): Promise<void>;
+  /** Holds this node's commits, empties its log, and runs `work`, which may move the log to other files. If that fails, the node halts. */
+  withEmptyLog(work: (log: { reshape(files: readonly LogFile[]): Promise<void> }) => Promise<void>): Promise<void>;
   /** The answers of all other members. */
   askPeers(request: unknown): Promise<unknown[]>;
   /** The members that have been silent for so long. */
@@ -44,6 +46,16 @@ export interface SharedEngine extends AsyncDisposable {
 export interface EngineStatus {
   readonly lsn: number;
   readonly log: { readonly checkpoint: number; readonly durable: number; readonly capacityBytes: number };
+  /** Of the first change since this node's last checkpoint. */
+  readonly oldestLsn: number | null;
+  /** This node reads no older snapshot. */
+  readonly floorLsn: number;
+  /** By seqno: the LSN after the recovery that followed its last loss. */
+  readonly crashLsns: Readonly<Record<number, number>>;
+  readonly staleMessageCount: number;
+  /** On the control node: the requests for latches that are under way. One for each page is being served. */
+  readonly claims: readonly { readonly page: number; readonly seqno: number; readonly isExclusive: boolean; readonly isServed: boolean }[];
+  readonly lockCounts: Readonly<Record<"granted" | "waits" | "deadlocks", number>>;
   readonly latches: readonly { readonly page: number; readonly isExclusive: boolean; readonly lsn: number; readonly isDirty: boolean }[];
   /** This node's transactions that hold or await row locks. */
   readonly transactions: readonly { readonly id: number; readonly lockCount: number; readonly waitsFor: number | null }[];

@@ -12,6 +12,8 @@ import type { Tools } from "../transactions/tools.ts";
 import type { EngineOptions } from "./options.ts";
 
 export class ViewChanges {
+  /** By seqno: the LSN after the recovery that followed its last loss. */
+  readonly crashLsns: Record<number, number> = {};
   readonly #options: EngineOptions;
   readonly #tools: Tools;
   readonly #file: PageFile;
@@ -44,7 +46,7 @@ export class ViewChanges {
     if (joined.includes(mesh.seqno)) await this.#resume(signal);
   }
 
-  async #recover({ kind, number, members, control }: View, signal: AbortSignal): Promise<void> {
+  async #recover({ kind, number, members, control, lost }: View, signal: AbortSignal): Promise<void> {
     const { mesh, pages, locks } = this.#tools;
     const suspended = pages.suspend();
     for (const peer of mesh.peers) if (!members.includes(peer)) locks.forgetNode(peer);
@@ -57,6 +59,7 @@ export class ViewChanges {
     const options = { ...this.#options, isSalvaging: kind === "start" && this.#options.isSalvaging === true };
     if (mesh.seqno === control) mesh.lsn = Math.max(await recover(this.#file, await options.logs(), options), mesh.lsn);
     await this.#meet(2 * number + 1, number, signal);
+    for (const seqno of lost) this.crashLsns[seqno] = mesh.lsn;
     await this.#resume(signal);
   }
 
@@ -77,5 +80,6 @@ export class ViewChanges {
     for (const peer of peers) this.#arrive.tell(peer, barrier);
     this.#onArrival();
     await unlessAborted(promise, signal);
+    this.#tools.mesh.agreedView = view;
   }
 }

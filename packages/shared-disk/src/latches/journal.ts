@@ -3,7 +3,7 @@ import { pageErrors } from "../pages/errors.ts";
 import { inParallel } from "../pages/files.ts";
 import { spacePage, unreadablePage } from "../pages/page.ts";
 import { encodeRecord } from "../redo/core/records.ts";
-import { type Archive, checkpointBytes } from "../redo/log-ring.ts";
+import { type Archive, checkpointBytes, type LogRing } from "../redo/log-ring.ts";
 import type { LogWriter } from "../redo/log-writer.ts";
 import type { Draft } from "./draft.ts";
 import type { CacheTools, PageCache } from "./page-cache.ts";
@@ -16,10 +16,15 @@ export interface JournalTools extends CacheTools {
 export class Journal {
   readonly cache: PageCache;
   readonly log: LogWriter;
+  /** Of the first record in the log. */
+  oldestLsn: number | null = null;
   readonly #tools: JournalTools;
   /** The LSN of each page's last record since the checkpoint began. */
   readonly #logged = new Map<number, number>();
   #checkpoint: Promise<void> | undefined;
+  #isHeld = false;
+  /** The LSN of the first record since the checkpoint began. */
+  #firstLsn: number | null = null;
   #labelling: Promise<void> | undefined;
 
   constructor(tools: JournalTools, cache: PageCache, log: LogWriter) {
@@ -41,9 +46,11 @@ export class Journal {
     const records = this.#recordsOf(changed);
     const bytes = records.reduce((sum, { length }) => sum + length, 0);
     if (bytes > capacityBytes * 0.75) throw pageErrors.redoTooLarge(bytes, capacityBytes * 0.75);
-    if (log.usedBytes(bytes) > capacityBytes || this.#logged.size > framesMax) return false;
+    if (this.#isHeld || log.usedBytes(bytes) > capacityBytes || this.#logged.size > framesMax) return false;
     log.append(records);
     mesh.lsn = lsn;
+    this.#firstLsn ??= lsn;
+    this.oldestLsn ??= lsn;
     for (const [id, page] of changed) {
       const frame = cache.frames.get(id) ?? cache.add(id, page, true);
       frame.page = page;
@@ -57,14 +64,13 @@ export class Journal {
 
   /** Joins the running checkpoint, if there is one. If the archive fails, the redo stays in the log. Other failures halt the node. */
   checkpoint(): Promise<void> {
-    if (this.#checkpoint === undefined) {
-      this.#checkpoint = this.#takeCheckpoint().finally(() => {
-        this.#checkpoint = undefined;
-      });
-      // Whoever needs the space later takes another checkpoint, and gets its error.
-      this.#checkpoint.catch(() => {});
-    }
-    return this.#checkpoint;
+    return this.#checkpoint ?? this.#begin(this.#takeCheckpoint());
+  }
+
+  async withEmptyLog(work: (ring: LogRing) => Promise<void>): Promise<void> {
+    while (this.#checkpoint !== undefined) await this.#checkpoint;
+    this.#isHeld = true;
+    await this.#begin(this.#takeCheckpoint().then(() => work(this.log.ring).catch(this.#halt)));
   }
 
   /** Prepares so many pages of the data file for use. If that is already under way for fewer, it only waits. */
@@ -80,6 +86,16 @@ export class Journal {
   /** Waits for the writes in flight. */
   async settle(): Promise<void> {
     await Promise.allSettled([this.#checkpoint, this.#labelling, this.log.flushed]);
+  }
+
+  #begin(checkpoint: Promise<void>): Promise<void> {
+    this.#checkpoint = checkpoint.finally(() => {
+      this.#checkpoint = undefined;
+      this.#isHeld = false;
+    });
+    // Whoever needs the space later takes another checkpoint, and gets its error.
+    this.#checkpoint.catch(() => {});
+    return this.#checkpoint;
   }
 
   #recordsOf(changed: Draft["changed"]): Buffer[] {
@@ -118,6 +134,7 @@ export class Journal {
     const checkpoint = log.cut();
     const ids = new Set(this.#logged.keys());
     this.#logged.clear();
+    this.#firstLsn = null;
     for (const [id, { isDirty }] of cache.frames) if (isDirty) ids.add(id);
     if (ids.size === 0 && checkpoint === log.ring.header.checkpoint) return;
     await log.flushed;
@@ -126,6 +143,7 @@ export class Journal {
     cache.trim(2 * cache.frames.size);
     await log.ring.archive(checkpoint, archive);
     await log.ring.advance({ checkpoint, lsn: mesh.lsn }).catch(this.#halt);
+    this.oldestLsn = this.#firstLsn;
   }
 
   /** The pin keeps peers from writing a newer version first. Nodes that share a page write the same bytes. */

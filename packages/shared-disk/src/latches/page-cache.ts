@@ -21,6 +21,11 @@ export interface Frame {
   unpinned: PromiseWithResolvers<void> | undefined;
 }
 
+export interface Claim {
+  readonly seqno: number;
+  readonly isExclusive: boolean;
+}
+
 export type Revocation = readonly [id: number, isExclusive: boolean, hasCopy: boolean];
 export type Copy = Uint8Array | null;
 export type Requests = Record<"latch" | "remoteRead" | "diskRead", { count: number; totalMs: number }>;
@@ -46,7 +51,7 @@ export class PageCache {
   isRetired = false;
   readonly #tools: CacheTools;
   readonly #fetches = new Map<number, Promise<unknown>>();
-  readonly #turns = new Turns<PromiseWithResolvers<void>>();
+  readonly #turns = new Turns<Claim & { readonly turn: PromiseWithResolvers<void> }>();
   readonly #diskReads = new Semaphore(64);
   #hand = this.frames.entries();
 
@@ -56,6 +61,13 @@ export class PageCache {
 
   get isOverfull(): boolean {
     return this.frames.size > 1.1 * this.#tools.framesMax;
+  }
+
+  /** On the control node: the requests for latches that are under way. */
+  get claims(): (Claim & { readonly page: number; readonly isServed: boolean })[] {
+    return [...this.#turns.queues].flatMap(([page, queue]) =>
+      queue.map(({ seqno, isExclusive }, place) => ({ page, seqno, isExclusive, isServed: place === 0 })),
+    );
   }
 
   /** Keeps the latch here until `unpin`. Pins must be taken in the order of their ids, or nodes could wait for each other. */
@@ -103,14 +115,14 @@ export class PageCache {
     return hasCopy || frame.page === unreadablePage ? null : this.#tools.file.encodeCopy(id, frame.page, frame.isDirty);
   }
 
-  async takeTurn(id: number): Promise<undefined> {
+  async takeTurn(id: number, { seqno, isExclusive }: Claim): Promise<undefined> {
     this.requireCurrent();
     const turn = Promise.withResolvers<void>();
-    if (!this.#turns.take(id, turn)) await turn.promise;
+    if (!this.#turns.take(id, { seqno, isExclusive, turn })) await turn.promise;
   }
 
   endTurn(id: number): void {
-    this.#turns.end(id)?.resolve();
+    this.#turns.end(id)?.turn.resolve();
   }
 
   /** The next read may be luckier. */
@@ -136,7 +148,7 @@ export class PageCache {
 
   retire(): void {
     this.isRetired = true;
-    for (const { reject } of this.#turns.waiters()) reject(new Interrupted());
+    for (const { turn } of this.#turns.waiters()) turn.reject(new Interrupted());
   }
 
   requireCurrent(): void {
@@ -148,7 +160,10 @@ export class PageCache {
     const { control } = mesh;
     const startMs = clock.monotonicMs();
     // The own copy may be revoked while this waits for the turn, so the control node always sends its own.
-    const first = control === mesh.seqno ? await this.takeTurn(id) : await claim.call(control, [id, isExclusive, false]);
+    const first =
+      control === mesh.seqno
+        ? await this.takeTurn(id, { seqno: control, isExclusive })
+        : await claim.call(control, [id, isExclusive, false]);
     try {
       this.requireCurrent();
       const others = mesh.peers.filter((peer) => peer !== control);

@@ -1,5 +1,6 @@
 /** Runs atomic steps on the database's pages, wherever they are. Steps wait through recoveries. */
 import { engineErrors } from "@skein/sql";
+import { abortable } from "../link/abortable.ts";
 import { Interrupted } from "../link/mesh.ts";
 import { asSqlError } from "../pages/as-sql-error.ts";
 import { pageErrors } from "../pages/errors.ts";
@@ -15,6 +16,13 @@ export interface PageStoreOptions extends Pick<JournalTools, "clock" | "logger" 
   readonly language: Language;
   /** What this sends reaches the peer before the latch does. */
   readonly beforeGrant: (peer: number) => void;
+}
+
+export interface StepOptions {
+  /** What the step has read need not be durable. */
+  readonly isPeek?: boolean;
+  /** Ends the waits that come before the step has changed anything. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export class PageStore {
@@ -48,7 +56,7 @@ export class PageStore {
       requests: this.requests,
       claim: mesh.define("claim", async (revocation: Revocation, from) => {
         const { cache } = this;
-        await cache.takeTurn(revocation[0]);
+        await cache.takeTurn(revocation[0], { seqno: from, isExclusive: revocation[1] });
         return surrender(cache, revocation, from);
       }),
       endTurn: mesh.define("endTurn", (id: number) => this.cache.endTurn(id)),
@@ -61,24 +69,24 @@ export class PageStore {
    * Repeats `step` until it has had all its latches. Its changes are durable on return, and so is what it read, unless it only peeks.
    * Each try pins the pages that earlier ones lacked, so the tries come to an end.
    */
-  async run<Result>(step: (draft: Draft) => Result, isPeek = false): Promise<Result> {
+  async run<Result>(step: (draft: Draft) => Result, { isPeek = false, signal }: StepOptions = {}): Promise<Result> {
     const { mesh, file } = this.#tools;
     let wanted: Map<number, boolean> | undefined;
     for (;;) {
       try {
-        const journal = this.#current() ?? (await this.ready());
+        const journal = this.#current() ?? (await abortable(this.ready(), signal));
         const { cache, log } = journal;
-        const pinned = wanted === undefined ? [] : await pinAll(cache, wanted);
+        const pinned = wanted === undefined ? [] : await pinUnlessAborted(cache, wanted, signal);
         // Nothing else runs between here and the end of the step.
         for (const frame of pinned) cache.unpin(frame);
         cache.requireCurrent();
         const draft = new Draft(cache.frames, mesh.lsn + 1, file);
         const result = draft.attempt(step) as Result;
-        if (draft.missing.size > 0) wanted = await prefetch(cache, draft.missing, wanted);
-        else if (draft.pageCount > file.pageCount) await journal.grow(draft.pageCount);
+        if (draft.missing.size > 0) wanted = await prefetch(cache, draft.missing, wanted, signal);
+        else if (draft.pageCount > file.pageCount) await abortable(journal.grow(draft.pageCount), signal);
         else if (draft.changed.size === 0) return isPeek ? result : await after(draft.logged, result);
         else if (journal.apply(draft)) return await after(log.flushed.catch(throwUndetermined), result);
-        else await journal.checkpoint();
+        else await abortable(journal.checkpoint(), signal);
       } catch (error) {
         if (pageErrors.damagedPage.is(error)) this.cache.dropUnreadable();
         if (!(error instanceof Interrupted)) throw asSqlError(error, this.#language);
@@ -102,6 +110,17 @@ export class PageStore {
       if (!(error instanceof Interrupted)) throw error;
       await this.ready(); // a recovery does the work of a checkpoint
     });
+  }
+
+  /** Commits wait meanwhile, and so does a recovery. If `work` fails, the node halts. */
+  async withEmptyLog(work: (ring: LogRing) => Promise<void>): Promise<void> {
+    for (;;) {
+      try {
+        return await (await this.ready()).withEmptyLog(work);
+      } catch (error) {
+        if (!(error instanceof Interrupted)) throw error;
+      }
+    }
   }
 
   /** Stops all steps at once, and resolves when this node has stopped writing. */
@@ -140,10 +159,29 @@ function throwUndetermined(): never {
 }
 
 /** Adds the missing latches to the wanted ones. Fetching many side by side saves `pinAll` a round trip for each. */
-async function prefetch(cache: PageCache, missing: Draft["missing"], wanted = new Map<number, boolean>()): Promise<Map<number, boolean>> {
+async function prefetch(
+  cache: PageCache,
+  missing: Draft["missing"],
+  wanted = new Map<number, boolean>(),
+  signal?: AbortSignal,
+): Promise<Map<number, boolean>> {
   for (const [id, isExclusive] of missing) wanted.set(id, isExclusive || wanted.get(id) === true);
-  if (missing.size > 2) await inParallel([...missing], async ([id, isExclusive]) => cache.unpin(await cache.pin(id, isExclusive)));
+  const fetch = async ([id, isExclusive]: [number, boolean]) => cache.unpin(await cache.pin(id, isExclusive));
+  if (missing.size > 2) await abortable(inParallel([...missing], fetch), signal);
   return wanted;
+}
+
+async function pinUnlessAborted(cache: PageCache, wanted: ReadonlyMap<number, boolean>, signal: AbortSignal | undefined): Promise<Frame[]> {
+  const pinning = pinAll(cache, wanted);
+  try {
+    return await abortable(pinning, signal);
+  } catch (error) {
+    const unpin = (frames: Frame[]) => {
+      for (const frame of frames) cache.unpin(frame);
+    };
+    pinning.then(unpin, () => {});
+    throw error;
+  }
 }
 
 async function pinAll(cache: PageCache, wanted: ReadonlyMap<number, boolean>): Promise<Frame[]> {

@@ -1,7 +1,7 @@
 /** A frame: its length (4 bytes), the length of its JSON (4), the JSON, then the bodies that are bytes. */
 
 /** The body is bytes, or a value that JSON can hold. */
-export type Message = readonly [name: string, id: number, lsn: number, body: unknown];
+export type Message = readonly [name: string, id: number, view: number, lsn: number, body: unknown];
 export type Frame = readonly [first: number, received: number, messages: readonly Message[]];
 
 type Entry = readonly [...Message, bodyBytes?: number];
@@ -9,10 +9,10 @@ type Entry = readonly [...Message, bodyBytes?: number];
 export function encodeFrame([first, received, messages]: Frame): Buffer {
   const bodies: Uint8Array[] = [];
   const entries = messages.map((message): Entry => {
-    const [name, id, lsn, body] = message;
+    const [name, id, view, lsn, body] = message;
     if (!(body instanceof Uint8Array)) return message;
     bodies.push(body);
-    return [name, id, lsn, null, body.length];
+    return [name, id, view, lsn, null, body.length];
   });
   const json = JSON.stringify([first, received, entries]);
   const jsonBytes = Buffer.byteLength(json);
@@ -31,10 +31,10 @@ export function encodeFrame([first, received, messages]: Frame): Buffer {
 export function decodeFrame(bytes: Buffer): Frame {
   let at = 4 + bytes.readUInt32LE();
   const [first, received, entries] = JSON.parse(bytes.toString("utf8", 4, at)) as [number, number, Entry[]];
-  const messages = entries.map(([name, id, lsn, body, bodyBytes]): Message => {
-    if (bodyBytes === undefined) return [name, id, lsn, body];
+  const messages = entries.map(([name, id, view, lsn, body, bodyBytes]): Message => {
+    if (bodyBytes === undefined) return [name, id, view, lsn, body];
     at += bodyBytes;
-    return [name, id, lsn, bytes.subarray(at - bodyBytes, at)];
+    return [name, id, view, lsn, bytes.subarray(at - bodyBytes, at)];
   });
   return [first, received, messages];
 }

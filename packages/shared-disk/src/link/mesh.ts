@@ -1,4 +1,4 @@
-/** Calls between the members of a view. Every message carries the sender's LSN, which makes it a Lamport clock. */
+/** Calls between the members of a view. Every message carries the sender's view, and its LSN, which makes that a Lamport clock. */
 import { timingSafeEqual } from "node:crypto";
 import type { Duplex } from "node:stream";
 import type { Listener, World } from "@skein/base";
@@ -37,6 +37,10 @@ export class Mesh implements AsyncDisposable {
   lsn = 0;
   control = 0;
   peers: readonly number[] = [];
+  /** Set when all members have reached this view. Messages from earlier ones are dropped. */
+  agreedView = 0;
+  /** How many were. Links keep the order and admit no expelled process, so there should be none. */
+  staleCount = 0;
   readonly #options: MeshOptions;
   readonly #links = new Map<number, { readonly link: Link; readonly sinceView: number }>();
   readonly #handlers = new Map<string, (request: never, from: number) => unknown>();
@@ -71,7 +75,7 @@ export class Mesh implements AsyncDisposable {
       }
     };
     const tell = (seqno: number, request: Request) =>
-      seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.send([name, 0, this.lsn, request]);
+      seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.send([name, 0, this.#view, this.lsn, request]);
     return { call, gather, tell };
   }
 
@@ -112,11 +116,12 @@ export class Mesh implements AsyncDisposable {
     if (peer === undefined) throw new Interrupted();
     const answer = Promise.withResolvers<unknown>();
     this.#calls.set(++this.#lastId, answer);
-    peer.link.send([name, this.#lastId, this.lsn, request]);
+    peer.link.send([name, this.#lastId, this.#view, this.lsn, request]);
     return answer.promise;
   }
 
-  #receive(from: number, link: Link, [name, id, lsn, body]: Message): void {
+  #receive(from: number, link: Link, [name, id, view, lsn, body]: Message): void {
+    if (view < this.agreedView) return void this.staleCount++;
     this.lsn = Math.max(this.lsn, lsn);
     const handle = this.#handlers.get(name);
     if (handle === undefined) {
@@ -130,10 +135,10 @@ export class Mesh implements AsyncDisposable {
   async #answer(link: Link, id: number, handle: () => unknown): Promise<void> {
     try {
       const answer = await handle();
-      link.send(["answer", id, this.lsn, answer]);
+      link.send(["answer", id, this.#view, this.lsn, answer]);
     } catch (error) {
       // The same recovery will interrupt the caller.
-      if (!(error instanceof Interrupted)) link.send(["failure", id, this.lsn, failureOf(error)]);
+      if (!(error instanceof Interrupted)) link.send(["failure", id, this.#view, this.lsn, failureOf(error)]);
     }
   }
 

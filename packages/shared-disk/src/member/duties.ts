@@ -20,9 +20,13 @@ export interface DutiesOptions {
   readonly inBackground: (work: Promise<void>) => void;
 }
 
+/** As many as fit a heartbeat. */
+const failedDisksMax = 8;
+
 /** Turns the state that CSS has decided into calls of a seated member's handlers, each at most once. */
 export class Duties {
   readonly #options: DutiesOptions;
+  readonly #firstAddresses: readonly string[];
   #running = new AbortController();
   #lastCommand = 0;
   #lastLinkCheck = 0;
@@ -36,6 +40,7 @@ export class Duties {
 
   constructor(options: DutiesOptions) {
     this.#options = options;
+    this.#firstAddresses = options.tool.runningAddresses();
   }
 
   follow(state: ClusterState): void {
@@ -55,6 +60,7 @@ export class Duties {
     const health = handlers.health();
     beat.isCrashOver = health.isCrashOver;
     beat.unreachable = health.unreachable;
+    beat.failedDisks = health.failedDisks?.slice(0, failedDisksMax) ?? [];
     if (this.#isServing) beat.status = health.status;
   }
 
@@ -123,8 +129,16 @@ export class Duties {
   async #checkLink(id: number): Promise<void> {
     const { tool, witness, beat } = this.#options;
     this.#lastLinkCheck = id;
+    const running = tool.runningAddresses();
+    for (const address of this.#firstAddresses.filter((each) => !running.includes(each)))
+      this.#announce(`Network interface with IP address ${address} no longer running.`);
     const isIsolated = witness !== undefined && !(await isWitnessReachable(tool.world, witness));
     if (id === this.#lastLinkCheck) beat.link = { id, isIsolated };
+  }
+
+  #announce(problem: string): void {
+    this.#options.tool.world.log.error(problem);
+    this.#options.tool.say(problem);
   }
 
   #followResize({ resize, generation }: ClusterState): void {

@@ -24,7 +24,7 @@ const stopSecondsMax = 10;
 /** Checks that this process may be the node of dmdcr.ini. CSS sees it from `run` on; the tool's signal then asks for a stop. */
 export async function joinCluster(options: JoinOptions): Promise<Member> {
   const presence = await openPresence(options.tool, options.dcrIni, options.type);
-  const news = { answered: 0, isCrashOver: true, unreachable: [], link: null, vote: null, stopRequest: null };
+  const news = { answered: 0, isCrashOver: true, unreachable: [], failedDisks: [], link: null, vote: null, stopRequest: null };
   return new Agent(options, presence, { ...(await presence.firstBeat()), ...news, status: "INSTALL" });
 }
 

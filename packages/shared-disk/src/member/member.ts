@@ -5,6 +5,7 @@
  */
 import type { ClusterConfig, Endpoint } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
+import type { FailedDisk } from "../voting/core/heartbeat.ts";
 import type { WriteLease } from "./write-lease.ts";
 
 export interface MemberHandlers {
@@ -45,6 +46,7 @@ export interface MemberHealth {
   readonly isCrashOver: boolean;
   /** Members of the latest view whose MAL link has been down for MAL_CONN_FAIL_INTERVAL. CSS then decides who stays. */
   readonly unreachable: readonly number[];
+  readonly failedDisks?: readonly FailedDisk[];
 }
 
 export interface Member {

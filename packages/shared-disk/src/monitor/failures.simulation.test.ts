@@ -230,6 +230,22 @@ describe("failures", () => {
     await cluster.serves(...survivors);
   });
 
+  test("a lost network, a silent host and a cluster that has ended are reported in DM's words", async () => {
+    const cluster = await runningCluster({ nodes: 3 });
+    const monitor = cluster.openMonitor();
+    cluster.unplugged.add(2);
+    await cluster.serves("DSC0", "DSC1");
+    expect(cluster.process("ASM2").output()).toContain("Network interface with IP address 10.0.2.103 no longer running.");
+    expect(monitor.output()).toContain("Network connect to IP address 10.0.2.103 has been disconnected.");
+    expect(monitor.output()).toContain("The [0]th subnet of network connectivity of [ASM2]:[2] ERROR");
+    expect(monitor.output()).not.toMatch(/All processers|all EP inactive/);
+    cluster.powerOff(1);
+    await cluster.pass(15);
+    expect(monitor.output()).toContain("All processers on EP[1] have detected disk heartbeat issues.");
+    for (const host of [0, 2]) cluster.powerOff(host);
+    await cluster.until(() => monitor.output().includes("CSSM detected all EP inactive"));
+  });
+
   test("everything halts without the voting disk", async () => {
     const cluster = await runningCluster();
     cluster.loseDisk("/dev/raw/raw2");

@@ -6,7 +6,7 @@ import { activeSeqnos, type Picture } from "../css/core/picture.ts";
 import { cssErrors } from "../css/errors.ts";
 import { type CssCalls, type CssStatus, stamp } from "../css/protocol.ts";
 import { hostOf } from "../dcr/core/cluster-config.ts";
-import type { Text } from "../text.ts";
+import { type Text, text } from "../text.ts";
 import { type CssConnection, connectToCss } from "../voting/css-connection.ts";
 import { monitorErrors } from "./errors.ts";
 
@@ -16,6 +16,7 @@ export interface Css {
   readonly connection: CssConnection<CssCalls>;
 }
 
+const allInactive = text("CSSM detected all EP inactive, the entire cluster may be faulty or the entire cluster has already exited");
 const pollMs = 100;
 const electionMsMax = 10_000;
 /** Longer than any limit of CSS itself. */
@@ -129,7 +130,8 @@ export class Monitor implements AsyncDisposable {
           after = note.id;
         }
     } finally {
-      if (this.#bySeqno.get(seqno) === css) this.#bySeqno.delete(seqno);
+      const wasCurrent = this.#bySeqno.get(seqno) === css && this.#bySeqno.delete(seqno);
+      if (wasCurrent && this.#bySeqno.size === 0 && !signal.aborted) this.report(allInactive);
     }
   }
 }

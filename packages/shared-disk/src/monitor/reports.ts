@@ -1,6 +1,6 @@
 /** The commands that only look. */
 import { closingRule, showGroups } from "../css/core/show.ts";
-import { explain } from "../css/core/why.ts";
+import { explain, explainDisks } from "../css/core/why.ts";
 import { configFileOf, formatConfig } from "../dcr/core/format-config.ts";
 import { dcrErrors } from "../dcr/errors.ts";
 import { text } from "../text.ts";
@@ -44,7 +44,7 @@ export async function why(monitor: Monitor): Promise<void> {
   const { say } = monitor.tool;
   const { picture, pendingSeqno } = await monitor.status();
   const explanations = explain(picture);
-  for (const { name, reason, next } of explanations)
+  for (const { name, reason, next } of [...explanations, ...explainDisks(picture)])
     say(text(`${name}: ${reason.en}\n    next: ${next.en}`, `${name}: ${reason.zh}\n    下一步: ${next.zh}`));
   if (explanations.length === 0) say(text("All nodes are OK and OPEN.", "所有节点均为 OK、OPEN 状态。"));
   if (pendingSeqno !== null) say(dcrErrors.extensionPending.describe(pendingSeqno));

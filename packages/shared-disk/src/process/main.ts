@@ -1,5 +1,5 @@
 /** The edge of every program's process: its World, log file, signals and exit code. */
-import { hostname } from "node:os";
+import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { builtFrom, causeText, isAbort, type LogSink, logFile, nodeWorld, terminalOf } from "@skein/base";
 import { mappedWorld, pathMapper } from "../config/mapped-world.ts";
@@ -50,6 +50,7 @@ function processTool(program: string): Tool {
     secondMs: 1000 / scale,
     pid,
     hostName: hostname(),
+    runningAddresses: () => Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
     say: (line) => terminal.stdout(`${typeof line === "string" ? line : line[language]}\n`),
     localTime,
     openLog: (name, configFile) => {

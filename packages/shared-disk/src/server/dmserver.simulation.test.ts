@@ -83,8 +83,110 @@ test("the views show who waits for whom across nodes", async () => {
   const join = "from V$DSC_TRXWAIT w join V$DSC_LOCK l on l.ROW_IDX = w.WAIT_FOR_ID";
   const rows = await query(0, `select w.EP_SEQNO, WAIT_SEQNO, l.EP_SEQNO, BLOCKED ${join} where w.WAIT_SEQNO = 0 order by 4`);
   expect(rows).toEqual(expect.arrayContaining(["1 0 0 0", "1 0 1 1"]));
+  const [held, wanted] = await query(
+    0,
+    "select ID from V$DSC_TRX where ID in (select WAIT_FOR_ID from V$DSC_TRXWAIT) or WAITING order by EP_SEQNO",
+  );
+  expect(await query(1, `select EP_SEQNO, ACTIVE_ID from V$DSC_TRX_VIEW where SELF_ID = ${wanted}`)).toContain(`1 ${held}`);
+  expect(await query(0, "select TOTAL_SUCCESS > 0, TOTAL_WAIT > 0, TOTAL_DEADLOCK from V$DSC_GLS_SYS")).toEqual(["1 1 0"]);
+  const counters = "select T_INFO_NUM >= 2, MAX_PURGABLE_TRIXID < NEXT_TRXID from V$DSC_GTV_SYS";
+  expect([await query(0, counters), await query(1, counters)]).toEqual([["1 1"], []]);
   await complete(Promise.all([holder.execute("rollback"), waiting]));
   expect(await query(1, "select MAL_INST_NAME, MAL_PORT from V$ASM_MAL_INI")).toEqual(["ASM0 7236", "ASM1 7237", "ASM2 7238"]);
+});
+
+test("while a peer is cut off, KILL ends waits for its pages and for snapshots; the views show its latches and its crash", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, complete, query } = database;
+  await query(1, "create table test.t (id int primary key, n int)");
+  await query(1, "insert into test.t values (1, 0)");
+  // Each node's undo anchor is a page of its own.
+  expect(await query(0, "select PAGE_NO, ACCESS_MAP, FRESH_EP, N_OWNER from V$DSC_GBS_CTL where PAGE_NO = 3")).toEqual(["3 2 1 1"]);
+  expect(await query(0, "select TYPE, MODE, EP_SEQNO from V$DSC_GBS_CTL_DETAIL where PAGE_NO = 3")).toEqual(["OWNER 1 1"]);
+  expect(await query(1, "select N_CTL from V$DSC_GBS_POOL")).toEqual(["0"]);
+  const [killer, waiter] = await complete(Promise.all([database.node(0).connect(), database.node(0).connect()]));
+  const id = (await complete(waiter.query("select connection_id()"))).rows[0]?.[0];
+  await query(1, "update test.t set n = 1 where id = 1");
+  cluster.unplugged.add(1);
+  await complete(waiter.execute("begin"));
+  for (const statement of ["select * from test.t", "update test.t set n = 2 where id = 1"]) {
+    const failure = waiter.execute(statement).catch((error: unknown) => error);
+    await cluster.pass(0.5);
+    await complete(killer.execute(`kill query ${id}`));
+    expect(await complete(failure), statement).toMatchObject({ errno: 1317 });
+  }
+  expect(await query(0, "select distinct EP_SEQNO from V$DSC_GBS_REQUEST_CTL")).toEqual(["0"]);
+  expect(cluster.running()).toContain("DSC1");
+  cluster.kill("DSC1");
+  await complete(waiter.executeAll(["update test.t set n = n + 10 where id = 1", "commit"]));
+  expect(await query(0, "select n from test.t")).toEqual(["11"]);
+  const crashes = "select EP_SEQNO, OK_FLAG, MIN_FIRST_MODIFIED_LSN is null, CRASH_LSN is null from V$DSC_CRASH_OVER_INFO";
+  expect(await query(0, crashes)).toEqual(["0 1 0 1", "1 0 1 0"]);
+});
+
+const logFiles = "select PATH, RLOG_SIZE >> 20 from V$RLOGFILE";
+
+test("a node's log gets another file, grows and moves while it commits", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, query } = database;
+  const [first, second] = await query(1, "select PATH from V$RLOGFILE");
+  await query(1, "alter database add logfile '+DMLOG/third' size 64");
+  await query(1, `alter database resize logfile '${first}' to 80`);
+  const rename = `alter database rename logfile '${first}' to '+DMLOG/moved'`;
+  for (const [seqno, statement, errno] of [
+    [1, "alter database add logfile '+DMLOG/third' size 64", 12001],
+    [1, `alter database resize logfile '${first}' to 70`, 12024],
+    [0, `alter database resize logfile '${first}' to 99`, 12023],
+    [1, rename, 514],
+  ] as const)
+    await expect(query(seqno, statement), statement).rejects.toMatchObject({ errno });
+  await database.expectServing(0, 1);
+  expect([0, 1].map(database.failuresOf)).toEqual([0, 0]);
+  for (const statement of ["alter database mount", rename, "alter database open"]) await query(1, statement);
+  expect(await query(1, logFiles)).toEqual(["+DMLOG/moved 80", `${second} 64`, "+DMLOG/third 64"]);
+  expect(await query(0, `select PATH from V$ASMFILE where PATH = '${first}'`)).toEqual([]);
+  await database.expectServing(1);
+  cluster.kill("DSC1");
+  await database.expectServing(0);
+});
+
+if (isLong)
+  test.each(["add logfile '+DMLOG/new' size 64", "resize logfile '$first' to 65", "rename logfile '$first' to '+DMLOG/new'"])(
+    "a kill at any write of %s loses no row",
+    { timeout: 1_800_000 },
+    async (clause) => {
+      for (let fatalWrite = 1, isKilled = true; isKilled; fatalWrite++) {
+        await using database = await simulatedDatabase();
+        const { cluster, query } = database;
+        const [first = ""] = await query(1, "select PATH from V$RLOGFILE");
+        await database.expectServing(1);
+        if (clause.startsWith("rename")) await query(1, "alter database mount");
+        let writes = 0;
+        cluster.onWrite = (writer, path) =>
+          void (writer.name === "DSC1" && path !== "/dev/raw/raw2" && ++writes === fatalWrite && writer.kill());
+        await Promise.allSettled([query(1, `alter database ${clause.replace("$first", first)}`)]);
+        isKilled = !cluster.running().includes("DSC1");
+        cluster.onWrite = () => {};
+        cluster.kill("DSC1");
+        await database.expectServing(0);
+        await bringUp(cluster, [0, 1]);
+        await database.expectServing(0, 1);
+      }
+    },
+  );
+
+test("why names a failed disk until it is replaced", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  cluster.loseDisk("/dev/raw/raw4");
+  await cluster.pass(3);
+  expect(await cluster.monitor("why")).toMatch(/^DMASMDATA0: this disk of DMDATA has failed.*\n +next: .*replace asmdisk DMASMDATA0/m);
+  await cluster.asmcmd("create emptyfile '/dev/raw/new.asm' size 64", "create asmdisk '/dev/raw/new.asm' 'DATA2'");
+  const input = ["alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'", "wait diskgroup DMDATA"];
+  await cluster.run(runDmasmtool, { argv: [example.dcrIni], input });
+  await cluster.pass(3);
+  expect(await cluster.monitor("why")).not.toContain("DMASMDATA0");
+  await database.expectServing(0, 1);
 });
 
 test("adding log files can be repeated after the server was killed in the middle of it", async () => {

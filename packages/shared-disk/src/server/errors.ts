@@ -70,6 +70,21 @@ export const serverErrors = {
   staticParameter: defineError(-12022, (name: string) =>
     text(`${name} changes only with a restart; use scope 2`, `${name} 是静态参数，请使用 SCOPE 2`),
   ),
+  foreignLogFile: defineError(-12023, (path: string) =>
+    text(
+      `${path} is not in this node's V$RLOGFILE; connect to the node that it belongs to`,
+      `${path} 不在本节点的 V$RLOGFILE 中，请连接其所属的节点`,
+    ),
+  ),
+  logShrinks: defineError(-12024, (path: string, sizeMb: number) =>
+    text(`${path} has ${sizeMb} MB, and can only grow`, `${path} 的大小为 ${sizeMb} MB，只能增大`),
+  ),
+  tooManyLogFiles: defineError(-12025, (countMax: number) =>
+    text(`a node has at most ${countMax} log files; use RESIZE LOGFILE`, `每个节点最多 ${countMax} 个日志文件，请使用 RESIZE LOGFILE`),
+  ),
+  notNormal: defineError(-12026, () =>
+    text("the database is not in NORMAL mode; run ALTER DATABASE NORMAL", "数据库不处于 NORMAL 模式，请执行 ALTER DATABASE NORMAL"),
+  ),
   malMoved: defineError(-12019, (name: string, file: string) =>
     text(`${file} changes the address of the running ${name}; put it back`, `${file} 修改了运行中的 ${name} 的地址，请恢复`),
   ),

@@ -6,7 +6,7 @@ import type { Address } from "../config/address.ts";
 import type { DcrIni } from "../config/dcr-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { archiveRedo } from "../database/archive-redo.ts";
-import { logSetOf, logSetsOf } from "../database/control-file.ts";
+import { logSetOf, logSetsOf, type Tablespace } from "../database/control-file.ts";
 import { backUpControl, readControl, type StoredControl, writeControl } from "../database/control-store.ts";
 import { type DmIni, parameterNames, parameters } from "../database/dm-ini.ts";
 import { OpenLogs, openDataFile } from "../database/engine-files.ts";
@@ -32,15 +32,16 @@ export interface Setup {
 export const controlTopic = "control-file";
 
 /** What a node tells the others about itself. */
-export interface NodeReport {
+export interface NodeReport extends Pick<EngineStatus, "transactions" | "lsn" | "oldestLsn" | "floorLsn" | "crashLsns" | "lockCounts"> {
   readonly name: string;
   readonly seqno: number;
   readonly hostName: string;
   readonly startedAtMs: number;
   readonly status: MemberHealth["status"];
   readonly archiveFolder: string | undefined;
-  readonly transactions: EngineStatus["transactions"];
 }
+
+export type NodeLatch = EngineStatus["latches"][number] & { readonly seqno: number };
 
 export class Instance implements AsyncDisposable {
   readonly setup: Setup;
@@ -88,9 +89,10 @@ export class Instance implements AsyncDisposable {
   report(): NodeReport {
     const { name, seqno } = this.setup.member.endpoint;
     const { startedAtMs, status } = this;
-    const { transactions } = this.engine.status();
+    const { transactions, lsn, oldestLsn, floorLsn, crashLsns, lockCounts } = this.engine.status();
+    const counters = { lsn, oldestLsn, floorLsn, crashLsns, lockCounts };
     const archiveFolder = this.peers.archives.get(seqno)?.folder;
-    return { name, seqno, hostName: this.setup.tool.hostName, startedAtMs, status, archiveFolder, transactions };
+    return { name, seqno, hostName: this.setup.tool.hostName, startedAtMs, status, archiveFolder, transactions, ...counters };
   }
 
   async allReports(): Promise<NodeReport[]> {
@@ -98,10 +100,14 @@ export class Instance implements AsyncDisposable {
     return [this.report(), ...others].toSorted((a, b) => a.seqno - b.seqno);
   }
 
+  async allLatches(): Promise<NodeLatch[]> {
+    return [...((await this.engine.askPeers("latches")) as NodeLatch[][]), this.#latches()].flat();
+  }
+
   async changeView(view: View, signal: AbortSignal): Promise<void> {
     this.view = view;
     await this.engine.changeView(view, signal);
-    for (const { node } of logSetsOf(this.control)) if (!this.peers.addresses.has(node)) await this.#logs.close(node);
+    await this.#closeUnusedLogs();
   }
 
   admit(access: "read" | "write"): void {
@@ -130,18 +136,40 @@ export class Instance implements AsyncDisposable {
   }
 
   /** One change at a time in the whole cluster. */
-  async changeControl(change: (control: StoredControl) => StoredControl | Promise<StoredControl>): Promise<void> {
+  async changeControl(
+    change: (control: StoredControl) => StoredControl | Promise<StoredControl>,
+    around = (write: () => Promise<void>, _changed: StoredControl) => write(),
+  ): Promise<void> {
     const { tool, ini } = this.setup;
     await this.#withControlLock(async (lost) => {
       this.#requireNoResize();
       const changed = await change(this.control);
       lost.throwIfAborted();
-      await writeControl(this.files, ini.controlPath, changed);
+      await around(() => writeControl(this.files, ini.controlPath, changed), changed);
       this.control = changed;
       await this.engine.cluster.notify(controlTopic);
       const localTime = tool.localTime(tool.world.clock.nowMs());
       await backUpControl(this.files, changed, { folder: ini.controlBackupPath, localTime, countMax: ini.values.CTL_BAK_NUM });
     });
+  }
+
+  /** `change` prepares files for this node's log, and returns all their paths. */
+  async changeOwnLog(change: (paths: readonly string[]) => Promise<readonly string[]>): Promise<void> {
+    const ownOf = (control: StoredControl) => logSetOf(control, this.setup.dcrIni.seqno) as Tablespace;
+    const withPaths = async (control: StoredControl) => {
+      const paths = await change(ownOf(control).paths);
+      return { ...control, tablespaces: control.tablespaces.map((each) => (each === ownOf(control) ? { ...each, paths } : each)) };
+    };
+    await this.changeControl(withPaths, (write, changed) =>
+      this.engine.withEmptyLog(async (log) => {
+        // After a crash in between, dm.ctl must name at least as many files as the log's header, and the first must have that header.
+        const isAdding = ownOf(changed).paths.length > ownOf(this.control).paths.length;
+        if (isAdding) await write();
+        await log.reshape(await this.#logs.open(ownOf(changed)));
+        if (!isAdding) await write();
+      }),
+    );
+    await Promise.all([this.#answer("closeLogs"), this.engine.askPeers("closeLogs")]);
   }
 
   prepareResize({ kind, seqno, config }: Resize): Promise<{ readonly malDigest: string }> {
@@ -159,10 +187,10 @@ export class Instance implements AsyncDisposable {
     });
   }
 
-  commitResize({ kind, seqno }: Resize): void {
+  commitResize({ kind }: Resize): void {
     this.peers = this.#resize?.peers ?? this.peers;
     this.#resize = null;
-    if (kind === "shrink") this.#logs.close(seqno).catch((error: unknown) => this.setup.member.halt(error));
+    if (kind === "shrink") this.#closeUnusedLogs().catch((error: unknown) => this.setup.member.halt(error));
   }
 
   abortResize(): void {
@@ -185,15 +213,31 @@ export class Instance implements AsyncDisposable {
         const control = await readControl(this.files, ini.controlPath);
         // A DCR that was formatted again may lack a node whose redo is still needed.
         const seqnos = this.view.kind === "start" ? logSetsOf(control).map(({ node }) => node) : seqnosOf(member.config, "DB");
-        return this.#logs.of(control, seqnos);
+        const wanted = logSetsOf(control).filter(({ node }) => seqnos.includes(node));
+        return new Map(await Promise.all(wanted.map(async (logSet) => [logSet.node, await this.#logs.open(logSet)] as const)));
       },
       language: tool.language,
       isSalvaging: this.setup.isSalvaging,
       cacheBytes: ini.values.BUFFER * megabyte,
       ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
-      answer: (request) => (request === "report" ? this.report() : storeParameter(tool, ini, request as ParameterChange)),
+      answer: (request) => this.#answer(request),
       halt: (error) => member.halt(error),
     });
+  }
+
+  #answer(request: unknown): unknown {
+    if (request === "report") return this.report();
+    if (request === "latches") return this.#latches();
+    if (request === "closeLogs") return this.reloadControl().then(() => this.#closeUnusedLogs());
+    return storeParameter(this.setup.tool, this.setup.ini, request as ParameterChange);
+  }
+
+  #latches(): NodeLatch[] {
+    return this.engine.status().latches.map((latch) => ({ ...latch, seqno: this.setup.dcrIni.seqno }));
+  }
+
+  #closeUnusedLogs(): Promise<void> {
+    return this.#logs.keepOnly(logSetsOf(this.control).filter(({ node }) => this.peers.addresses.has(node)));
   }
 
   async #archive(seqno: number, position: number, bytes: Uint8Array): Promise<void> {

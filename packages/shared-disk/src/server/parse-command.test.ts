@@ -6,7 +6,10 @@ test.each([
   ["alter database add node logfile '+L/a' size 64", { kind: "malformed" }],
   ["alter database open force", { status: "OPEN" }],
   ["alter database standby;", { mode: "STANDBY" }],
-  ["alter database resize logfile '+L/a' to 99", { kind: "unsupported", what: "RESIZE LOGFILE" }],
+  ["alter database resize logfile '+L/a' to 99", { kind: "resizeLog", file: { path: "+L/a", sizeMb: 99 } }],
+  ["alter database rename logfile 'a', 'b' to 'c', 'd'", { kind: "renameLogs", from: ["a", "b"], to: ["c", "d"] }],
+  ["alter database rename logfile 'a', 'b' to 'c'", { kind: "malformed", form: "ALTER DATABASE RENAME LOGFILE 'path' TO 'path'" }],
+  ["alter database noarchivelog", { kind: "unsupported", what: "NOARCHIVELOG" }],
 ])("%j is one of dmserver's statements", (statement, command) => {
   expect(parseCommand(statement)).toMatchObject(command);
 });

@@ -12,7 +12,9 @@ export interface LogFileRequest {
 }
 
 export type Command =
-  | { readonly kind: "addNodeLogs"; readonly files: readonly LogFileRequest[] }
+  | { readonly kind: "resizeLog"; readonly file: LogFileRequest }
+  | { readonly kind: "renameLogs"; readonly from: readonly string[]; readonly to: readonly string[] }
+  | { readonly kind: "addNodeLogs" | "addLogs"; readonly files: readonly LogFileRequest[] }
   | { readonly kind: "dropNodeLogs"; readonly seqno: number }
   | { readonly kind: "setStatus"; readonly status: MemberHealth["status"] }
   | { readonly kind: "setMode"; readonly mode: Mode }
@@ -25,16 +27,26 @@ export type Command =
 type Build = (parts: { readonly words: string[]; readonly strings: string[]; readonly numbers: number[] }) => Command;
 
 const malformed = (form: string): Command => ({ kind: "malformed", form });
+const filesOf = ({ strings, numbers }: Parameters<Build>[0]) => strings.map((path, index) => ({ path, sizeMb: numbers[index] ?? 0 }));
 
 /** Matched against the statement's words in upper case, with `s` for each string and `n` for each number. */
 const grammar: readonly (readonly [RegExp, Build])[] = [
-  [
-    /^ALTER DATABASE ADD NODE LOGFILE s SIZE n( , s SIZE n)+$/,
-    ({ strings, numbers }) => ({ kind: "addNodeLogs", files: strings.map((path, index) => ({ path, sizeMb: numbers[index] ?? 0 })) }),
-  ],
+  [/^ALTER DATABASE ADD NODE LOGFILE s SIZE n( , s SIZE n)+$/, (parts) => ({ kind: "addNodeLogs", files: filesOf(parts) })],
   [/^ALTER DATABASE ADD NODE\b/, () => malformed("ALTER DATABASE ADD NODE LOGFILE 'path' SIZE mb, 'path' SIZE mb")],
   [/^ALTER DATABASE DROP NODE LOGFILE n$/, ({ numbers: [seqno = 0] }) => ({ kind: "dropNodeLogs", seqno })],
   [/^ALTER DATABASE DROP NODE\b/, () => malformed("ALTER DATABASE DROP NODE LOGFILE seqno")],
+  [/^ALTER DATABASE ADD LOGFILE s SIZE n( , s SIZE n)*$/, (parts) => ({ kind: "addLogs", files: filesOf(parts) })],
+  [/^ALTER DATABASE ADD LOGFILE\b/, () => malformed("ALTER DATABASE ADD LOGFILE 'path' SIZE mb")],
+  [
+    /^ALTER DATABASE RESIZE LOGFILE s TO n$/,
+    ({ strings: [path = ""], numbers: [sizeMb = 0] }) => ({ kind: "resizeLog", file: { path, sizeMb } }),
+  ],
+  [/^ALTER DATABASE RESIZE LOGFILE\b/, () => malformed("ALTER DATABASE RESIZE LOGFILE 'path' TO mb")],
+  [
+    /^ALTER DATABASE RENAME LOGFILE (s(?: , s)*) TO \1$/,
+    ({ strings }) => ({ kind: "renameLogs", from: strings.slice(0, strings.length / 2), to: strings.slice(strings.length / 2) }),
+  ],
+  [/^ALTER DATABASE RENAME LOGFILE\b/, () => malformed("ALTER DATABASE RENAME LOGFILE 'path' TO 'path'")],
   [/^ALTER DATABASE OPEN( FORCE)?$/, () => ({ kind: "setStatus", status: "OPEN" })],
   [/^ALTER DATABASE (MOUNT|SUSPEND)$/, ({ words }) => ({ kind: "setStatus", status: words[0] as "MOUNT" | "SUSPEND" })],
   [/^ALTER DATABASE (NORMAL|PRIMARY|STANDBY)$/, ({ words }) => ({ kind: "setMode", mode: words[0] as Mode })],

@@ -5,6 +5,7 @@ import { dbVersion, logSetOf, tablespaceIds } from "../database/control-file.ts"
 import { parameterNames, parameters } from "../database/dm-ini.ts";
 import { findFile } from "../database/shared-files.ts";
 import { asmViews } from "./asm-views.ts";
+import { engineViews } from "./engine-views.ts";
 import type { Instance, NodeReport, Setup } from "./instance.ts";
 import { view } from "./view.ts";
 
@@ -42,69 +43,18 @@ function instanceView(instance: Instance, nodes: () => NodeReport[] | Promise<No
   });
 }
 
-function logFileView({ control, files, setup }: Instance): EngineTable {
-  const { paths = [], createdAt } = logSetOf(control, setup.dcrIni.seqno) ?? {};
+function logFileView(instance: Instance): EngineTable {
+  const { files, setup } = instance;
+  const own = () => logSetOf(instance.control, setup.dcrIni.seqno);
   const describe = async (path: string, id: number) => ({ path, id, bytes: (await findFile(files, path))?.sizeBytes });
-  return view(() => Promise.all(paths.map(describe)), {
+  return view(() => Promise.all((own()?.paths ?? []).map(describe)), {
     GROUP_ID: integer(tablespaceIds.RLOG),
     FILE_ID: integer((file) => file.id),
     PATH: text((file) => file.path),
     CLIENT_PATH: text((file) => file.path),
-    CREATE_TIME: text(createdAt),
+    CREATE_TIME: text(() => own()?.createdAt),
     RLOG_SIZE: integer((file) => file.bytes),
   });
-}
-
-function engineViews(instance: Instance): Record<string, EngineTable> {
-  const { engine } = instance;
-  const transactions = async () => (await instance.allReports()).flatMap((node) => node.transactions.map((each) => ({ ...each, node })));
-  const waits = async () => {
-    const all = await transactions();
-    return all.flatMap((each) => (each.waitsFor === null ? [] : [{ ...each, holder: all.find(({ id }) => id === each.waitsFor) }]));
-  };
-  // As in DM, row locks appear as one lock on the id of their transaction, which its waiters ask for.
-  const locks = async () =>
-    (await transactions()).flatMap((each) =>
-      [each.lockCount > 0 ? each.id : null, each.waitsFor].flatMap((lockedId) => (lockedId === null ? [] : [{ ...each, lockedId }])),
-    );
-  return {
-    V$DSC_TRX: view(transactions, {
-      EP_SEQNO: integer((each) => each.node.seqno),
-      ID: integer((each) => each.id),
-      STATUS: text((each) => (each.waitsFor === null ? "ACTIVE" : "LOCK WAIT")),
-      WAITING: integer((each) => each.waitsFor ?? undefined),
-    }),
-    V$DSC_TRXWAIT: view(waits, {
-      EP_SEQNO: integer((each) => each.node.seqno),
-      TRX_ID: integer((each) => each.id),
-      WAIT_FOR_ID: integer((each) => each.holder?.id),
-      WAIT_SEQNO: integer((each) => each.holder?.node.seqno),
-    }),
-    V$DSC_LOCK: view(locks, {
-      EP_SEQNO: integer((each) => each.node.seqno),
-      TRX_ID: integer((each) => each.id),
-      LTYPE: text("TID"),
-      LMODE: text("X"),
-      BLOCKED: integer((each) => Number(each.lockedId !== each.id)),
-      ROW_IDX: integer((each) => each.lockedId),
-    }),
-    V$DSC_LBS_POOL: view(() => [engine.status()], {
-      N_CTL: integer(({ latches }) => latches.length),
-      N_GBS_REQUEST: integer(({ requests }) => requests.latch.count),
-    }),
-    V$DSC_LBS_CTL: view(() => engine.status().latches, {
-      TS_ID: integer(tablespaceIds.MAIN),
-      FILE_ID: integer(0),
-      PAGE_NO: integer((latch) => latch.page),
-      MODE: integer((latch) => (latch.isExclusive ? 1 : 2)),
-      PHY_LSN: integer((latch) => latch.lsn),
-    }),
-    V$DSC_REQUEST_STATISTIC: view(() => Object.entries(engine.status().requests), {
-      TYPE: text(([type]) => type),
-      TOTAL_REQUEST_COUNT: integer(([, { count }]) => count),
-      AVERAGE_REQUEST_TIME: integer(([, { count, totalMs }]) => Math.round((totalMs * 1000) / Math.max(1, count))),
-    }),
-  };
 }
 
 function clusterViews({ member, dcrIni }: Setup): Record<string, EngineTable> {

@@ -3,7 +3,7 @@ import { mappedWorld } from "../config/mapped-world.ts";
 import type { Tool } from "../config/tool.ts";
 import { type Environment, languageOf } from "../text.ts";
 
-export interface TestToolOptions extends Partial<Pick<Tool, "argv" | "signal" | "secondMs" | "pid" | "hostName">> {
+export interface TestToolOptions extends Partial<Pick<Tool, "argv" | "signal" | "secondMs" | "pid" | "hostName" | "runningAddresses">> {
   readonly input?: Iterable<string> | AsyncIterable<string>;
   readonly env?: Environment;
 }
@@ -26,6 +26,7 @@ export function testTool(world: World, options: TestToolOptions = {}): Tool & { 
     secondMs: 1000,
     pid: 1,
     hostName: "test",
+    runningAddresses: () => [],
     say: (line) => print(`${typeof line === "string" ? line : line[language]}\n`),
     localTime: (ms) => new Date(ms).toISOString().slice(0, 23).replace("T", " "),
     openLog: () => {},

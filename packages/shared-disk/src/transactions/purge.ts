@@ -15,7 +15,7 @@ export async function purge({ mesh, pages, snapshots }: Tools): Promise<void> {
   await pages.ready();
   const horizon = await snapshots.horizon();
   const exhaust = async (move: (draft: Draft) => boolean) => {
-    for (let hasMore = true; hasMore; ) hasMore = await pages.run((draft) => repeat(draft, move), true);
+    for (let hasMore = true; hasMore; ) hasMore = await pages.run((draft) => repeat(draft, move), { isPeek: true });
   };
   const isControl = mesh.control === mesh.seqno;
   for (let seqno = 0; seqno < nodesMax; seqno++)

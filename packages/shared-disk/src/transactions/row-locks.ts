@@ -2,8 +2,9 @@
  * Row locks without a lock server. A key is locked under the exclusive latch of its leaf, and a node tells a peer of its locks before
  * granting it any latch. So whoever has a leaf knows all the locks on it, and a crash loses only those of the node that crashed.
  */
-import { type Clock, unlessAborted } from "@skein/base";
+import type { Clock } from "@skein/base";
 import { engineErrors } from "@skein/sql";
+import { abortable } from "../link/abortable.ts";
 import type { Mesh, Procedure } from "../link/mesh.ts";
 import { nodesMax } from "../tree/space.ts";
 
@@ -26,6 +27,8 @@ const deadlockCheckMsMax = 1000;
 export class RowLocks {
   /** This node's owners that hold or await locks. */
   readonly local = new Map<number, Owner>();
+  /** Since this node started. */
+  readonly counts = { granted: 0, waits: 0, deadlocks: 0 };
   readonly #foreign = new Map<number, Owner>();
   /** By seqno, since news from different peers may arrive in any order. */
   readonly #holders: Map<string, Owner>[] = [];
@@ -67,8 +70,10 @@ export class RowLocks {
     this.local.set(owner.id, owner);
     for (const key of keys) {
       const holder = this.#holders.find((held) => held?.has(key))?.get(key);
-      if (holder === undefined) this.#hold(owner, key);
-      else if (holder !== owner && !this.holds(owner, key)) return holder;
+      if (holder === undefined) {
+        this.#hold(owner, key);
+        this.counts.granted++;
+      } else if (holder !== owner && !this.holds(owner, key)) return holder;
     }
     return undefined;
   }
@@ -77,6 +82,7 @@ export class RowLocks {
     const isForeign = this.#foreign.has(holder.id);
     if (isForeign) this.#awaited.tell(nodeOf(holder), holder.id);
     owner.waitsFor = holder.id;
+    this.counts.waits++;
     try {
       for (let checkMs = deadlockCheckMsMin; this.#isHolding(holder); checkMs = Math.min(2 * checkMs, deadlockCheckMsMax)) {
         const leftMs = deadlineMs - this.#clock.monotonicMs();
@@ -86,7 +92,9 @@ export class RowLocks {
         const waits = await abortable(this.#waits.gather(null), signal);
         if (!this.#isHolding(holder) || holder.isOver) continue;
         if (leftMs <= 0) throw engineErrors.lockWaitTimeout();
-        if (isVictim(owner.id, new Map([...waits.flat(), ...this.#localWaits()]))) throw engineErrors.deadlock();
+        if (!isVictim(owner.id, new Map([...waits.flat(), ...this.#localWaits()]))) continue;
+        this.counts.deadlocks++;
+        throw engineErrors.deadlock();
       }
     } finally {
       owner.waitsFor = null;
@@ -150,7 +158,6 @@ export class RowLocks {
   }
 }
 
-const abortable = <T>(work: Promise<T>, signal: AbortSignal | undefined) => (signal === undefined ? work : unlessAborted(work, signal));
 const nodeOf = ({ id }: Owner): number => id % nodesMax;
 const newOwner = (id: number): Owner => ({
   id,

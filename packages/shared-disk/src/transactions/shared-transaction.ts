@@ -15,6 +15,7 @@ import {
   WriteBuffer,
 } from "@skein/sql";
 import type { Draft } from "../latches/draft.ts";
+import { abortable } from "../link/abortable.ts";
 import { keepReserve } from "../tree/space.ts";
 import { seek } from "../tree/tree.ts";
 import { valueAt, writeVersion } from "../tree/versions.ts";
@@ -103,7 +104,7 @@ export class SharedTransaction implements Transaction {
   }
 
   async lockUnchanged(keys: readonly string[], options?: LockOptions): Promise<void> {
-    const readLsn = await (this.#statementLsn ?? this.#latest());
+    const readLsn = await abortable(this.#statementLsn ?? this.#latest(), this.#statement.signal);
     this.#noteLocks(keys);
     if (this.#isOptimistic) return;
     if ((await this.#acquire(keys, options)).some(({ stamp }) => stamp > readLsn)) throw engineErrors.staleRead();
@@ -138,6 +139,8 @@ export class SharedTransaction implements Transaction {
 
   async commit({ deadlineMs }: CommitOptions = {}): Promise<void> {
     assert(!this.#owner.isOver, "a transaction commits only once");
+    // That signal has ended an earlier statement.
+    if (this.#statement.signal?.aborted) this.#statement = { lockWaitMs: this.#statement.lockWaitMs ?? defaultLockWaitMs };
     try {
       const changes = this.#writes.changes();
       const written = changes.map(({ key }) => key);
@@ -145,11 +148,12 @@ export class SharedTransaction implements Transaction {
       await (this.#isOptimistic ? this.#checkConflicts(written) : this.finishStatement());
       // A lock counts as a write for later optimistic commits.
       const keys = [...written, ...this.#owner.keys.filter((key) => this.#writes.get(key)?.isKept !== false)];
-      await this.#tools.pages.run((draft) => {
+      const step = (draft: Draft) => {
         this.#install(draft, keys);
         if (changes.some(({ key, value }) => value !== null && !key.startsWith(metaSpace))) keepReserve(draft);
         if (deadlineMs !== undefined && this.#tools.nowMs() > deadlineMs()) throw engineErrors.deadlinePassed();
-      });
+      };
+      await this.#tools.pages.run(step, this.#statement);
     } finally {
       await this.rollback();
     }
@@ -171,8 +175,14 @@ export class SharedTransaction implements Transaction {
     }
   }
 
-  #reader(hidesOldEntries: boolean, snapshot: ReadView["snapshot"]): Reader {
+  #reader(hidesOldEntries: boolean, take: ReadView["snapshot"]): Reader {
     const { signal } = this.#statement;
+    let taken: number | undefined;
+    const wait = async (lsn: Promise<number>) => (taken = await abortable(lsn, signal));
+    const snapshot = (isOneKey: boolean) => {
+      const lsn = take(isOneKey);
+      return typeof lsn === "number" ? lsn : (taken ?? wait(lsn));
+    };
     return new TreeReader(this.#tools, { snapshot, writes: this.#writes, savepoint: this.savepoint(), hidesOldEntries, signal });
   }
 
@@ -213,7 +223,7 @@ export class SharedTransaction implements Transaction {
   /** Saves the round trip for a snapshot, and fetches the latches that the commit needs. The commit's redo follows that of what was read. */
   async #peek(keys: readonly string[]): Promise<Newest[]> {
     const step = (draft: Draft) => ({ found: draft.map(keys, (key) => newestOf(draft, key)), logged: draft.logged });
-    const { found, logged } = await this.#tools.pages.run(step, true);
+    const { found, logged } = await this.#tools.pages.run(step, { isPeek: true, signal: this.#statement.signal });
     for (const { key, stamp } of found) if (!this.#peeked.has(key)) this.#peeked.set(key, stamp);
     if (logged !== undefined) {
       await this.#peekedLogged?.catch(throwLogFailure);
@@ -249,7 +259,7 @@ export class SharedTransaction implements Transaction {
         newest: draft.map(part, (key) => newestOf(draft, key)),
         holder: locks.take(this.#owner, part.toSorted()),
       });
-      const { newest, holder } = await pages.run(step, true);
+      const { newest, holder } = await pages.run(step, { isPeek: true, signal });
       if (holder === undefined) found.push(...newest);
       else {
         deadlineMs ??= world.clock.monotonicMs() + (options?.waitMs ?? lockWaitMs);

@@ -28,6 +28,10 @@ export class Snapshots {
     this.#retain = mesh.define("retain", () => void this.#holdForAWhile());
   }
 
+  get floor(): number {
+    return this.#floor;
+  }
+
   /** Older versions may have been purged before this node's first view. */
   enterView(): void {
     this.#raiseFloor();

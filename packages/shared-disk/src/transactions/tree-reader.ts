@@ -37,12 +37,12 @@ export class TreeReader implements Reader {
     const view = this.#view;
     const snapshot = await view.snapshot(keys.length === 1);
     await this.#pace();
-    return this.#tools.pages.run((draft) =>
+    const step = (draft: Draft) =>
       draft.map(keys, (key) => {
         const own = view.writes.get(key, view.savepoint);
         return own === undefined ? unlessHidden(view, key, valueAt(draft, seek(draft, key).cell, snapshot)) : own.value;
-      }),
-    );
+      });
+    return this.#tools.pages.run(step, view);
   }
 
   pairs(range: KeyRange, { reverse = false, limit }: PairOptions = {}): AsyncIterable<readonly Pair[]> {
@@ -68,7 +68,7 @@ export class TreeReader implements Reader {
     for (let rest: KeyRange | null = whole; rest !== null; ) {
       const range: KeyRange = rest;
       await this.#pace();
-      const batch: Batch = await this.#tools.pages.run((draft) => readBatch(draft, range, reverse, snapshot));
+      const batch: Batch = await this.#tools.pages.run((draft) => readBatch(draft, range, reverse, snapshot), this.#view);
       rest = batch.rest;
       for (const pair of batch.pairs) {
         pairs.push(pair);

@@ -2,7 +2,7 @@
 import { causes } from "../../dcr/core/causes.ts";
 import { groupOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { type Cause, isOrderly, type Seat, seatedSeqnos, seatOf } from "../../dcr/core/cluster-state.ts";
-import { seatedBeat } from "./picture.ts";
+import { lateSeconds, seatedBeat } from "./picture.ts";
 import { note, type Round, siteName, union, without } from "./round.ts";
 
 export function failuresOf(round: Round, type: MemberType): Map<number, Cause> {
@@ -66,6 +66,8 @@ export function dismiss(round: Round, type: MemberType, seqno: number, cause: Ca
   if (seat) group.victims.push(seat);
   const site = siteName(round, type, seqno);
   if (cause === "silent" || cause === "exited") note(round, "CSS", `dead instance detected, detect ep ${site} broken.`);
+  const isHostSilent = Object.values(round.seen).every((group) => (group[seqno]?.stillSeconds ?? 0) >= lateSeconds);
+  if (type === "ASM" && isHostSilent) note(round, "CSS", `All processers on EP[${seqno}] have detected disk heartbeat issues.`);
   if (isOrderly(cause)) note(round, type, `EP ${site} has stopped`, `EP ${site}已退出`);
   else
     note(round, type, `set command [KILL], target ${site}: ${causes[cause].en}`, `设置命令[KILL], 目标站点 ${site}: ${causes[cause].zh}`);

@@ -1,9 +1,9 @@
 /** Decides who stays when members that all write heartbeats cannot reach each other. */
-import type { MemberType } from "../../dcr/core/cluster-config.ts";
+import { endpointName, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { seatedSeqnos } from "../../dcr/core/cluster-state.ts";
 import { expelAll } from "./failures.ts";
 import { isPunctual, lateSeconds, seatedBeat } from "./picture.ts";
-import { noteCommand, type Round, without } from "./round.ts";
+import { note, noteCommand, type Round, without } from "./round.ts";
 
 type Link = readonly [from: number, to: number];
 
@@ -29,7 +29,13 @@ export function checkLinks(round: Round, type: MemberType): void {
   if (round.stopwatch.secondsOf(`${type} links ${broken.join(" ")}`) < steadySeconds) return;
   const isolated = members.filter((seqno) => beatOf(seqno)?.link?.isIsolated);
   const joining = group.procedure?.kind === "join" ? group.procedure.subjects : [];
-  expelAll(round, type, joining.length > 0 ? joining : without(members, survivorsOf(members, broken, isolated)), "linkLost");
+  const losers = joining.length > 0 ? joining : without(members, survivorsOf(members, broken, isolated));
+  const { config } = round.state;
+  for (const seqno of losers) {
+    note(round, type, `Network connect to IP address ${hostOf(config, "ASM", seqno)} has been disconnected.`);
+    note(round, type, `The [0]th subnet of network connectivity of [${endpointName(config, type, seqno)}]:[${seqno}] ERROR`);
+  }
+  expelAll(round, type, losers, "linkLost");
 }
 
 /** The fully connected set with the most nodes that reach the witness; then the largest; then the one with the lowest seqnos. */

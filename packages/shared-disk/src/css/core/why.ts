@@ -3,7 +3,7 @@ import { causes } from "../../dcr/core/causes.ts";
 import { endpointName, type GroupType, groupOf, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { isOpen, seatOf } from "../../dcr/core/cluster-state.ts";
 import { type Text, text } from "../../text.ts";
-import { absentees, isActive, isCrashOver, lateSeconds, type Picture } from "./picture.ts";
+import { absentees, isActive, isCrashOver, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
 import { unreadyMember } from "./supervise.ts";
 
 export interface Explanation {
@@ -28,6 +28,21 @@ export function explain(picture: Picture): Explanation[] {
       return finding ? [{ name, ...finding }] : [];
     }),
   );
+}
+
+export function explainDisks(picture: Picture): Explanation[] {
+  const failed = picture.state.groups.ASM.seats.flatMap(({ seqno }) => seatedBeat(picture, "ASM", seqno)?.failedDisks ?? []);
+  return failed.map(({ group, name }) => {
+    const [online, replace] = [`alter diskgroup ${group} online asmdisk ${name}`, `replace asmdisk ${name} with '<disk>'`];
+    return {
+      name,
+      reason: text(`this disk of ${group} has failed or is missing`, `${group} 的这块磁盘已故障或丢失`),
+      next: text(
+        `attach it again; with mirrors, then run in dmasmtool: ${online}, or … ${replace}`,
+        `重新连接该磁盘；有镜像时再在 dmasmtool 中执行: ${online}，或 … ${replace}`,
+      ),
+    };
+  });
 }
 
 function explainCss(picture: Picture, seqno: number): Finding | undefined {

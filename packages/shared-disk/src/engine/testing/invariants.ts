@@ -1,11 +1,12 @@
 /**
  * Checked after every event, from the nodes' latches and from what reaches the disks:
  *
- *   one writer      a page that one node holds exclusively is in no other cache
- *   fresh copies    all copies of a page are equal, and none is older than its durable redo
- *   redo first      a version reaches another node or the data file only after its redo is durable
- *   no going back   a write never replaces a newer version
- *   no stray write  no node, and no recovery, writes a page that another node holds exclusively
+ *   one writer        a page that one node holds exclusively is in no other cache
+ *   fresh copies      all copies of a page are equal, and none is older than its durable redo
+ *   redo first        a version reaches another node or the data file only after its redo is durable
+ *   no going back     a write never replaces a newer version
+ *   no stray write    no node, and no recovery, writes a page that another node holds exclusively
+ *   no stale message  once all members have reached a view, no message from an earlier one arrives
  */
 import { assert } from "@skein/base";
 import type { Simulation } from "@skein/sim";
@@ -56,12 +57,15 @@ class Invariants {
   check(): void {
     assert(this.#violation === undefined, this.#violation ?? "");
     const held = new Map<number, Latch>();
-    for (const node of this.#running())
-      for (const latch of node.engine.status().latches) {
+    for (const node of this.#running()) {
+      const { latches, staleMessageCount } = node.engine.status();
+      assert(staleMessageCount === 0, `${node.name}: no stale message`);
+      for (const latch of latches) {
         const broken = this.#checkLatch(node, latch, held.get(latch.page));
         if (broken !== undefined) assert(false, `${node.name}, page ${latch.page} at LSN ${latch.lsn}: ${broken}`);
         held.set(latch.page, latch);
       }
+    }
   }
 
   #checkLatch(node: SimulatedNode, { page, lsn, isExclusive }: Latch, other: Latch | undefined): string | undefined {

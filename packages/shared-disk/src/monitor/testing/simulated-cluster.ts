@@ -270,7 +270,8 @@ export class SimulatedCluster {
   #spawn(name: string, host: number, program: Program, options: TestToolOptions): SimulatedProcess {
     const process = new SimulatedProcess(this.simulation, { name, host, pid: this.#processes.length + 1 });
     this.#processes.push(process);
-    process.run(this.#worldOf(process), program, options);
+    const runningAddresses = () => (this.unplugged.has(host) ? [] : [files.innerHost(host)]);
+    process.run(this.#worldOf(process), program, { runningAddresses, ...options });
     return process;
   }
 

@@ -13,8 +13,8 @@ export interface Attachment {
 
 const folder = "/dev/raw";
 const sectorBytes = 512;
-/** The example keeps its redo logs on raw3. */
-const bytesOf = (path: string) => (path.endsWith("raw3") ? 512 : 64) * 1024 * 1024;
+/** The example keeps its redo logs on raw3, and their mirrors on raw6. */
+const bytesOf = (path: string) => (/raw[36]$/.test(path) ? 512 : 64) * 1024 * 1024;
 
 /** The disks that all simulated hosts share. I/O waits on the caller's clock, so the write of a frozen process arrives late. */
 export class SimulatedStorage {

@@ -18,8 +18,8 @@ const { dcrIni, password } = files.example;
 const runDatabase: Program = (tool) => runDmserver({ ...tool, argv: [`${configFolder}/dm.ini`, `dcr_ini=${dcrIni}`] });
 
 /** Two nodes with a writer each. All files already name a third. */
-export async function simulatedDatabase() {
-  const cluster = await formattedCluster({ servers: { ASM: runDmasmsvr, DB: runDatabase } });
+export async function simulatedDatabase(layout: Partial<files.ExampleLayout> = {}) {
+  const cluster = await formattedCluster({ ...layout, servers: { ASM: runDmasmsvr, DB: runDatabase } });
   await createDatabase(cluster);
   await bringUp(cluster, [0, 1]);
   const world = cluster.clientWorld();

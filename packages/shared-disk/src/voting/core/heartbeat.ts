@@ -41,10 +41,17 @@ export interface MemberHeartbeat extends Heartbeat {
   answered: number;
   isCrashOver: boolean;
   unreachable: readonly number[];
+  /** Reported by the ASM control node. */
+  failedDisks: readonly FailedDisk[];
   /** The answer to LINK_CHECK. A node is isolated if it has a witness and cannot reach it. */
   link: { readonly id: number; readonly isIsolated: boolean } | null;
   vote: Vote | null;
   stopRequest: "node" | "group" | null;
+}
+
+export interface FailedDisk {
+  readonly group: string;
+  readonly name: string;
 }
 
 export interface Vote {
