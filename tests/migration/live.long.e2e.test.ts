@@ -163,6 +163,29 @@ describe.each([
     await endsWith("none", "nothing blocks it");
   });
 
+  test("a copy that waits for a lock in the target or the source names the table, and is not at 100 %", async () => {
+    const rows = Array.from({ length: 500 }, (_, at) => `(${at + 1})`);
+    const table = "CREATE DATABASE stuck; USE stuck; CREATE TABLE a (id INT PRIMARY KEY)";
+    await live.from.query(`${table}; INSERT a VALUES ${rows.join()}; CREATE TABLE b LIKE a; INSERT b VALUES (1)`);
+    await live.to.query(table);
+    await using inTarget = await openSql(live.target);
+    await using inSource = await openSql(live.source);
+    await inTarget.query("BEGIN; INSERT stuck.a VALUES (500)");
+    await live.must("start-task", await live.file("stuck", ["a"], { "task-mode": "full" }));
+    await expect.poll(() => live.why("stuck"), patience).toMatch(/Load \(0\.00 %.*end time unknown.*holds a row lock in `stuck`.`a`/s);
+    await inTarget.query("ROLLBACK");
+    await expect.poll(() => live.why("stuck"), patience).toContain("Finished, Load (100.00 %");
+    await live.must("stop-task", "stuck");
+
+    await inSource.query("LOCK TABLES stuck.b WRITE");
+    await live.must("start-task", await live.file("stuck", ["a", "b"]), "--remove-meta");
+    const waits = /Load \(99\.\d\d %.*table `stuck`.`b`: copying.*`stuck`.`b` is locked in the source/s;
+    await expect.poll(() => live.why("stuck"), patience).toMatch(waits);
+    await inSource.query("UNLOCK TABLES");
+    await live.applied("stuck");
+    await live.expectEqual("stuck");
+  });
+
   test("status names a locked table with the backlog, and a busy source holds a copy back", async () => {
     await begin("waits");
     await using locker = await openSql(live.target);

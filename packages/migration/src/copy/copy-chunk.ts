@@ -79,14 +79,8 @@ export async function copyChunk(
   const { target, store } = run;
   const sql = selectChunk(run, table, reading, chunk);
   let counted = { rows: 0, bytes: 0 };
-  const uncount = () => {
-    table.rows -= counted.rows;
-    table.bytes -= counted.bytes;
-    counted = { rows: 0, bytes: 0 };
-  };
   const onRows = (rows: number, bytes: number) => {
     counted = { rows: counted.rows + rows, bytes: counted.bytes + bytes };
-    run.count(table, rows, bytes);
   };
   const refusals: MysqlServerError[] = [];
   for (let tries = 1; ; tries++) {
@@ -94,7 +88,7 @@ export async function copyChunk(
     try {
       await target.transactionWith(
         async (connection) => {
-          uncount();
+          counted = { rows: 0, bytes: 0 };
           const [refusal, wasProtected] = [refusals.at(-1), reading.isProtected];
           await withRows(readRows(source, sql, signal), table.snapshot !== null, (rows) =>
             refusal === undefined
@@ -106,10 +100,10 @@ export async function copyChunk(
         },
         { signal, wasApplied: (connection) => store.hasChunk(connection, table.schema, table.table, chunk.number) },
       );
+      run.count(table, counted.rows, counted.bytes);
       learn(run, reading, chunk, counted);
       return move(table, { kind: "chunkDone" });
     } catch (error) {
-      uncount();
       signal.throwIfAborted();
       if (error instanceof LoadWarnings) {
         reading.useLoad = false; // an INSERT says which value it was, or shows that nothing is lost

@@ -41,7 +41,7 @@ export interface CopyRun {
   /** LOAD DATA may be used where it is exact. */
   readonly canLoad: boolean;
   readonly canPrepare: boolean;
-  /** Rows that are on their way into the target. */
+  /** Rows that are committed in the target. */
   count(table: CopyTable, rows: number, bytes: number): void;
 }
 

@@ -25,7 +25,7 @@ import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
-import { etaSeconds, RateMeter } from "./core/rate.ts";
+import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
@@ -116,11 +116,13 @@ class CopyUnit implements Unit {
   status(): UnitStatus {
     const rows = this.#tables.reduce((sum, table) => sum + table.rows, 0);
     const bytes = this.#tables.reduce((sum, table) => sum + table.bytes, 0);
-    const totalRows = this.#tables.reduce((sum, table) => sum + totalOf(table, "rows"), 0);
+    const knownRows = this.#tables.reduce((sum, table) => sum + totalOf(table, "rows"), 0);
+    const isFinished = this.#tables.every(({ state }) => state.kind === "finished");
+    const totalRows = isFinished ? knownRows : openTotal(knownRows, rows);
     const totalBytes = this.#tables.reduce((sum, table) => sum + totalOf(table, "bytes"), 0);
     const rates = this.#meter.rates(this.#world.clock.monotonicMs(), rows, bytes);
     // Past the server's estimate, and while indexes are built, nothing says how much work is left.
-    const isMeasurable = totalRows > rows || this.#tables.every(({ state }) => state.kind === "finished");
+    const isMeasurable = knownRows > rows || isFinished;
     const eta = this.#hasStarted && isMeasurable ? etaSeconds(totalRows - rows, rates.rowsPerSecond) : null;
     const progress = { ...rates, etaSeconds: eta, blocker: this.#blocker(rates.rowsPerSecond) };
     if (!this.#hasStarted) {

@@ -13,7 +13,7 @@ import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
 import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
-import { etaSeconds, RateMeter } from "./core/rate.ts";
+import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
@@ -89,7 +89,7 @@ class DumpUnit implements Unit {
         completedTables: this.#completed,
         finishedBytes: this.#bytes,
         finishedRows: this.#rows,
-        estimateTotalRows: total,
+        estimateTotalRows: this.#completed < this.#tables.length ? openTotal(total, this.#rows) : total,
       },
     };
   }

@@ -32,10 +32,10 @@ export async function copyWhole(
       signal,
       wasApplied: (other) => store.hasChunk(other, schema, name, chunk.number),
     });
+    run.count(table, chunk.rows, chunk.bytes);
   };
   const onRows = (rows: number, bytes: number) => {
     counted = { rows: counted.rows + rows, bytes: counted.bytes + bytes };
-    run.count(table, rows, bytes);
   };
   move(table, { kind: "readWhole" });
   try {

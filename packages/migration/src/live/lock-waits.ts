@@ -1,4 +1,4 @@
-/** Asks the target which statement of a stalled unit is waiting, and for whom. */
+/** Asks the servers which statement of a stalled unit is waiting, and for whom. */
 import { quoteText } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Blocker } from "../unit.ts";
@@ -8,8 +8,24 @@ import { metaName, type Probe } from "./servers.ts";
 const name = "`(?:[^`]|``)+`";
 const qualifiedName = new RegExp(`${name}\\.${name}`);
 
+/** A read of the copy that waits for a lock. Its sessions are not registered, so they are recognised by account and host. */
+export async function findSourceWait(source: Probe, signal: AbortSignal): Promise<Blocker | null> {
+  const origin = "USER, SUBSTRING_INDEX(HOST, ':', 1)";
+  const rows = await source.ask(
+    `SELECT TIME, STATE, INFO FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for%' AND TIME >= 1 AND INFO REGEXP '^(SELECT|SHOW|FLUSH|LOCK) '
+      AND (${origin}) = (SELECT ${origin} FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID()) ORDER BY TIME DESC LIMIT 1`,
+    signal,
+  );
+  const [seconds, state, statement = ""] = (rows instanceof Error ? undefined : rows[0]) ?? [];
+  if (state === undefined) return null;
+  return {
+    what: `${qualifiedName.exec(statement)?.[0] ?? "a table"} is locked in the source (${state}); the task has waited ${seconds} s`,
+    nextStep: "End the LOCK TABLES or schema change that uses it; SHOW PROCESSLIST in the source lists the sessions.",
+  };
+}
+
 /** Null if nothing waits, or the target does not say. Statements are not quoted, because they contain rows. */
-export async function findWait(target: Probe, config: SubtaskConfig, signal: AbortSignal): Promise<Blocker | null> {
+export async function findTargetWait(target: Probe, config: SubtaskConfig, signal: AbortSignal): Promise<Blocker | null> {
   const first = async (sql: string) => {
     const rows = await target.ask(sql, signal);
     return rows instanceof Error ? undefined : rows[0];

@@ -8,7 +8,7 @@ import { type DurationSample, withSample } from "@skein/dashboard/page";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Blocker, ProgressStatus, SyncStatus, Unit, UnitStatus } from "../unit.ts";
 import { BacklogMeter, backlogBytes } from "./core/backlog.ts";
-import { findWait } from "./lock-waits.ts";
+import { findSourceWait, findTargetWait } from "./lock-waits.ts";
 import { Probe } from "./servers.ts";
 import { Throttle } from "./throttle.ts";
 
@@ -62,7 +62,10 @@ export class Supervisor {
       await this.#world.clock.sleep(lookMs, signal);
       const status = unit.status();
       const mark = markOf(status);
-      this.#wait = mark !== null && mark === before ? await findWait(target, this.#config, signal) : null;
+      const isStalled = mark !== null && mark === before;
+      const isCopying = status.kind !== "Sync" || status.sync.addedTables !== undefined;
+      const inSource = isStalled && isCopying ? await findSourceWait(source, signal) : null;
+      this.#wait = inSource ?? (isStalled ? await findTargetWait(target, this.#config, signal) : null);
       before = mark;
       if (status.kind !== "Sync") continue;
       this.#lagHistory = withSample(this.#lagHistory, this.#world.clock.nowMs(), status.sync.lagMs / 1000);
@@ -95,9 +98,9 @@ export class Supervisor {
   }
 }
 
-/** Changes whenever the unit makes progress in the target; null while it has nothing to write. */
+/** Changes whenever the unit makes progress; null while it has nothing to write. */
 function markOf(status: UnitStatus): string | number | null {
-  if (status.kind !== "Sync") return status.kind === "Load" ? status.load.finishedBytes : null;
+  if (status.kind !== "Sync") return status.kind === "Load" ? status.load.finishedBytes : status.dump.finishedBytes;
   const { lagMs, syncerBinlog, addedTables } = status.sync;
   return lagMs >= behindMsMin ? syncerBinlog : (addedTables?.reduce((sum, { finishedRows }) => sum + finishedRows, 0) ?? null);
 }

@@ -34,6 +34,11 @@ export class RateMeter {
   }
 }
 
+/** A total that keeps unfinished work under 100 %, although estimates may be too low and indexes may remain to be built. */
+export function openTotal(total: number, done: number): number {
+  return Math.max(total, Math.ceil(done * 1.0001) + 1);
+}
+
 /** Null while nothing moves or nothing is known. */
 export function etaSeconds(rowsLeft: number, rowsPerSecond: number): number | null {
   if (rowsLeft <= 0) return 0;
