@@ -207,7 +207,8 @@ class LeaderWork implements Leader {
       if (addr === undefined) return;
       const result = await probe(world, addr, { timeoutMs: livenessLimits.probeTimeoutMs, ...(tls === undefined ? {} : { tls }) });
       signal.throwIfAborted();
-      const isOnlyWorker = [...this.#state.workers].every(([name, { isOnline }]) => name === worker || !isOnline);
+      const isOnlyWorker =
+        result !== "alive" && this.#state.workers.entries().every(([name, { isOnline }]) => name === worker || !isOnline);
       const next = afterProbe(liveness, result, world.clock.monotonicMs(), isOnlyWorker);
       liveness = next;
       if (result === "alive") this.#doubted.delete(worker);
