@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createNetwork, type PlaygroundNetwork, whyNoNamespaces } from "../../packages/cli/src/playground/network.ts";
 import { createProcessCluster, type Process } from "../../packages/migration/src/testing/processes.ts";
 import type { QueryStatusListMessage } from "../../packages/migration/src/wire/messages.ts";
+import { recordCommits, secondWriters } from "./one-writer.ts";
 
 const world = nodeWorld();
 const cluster = createProcessCluster(world);
@@ -142,6 +143,9 @@ test.each([3, 20])("%i sources have one writer each while their workers freeze, 
       patienceMs,
     );
   await runsOn(count);
+  await using to = await openSql(target);
+  const readCommits = await recordCommits(to, ids);
+  await runsOn(count);
   const [frozen, killed] = [workers[0] as Process, workers.slice(1, 1 + Math.floor(count / 3))];
   frozen.child.kill("SIGSTOP");
   await timed("a frozen worker's source moves", () => runsOn(count - 1));
@@ -156,4 +160,13 @@ test.each([3, 20])("%i sources have one writer each while their workers freeze, 
   );
   await runsOn(count);
   await until("equal rows", async () => (await compareSchemas(source, target, ids)).every(({ equal }) => equal), patienceMs);
+  const commits = await readCommits();
+  expect(secondWriters(commits)).toEqual([]);
+  const epochsOf = (id: string) =>
+    new Set(commits.filter(({ source, kind }) => source === id && kind === "write").map(({ epoch }) => epoch));
+  expect(ids.filter((id) => epochsOf(id).size === 0)).toEqual([]);
+  expect(epochsOf("s0").size).toBeGreaterThan(1);
+  // A writer of an earlier epoch would have been seen.
+  await to.query("REPLACE dm_meta.s0_fence_connection VALUES ('s0', CONNECTION_ID(), 1); INSERT s0.bag VALUES (-1)");
+  expect(secondWriters(await readCommits())).toEqual([expect.stringContaining("s0: a write of epoch 1")]);
 });

@@ -1,5 +1,6 @@
 /** Sources `a`, `b` and `c` and a target, with real processes. Task `m` merges `shop.t*` into `merged.t`. */
 import { nodeWorld } from "@skein/base";
+import type { Message } from "@skein/rpc";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { expect } from "vitest";
 import { runDmctl } from "../../control/dmctl.ts";
@@ -52,6 +53,7 @@ export async function startShardCluster({ masterCount = 1, workerCount = 3, star
     target,
     server,
     ask,
+    askOf: (other: Process | undefined, method: string, request: Message) => cluster.ask(other ?? master, method, request),
     statuses,
     until: cluster.until,
     /** Ends the task and empties all servers. */
