@@ -1,7 +1,6 @@
 /** From the text that a client sends to statements that can run. */
-import { constant, fromCharset, nullType, toCharset } from "@skein/expression";
+import { bindLiteral, constant, fromCharset, nullType, toCharset } from "@skein/expression";
 import { type Ast, type ByteString, createLexer, parseSql, SqlParseError, statementShape } from "@skein/mysql";
-import { bindLiteral } from "../plan/bind-literal.ts";
 import { sessionErrors } from "./errors.ts";
 import { isPlanned, planOf } from "./plan-statement.ts";
 import type { PreparedStatement } from "./prepared-statements.ts";
@@ -75,7 +74,7 @@ function cachedRequest(state: SessionState, text: ByteString): Request | undefin
   const shaped = statementShape(text, state.variables.get("sql_mode"));
   if (shaped === undefined) return undefined;
   try {
-    const parameters = shaped.literals.map((literal) => bindLiteral(literal, state.variables.settings));
+    const parameters = shaped.literals.map((literal) => bindLiteral(literal, state.variables.settings.connectionCollation));
     return { statement: cachedStatement(state, shaped.shape), parameters, database: state.database, text };
   } catch (error) {
     // A syntax error must quote what the client wrote.

@@ -1,8 +1,7 @@
 /** The rows of `INSERT … VALUES`. */
-import { assigner, column as columnAt, type Row, type SqlType, typeKey, type Value } from "@skein/expression";
+import { assigner, bindLiteral, column as columnAt, type Row, type SqlType, typeKey, type Value } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { Column } from "../catalog/table.ts";
-import { bindLiteral } from "../plan/bind-literal.ts";
 import { writeErrors } from "./errors.ts";
 import { columnOf, isDefault, refuseGenerated } from "./resolve-names.ts";
 import { type ColumnValue, columnValue, type DraftRow, initialExpression } from "./table-rules.ts";
@@ -26,7 +25,7 @@ export function bindRows(rows: readonly (readonly Ast.Expression[])[], columns: 
       if (column.generated !== undefined && !planning.settings.isStrict) return undefined;
       refuseGenerated(column, table);
       if (value.kind !== "literal") return columnValue(binder.bind(value, earlierColumns(row, at, columns, binder)), column);
-      const { type, value: literal } = bindLiteral(value, planning.settings);
+      const { type, value: literal } = bindLiteral(value, planning.settings.connectionCollation);
       return { literal, assign: assignerFor(type) };
     });
   });

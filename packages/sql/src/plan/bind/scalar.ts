@@ -1,5 +1,6 @@
 /** Turns the syntax of an expression into a typed expression. */
 import {
+  bindLiteral,
   call,
   collate,
   type Expression,
@@ -12,7 +13,6 @@ import {
 } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import type { PlanningContext } from "../../context/context.ts";
-import { bindLiteral } from "../bind-literal.ts";
 import { planErrors } from "../errors.ts";
 import { anyOf, isNotFalse, isNotTrue, isNull } from "../expressions.ts";
 import type { EffectNode } from "../nodes.ts";
@@ -57,7 +57,7 @@ export function bindScalar(ast: Ast.Expression, site: Site): Expression {
   if (resolved !== undefined) return resolved;
   switch (ast.kind) {
     case "literal":
-      return bindLiteral(ast, site.planning.settings);
+      return bindLiteral(ast, site.planning.settings.connectionCollation);
     case "parameter":
       return bindParameter(ast, site);
     case "column":

@@ -98,7 +98,7 @@ const listLength = ({ equality }: Restriction): number => equality?.values.lengt
 /** Always more than the one row of a unique key, and less with every part that is used. */
 function rowsInRange({ equalities, bounds }: KeySearch): number {
   const share = assumed.boundShare ** Math.min(bounds.length, 2);
-  const valueCount = equalities.filter(({ values }) => values[0] !== sqlNull).length;
+  const valueCount = equalities.filter(({ values }) => values[0]?.type.kind !== "null").length;
   const nullShare = (assumed.boundShare * 1.5) ** (equalities.length - valueCount);
   return (
     1 + (valueCount === 0 ? assumed.tableRows : assumed.rowsPerValue * (assumed.boundShare / 2) ** (valueCount - 1)) * share * nullShare
