@@ -2,7 +2,8 @@ import { seededRandom } from "@skein/base";
 import type { Entry, HardState } from "@skein/raft";
 import { Simulation, seeds } from "@skein/sim";
 import { describe, expect, test } from "vitest";
-import { LogBatch, openRaftLog, type RaftLogOptions, type RaftLogStore, type RegionLog } from "./raft-log-store.ts";
+import { LogBatch, openRaftLog, type RaftLogOptions, type RaftLogStore } from "./raft-log-store.ts";
+import type { RegionLog } from "./region-log.ts";
 
 const options: RaftLogOptions = { folder: "/raft", segmentBytes: 4096, segmentsMax: 3, cacheBytes: 1500 };
 const data = (text: string) => new TextEncoder().encode(text);

@@ -4,24 +4,18 @@
  *   000001.rlog │ frame │ frame │ … │ seal │        each frame is one write and one sync, for whatever regions had changes
  *   000002.rlog │ frame │ frame │ zeros ……………… │    the last one is written to; its torn end is cut when the log is opened
  *
- * Records, replayed in order:
- *   entries   from an index on: they replace everything at and after it
- *   hardState the last one counts
- *   reset     the log restarts after an index (a snapshot was taken in its place)
- *   destroy   nothing is kept of the region
- *   image     all that is live of a region: written when the segment that holds it is to go
- *
  * Compaction is in memory only (`compact`): where a log begins is in the engine's apply state, and a segment goes only after the engine was
  * synced. A log that is damaged in the middle is refused, or salvaged: then the log reports which regions may have lost something.
  */
 import type { Clock, DiskFile, World } from "@skein/base";
-import { assert, copyBytes } from "@skein/base";
+import { assert } from "@skein/base";
 import type { Entry, HardState } from "@skein/raft";
 import { raftstoreErrors } from "../raftstore/errors.ts";
 import { Decoder, Encoder } from "./core/encoder.ts";
+import { EntryCache } from "./entry-cache.ts";
 import { findFrame, frameHeadBytes, readFrame, sealFrame } from "./frame.ts";
-
-const record = { entries: 1, hardState: 2, reset: 3, destroy: 4, image: 5, seal: 6 } as const;
+import { ensureLog, record, replayRecords, writeEntries } from "./records.ts";
+import { type LogPosition, RegionLog } from "./region-log.ts";
 
 export interface RaftLogOptions {
   readonly folder: string;
@@ -33,90 +27,6 @@ export interface RaftLogOptions {
   readonly segmentsMax?: number;
   /** Instead of refusing a log that is damaged in the middle, continue with the intact frames; see `RaftLogStore.suspects`. */
   readonly salvage?: boolean;
-}
-
-export interface LogPosition {
-  readonly index: number;
-  readonly term: number;
-}
-
-/** Entries whose bytes are not in memory have no data until `load` brought it. */
-interface Slot {
-  readonly term: number;
-  readonly kind: Entry["kind"];
-  readonly segment: number;
-  /** The offset of the data in its file. */
-  readonly offset: number;
-  readonly length: number;
-  entry: Entry | null;
-}
-
-/** One region's log, in memory. */
-export class RegionLog {
-  readonly regionId: number;
-  hardState: HardState = { term: 0, vote: 0, commit: 0 };
-  /** The position before the first entry. */
-  base: LogPosition;
-  /** Entry `base.index + 1 + i`. */
-  slots: Slot[] = [];
-  /** Where hard state and base were written last; 0: nowhere, they follow from the engine. */
-  stateSegment = 0;
-  /** Entries up to here may leave the cache. */
-  appliedIndex = 0;
-  /** Entries before this index have left it. */
-  cachedFrom = 0;
-  /** The first requested index that is not in memory. */
-  missing: number | null = null;
-
-  constructor(regionId: number, base: LogPosition) {
-    this.regionId = regionId;
-    this.base = base;
-  }
-
-  get firstIndex(): number {
-    return this.base.index + 1;
-  }
-  get lastIndex(): number {
-    return this.base.index + this.slots.length;
-  }
-  term(index: number): number | undefined {
-    return index === this.base.index ? this.base.term : this.slots[index - this.base.index - 1]?.term;
-  }
-  /** Whether there is a membership change after `index`. */
-  hasChangeAfter(index: number): boolean {
-    for (let at = Math.max(0, index - this.base.index); at < this.slots.length; at++) if (this.slots[at]?.kind === "change") return true;
-    return false;
-  }
-  /** Cut at `bytesMax`, and before the first one that is not in memory (it is noted in `missing`). */
-  entries(from: number, to: number, bytesMax: number): readonly Entry[] {
-    const out: Entry[] = [];
-    let bytes = 0;
-    for (let index = from; index < to; index++) {
-      const slot = this.slots[index - this.base.index - 1];
-      if (slot === undefined) break;
-      if (slot.entry === null) {
-        if (out.length === 0) this.missing = index;
-        break;
-      }
-      bytes += slot.length;
-      if (out.length > 0 && bytes > bytesMax) break;
-      out.push(slot.entry);
-    }
-    return out;
-  }
-  isLongerThan(bytes: number): boolean {
-    let sum = 0;
-    for (const { length } of this.slots) {
-      sum += length;
-      if (sum > bytes) return true;
-    }
-    return false;
-  }
-  /** The oldest segment that this log needs; infinite when it needs none. */
-  get oldestSegment(): number {
-    const entries = this.slots[0]?.segment ?? Number.POSITIVE_INFINITY;
-    return this.stateSegment === 0 ? entries : Math.min(entries, this.stateSegment);
-  }
 }
 
 /** The records that one turn makes durable. */
@@ -162,7 +72,7 @@ export class RaftLogStore implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #folder: string;
   readonly #segmentBytes: number;
-  readonly #cacheBytes: number;
+  readonly #cache: EntryCache;
   readonly #segmentsMax: number;
   readonly #salvage: boolean;
   readonly #logs = new Map<number, RegionLog>();
@@ -171,9 +81,6 @@ export class RaftLogStore implements AsyncDisposable {
   #end = 0;
   #isTorn = false;
   #spare: Promise<Segment> | null = null;
-  #cached = 0;
-  /** Logs that hold cached entries, oldest use first. */
-  #cacheQueue: { readonly log: RegionLog; readonly upTo: number }[] = [];
   #failure: Error | null = null;
   #isWriting = false;
   readonly #frame = new Encoder(256 * 1024);
@@ -188,7 +95,7 @@ export class RaftLogStore implements AsyncDisposable {
     this.#clock = world.clock;
     this.#folder = options.folder;
     this.#segmentBytes = options.segmentBytes ?? 32 * 1024 * 1024;
-    this.#cacheBytes = options.cacheBytes ?? 64 * 1024 * 1024;
+    this.#cache = new EntryCache(options.cacheBytes ?? 64 * 1024 * 1024, this.#logs);
     this.#segmentsMax = options.segmentsMax ?? 8;
     this.#salvage = options.salvage ?? false;
   }
@@ -204,7 +111,7 @@ export class RaftLogStore implements AsyncDisposable {
     );
   }
   get cachedBytes(): number {
-    return this.#cached;
+    return this.#cache.bytes;
   }
   log(regionId: number): RegionLog | undefined {
     return this.#logs.get(regionId);
@@ -214,18 +121,12 @@ export class RaftLogStore implements AsyncDisposable {
   }
   /** The log of a region; a new one begins after `base`. Nothing is written. */
   ensure(regionId: number, base: LogPosition): RegionLog {
-    let log = this.#logs.get(regionId);
-    if (log === undefined) {
-      log = new RegionLog(regionId, base);
-      this.#logs.set(regionId, log);
-    }
-    return log;
+    return ensureLog(this.#logs, regionId, base);
   }
 
   /** Resets a log in memory only. Writes still in flight for the previous log do not affect it. */
   renew(regionId: number, base: LogPosition): RegionLog {
-    const before = this.#logs.get(regionId);
-    if (before !== undefined) this.#uncache(before);
+    this.#cache.drop(this.#logs.get(regionId)?.slots ?? []);
     const log = new RegionLog(regionId, base);
     this.#logs.set(regionId, log);
     return log;
@@ -240,22 +141,18 @@ export class RaftLogStore implements AsyncDisposable {
     const { out } = batch;
     out.u8(record.entries).varint(log.regionId).varint(first.index).varint(entries.length);
     out.varint(this.#pendingTerm(batch, log, first.index - 1));
-    const offsets: number[] = [];
-    for (const entry of entries) {
-      out.varint(entry.term).u8(entry.kind === "normal" ? 0 : 1);
-      out.bytes(entry.data);
-      offsets.push(out.length - entry.data.length);
-    }
+    const offsets = writeEntries(out, entries);
     batch.effects.push((segment, recordsOffset) => {
       assert(first.index <= log.lastIndex + 1 && first.index > log.base.index, `entry ${first.index} leaves a gap after ${log.lastIndex}`);
       const keep = first.index - log.base.index - 1;
-      for (const slot of log.slots.splice(keep)) if (slot.entry !== null) this.#cached -= slot.length;
+      this.#cache.drop(log.slots.splice(keep));
+      let bytes = 0;
       for (const [i, entry] of entries.entries()) {
         const { length } = entry.data;
         log.slots.push({ term: entry.term, kind: entry.kind, segment, offset: recordsOffset + (offsets[i] as number), length, entry });
-        this.#cached += length;
+        bytes += length;
       }
-      this.#cacheQueue.push({ log, upTo: first.index + entries.length - 1 });
+      this.#cache.add(log, log.lastIndex, bytes);
     });
   }
 
@@ -272,9 +169,7 @@ export class RaftLogStore implements AsyncDisposable {
     batch.regions.add(log.regionId);
     batch.out.u8(record.reset).varint(log.regionId).varint(base.index).varint(base.term);
     batch.effects.push((segment) => {
-      this.#uncache(log);
-      log.slots = [];
-      log.base = base;
+      this.#cache.restart(log, base);
       log.stateSegment = segment;
     });
   }
@@ -283,9 +178,8 @@ export class RaftLogStore implements AsyncDisposable {
     batch.regions.add(log.regionId);
     batch.out.u8(record.destroy).varint(log.regionId);
     batch.effects.push(() => {
-      this.#uncache(log);
+      this.#cache.restart(log);
       if (this.#logs.get(log.regionId) === log) this.#logs.delete(log.regionId);
-      log.slots = [];
     });
   }
 
@@ -323,7 +217,7 @@ export class RaftLogStore implements AsyncDisposable {
       const recordsOffset = this.#end + frameHeadBytes + regionsBytes;
       this.#end += frame.length;
       for (const effect of batch.effects) effect(segment.number, recordsOffset);
-      this.#evict();
+      this.#cache.evict();
     } catch (error) {
       this.#failure = raftstoreErrors.raftLogFailed([segment?.path ?? this.#folder], error);
       throw this.#failure;
@@ -340,7 +234,7 @@ export class RaftLogStore implements AsyncDisposable {
     if (log === undefined || index <= log.base.index) return;
     const term = log.term(index);
     if (term === undefined) return;
-    for (const slot of log.slots.splice(0, index - log.base.index)) if (slot.entry !== null) this.#cached -= slot.length;
+    this.#cache.drop(log.slots.splice(0, index - log.base.index));
     log.base = { index, term };
   }
 
@@ -351,9 +245,7 @@ export class RaftLogStore implements AsyncDisposable {
       return true;
     }
     if (log.lastIndex > base.index && log.base.index >= base.index) return false;
-    this.#uncache(log);
-    log.slots = [];
-    log.base = base;
+    this.#cache.restart(log, base);
     return true;
   }
 
@@ -363,52 +255,19 @@ export class RaftLogStore implements AsyncDisposable {
     log.missing = null;
     if (from === null) return;
     let bytes = 0;
-    let last = from;
     for (let index = from; index <= log.lastIndex && bytes < 1024 * 1024; index++) {
       const slot = log.slots[index - log.base.index - 1];
       if (slot === undefined) break;
-      last = index;
       if (slot.entry !== null) continue;
       const segment = this.#segments.find(({ number }) => number === slot.segment);
       if (segment === undefined) return;
       const data = await segment.file.read(slot.offset, slot.length);
       if (log.slots[index - log.base.index - 1] !== slot || slot.entry !== null) continue; // it moved on meanwhile
       slot.entry = { term: slot.term, index, kind: slot.kind, data };
-      this.#cached += slot.length;
+      log.cachedFrom = Math.min(log.cachedFrom, index);
+      this.#cache.add(log, index, slot.length);
       bytes += slot.length;
     }
-    log.cachedFrom = Math.min(log.cachedFrom, from);
-    this.#cacheQueue.push({ log, upTo: last });
-  }
-
-  #uncache(log: RegionLog): void {
-    for (const slot of log.slots) if (slot.entry !== null) this.#cached -= slot.length;
-  }
-
-  /** Lets go of the oldest entries that are applied. */
-  #evict(): void {
-    if (this.#cached <= this.#cacheBytes && this.#cacheQueue.length < 100_000) return;
-    const queue = this.#cacheQueue;
-    let done = 0;
-    const kept: (typeof queue)[number][] = [];
-    while (done < queue.length && (this.#cached > this.#cacheBytes || queue.length - done + kept.length > 50_000)) {
-      const item = queue[done++] as (typeof queue)[number];
-      const { log, upTo } = item;
-      if (upTo > log.appliedIndex && upTo <= log.lastIndex && this.#logs.get(log.regionId) === log) {
-        kept.push(item);
-        continue;
-      }
-      const to = Math.min(upTo, log.appliedIndex, log.lastIndex);
-      if (this.#cached > this.#cacheBytes)
-        for (let index = Math.max(log.firstIndex, log.cachedFrom); index <= to; index++) {
-          const slot = log.slots[index - log.base.index - 1];
-          if (slot === undefined || slot.entry === null) continue;
-          slot.entry = null;
-          this.#cached -= slot.length;
-          log.cachedFrom = index + 1;
-        }
-    }
-    this.#cacheQueue = [...kept, ...queue.slice(done)];
   }
 
   /**
@@ -447,12 +306,7 @@ export class RaftLogStore implements AsyncDisposable {
     const { hardState, base } = log;
     out.u8(record.image).varint(log.regionId).varint(base.index).varint(base.term);
     out.varint(hardState.term).varint(hardState.vote).varint(hardState.commit).varint(entries.length);
-    const offsets: number[] = [];
-    for (const entry of entries) {
-      out.varint(entry.term).u8(entry.kind === "normal" ? 0 : 1);
-      out.bytes(entry.data);
-      offsets.push(out.length - entry.data.length);
-    }
+    const offsets = writeEntries(out, entries);
     const slots = log.slots;
     batch.effects.push((segment, recordsOffset) => {
       assert(log.slots === slots && slots.length === entries.length, "a log does not change while its image is written");
@@ -560,7 +414,8 @@ export class RaftLogStore implements AsyncDisposable {
           this.#end = -1;
           return;
         }
-        this.#replayRecords(content, read.recordsFrom, read.end, number);
+        const replayed = { logs: this.#logs, cache: this.#cache, suspects: this.suspects };
+        replayRecords(new Decoder(content, read.recordsFrom, read.end), number, replayed);
         at = read.end;
         continue;
       }
@@ -596,67 +451,6 @@ export class RaftLogStore implements AsyncDisposable {
     if (!this.#salvage) throw raftstoreErrors.raftLogDamaged([damage.file, damage.offset]);
     this.damages.push(damage);
     for (const regionId of regions ?? this.#logs.keys()) this.suspects.add(regionId);
-  }
-
-  #replayRecords(content: Buffer, from: number, to: number, segment: number): void {
-    const input = new Decoder(content, from, to);
-    while (input.left > 0) {
-      const kind = input.u8();
-      const regionId = input.varint();
-      if (kind === record.destroy) {
-        const log = this.#logs.get(regionId);
-        if (log !== undefined) this.#uncache(log);
-        this.#logs.delete(regionId);
-        this.suspects.delete(regionId);
-        continue;
-      }
-      if (kind === record.entries) {
-        const first = input.varint();
-        const count = input.count(3);
-        const previousTerm = input.varint();
-        let log = this.#logs.get(regionId);
-        if (log === undefined) {
-          log = new RegionLog(regionId, { index: first - 1, term: previousTerm });
-          this.#logs.set(regionId, log);
-        }
-        if (first > log.lastIndex + 1 || first <= log.base.index) {
-          // The gap was lost to damage or lay in a deleted segment, and an image follows.
-          this.#uncache(log);
-          log.slots = [];
-          log.base = { index: first - 1, term: previousTerm };
-        }
-        for (const slot of log.slots.splice(first - log.base.index - 1)) if (slot.entry !== null) this.#cached -= slot.length;
-        this.#replayEntries(input, log, first, count, content, segment);
-      } else if (kind === record.hardState) {
-        const log = this.ensure(regionId, { index: 0, term: 0 });
-        log.hardState = { term: input.varint(), vote: input.varint(), commit: input.varint() };
-        log.stateSegment = segment;
-      } else if (kind === record.reset || kind === record.image) {
-        const base = { index: input.varint(), term: input.varint() };
-        const log = this.ensure(regionId, base);
-        this.#uncache(log);
-        log.slots = [];
-        log.base = base;
-        log.stateSegment = segment;
-        if (kind === record.reset) continue;
-        log.hardState = { term: input.varint(), vote: input.varint(), commit: input.varint() };
-        this.#replayEntries(input, log, base.index + 1, input.count(3), content, segment);
-        this.suspects.delete(regionId); // all of it was written again after the damage
-      } else throw new Error(`the Raft log has a record of an unknown kind ${kind}`);
-    }
-  }
-
-  #replayEntries(input: Decoder, log: RegionLog, first: number, count: number, content: Buffer, segment: number): void {
-    for (let i = 0; i < count; i++) {
-      const term = input.varint();
-      const kind = input.u8() === 0 ? "normal" : "change";
-      const data = input.bytes();
-      const offset = data.byteOffset - content.byteOffset;
-      const entry: Entry = { term, index: first + i, kind, data: copyBytes(data) };
-      log.slots.push({ term, kind, segment, offset, length: data.length, entry });
-      this.#cached += data.length;
-    }
-    if (count > 0) this.#cacheQueue.push({ log, upTo: first + count - 1 });
   }
 }
 

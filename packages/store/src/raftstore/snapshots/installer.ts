@@ -3,7 +3,7 @@
  * data, record "normal". A store that finds "applying" at its start repeats all of them (SPEC S5).
  */
 import type { HardState, Ready } from "@skein/raft";
-import type { LogPosition } from "../../raftlog/raft-log-store.ts";
+import type { LogPosition } from "../../raftlog/region-log.ts";
 import type { RegionState } from "../core/codec.ts";
 import type { Installing } from "../core/phase.ts";
 import { membershipOf, type Region, restsOf } from "../core/region.ts";

@@ -1,6 +1,6 @@
 /** The folder of received snapshots. */
 import type { DiskFile, World } from "@skein/base";
-import type { LogPosition } from "../../raftlog/raft-log-store.ts";
+import type { LogPosition } from "../../raftlog/region-log.ts";
 import type { Region } from "../core/region.ts";
 import { raftstoreErrors } from "../errors.ts";
 

@@ -4,7 +4,7 @@
  */
 import { assert } from "@skein/base";
 import { type CommitGroups, type Entry, type HardState, type LogView, Raft } from "@skein/raft";
-import type { LogPosition, RegionLog } from "../../raftlog/raft-log-store.ts";
+import type { LogPosition, RegionLog } from "../../raftlog/region-log.ts";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";
 import type { ApplyState } from "../core/codec.ts";
 import { mayFollow, type Phase } from "../core/phase.ts";

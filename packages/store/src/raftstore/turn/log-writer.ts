@@ -1,6 +1,7 @@
 /** Group commit: one write of the Raft log is in flight at a time, and everything that arrives meanwhile shares the next (SPEC S1). */
 import type { Entry, HardState, Message, Ready } from "@skein/raft";
-import { LogBatch, type LogPosition, type RaftLogStore } from "../../raftlog/raft-log-store.ts";
+import { LogBatch, type RaftLogStore } from "../../raftlog/raft-log-store.ts";
+import type { LogPosition } from "../../raftlog/region-log.ts";
 import type { Peer } from "../state/peer.ts";
 import type { Runtime } from "../state/runtime.ts";
 import type { Outbox } from "./outbox.ts";
