@@ -105,6 +105,10 @@ export interface SyncStatus extends ProgressStatus {
   readonly backlogBytes?: number;
   /** Set until the tables that an update added have caught up; lists them while they are copied. */
   readonly addedTables?: readonly TableProgress[];
+  /** Tables that differ in the target, or whose values may, without any statement failing. */
+  readonly warnings?: readonly CodedError[];
+  /** Tables that may still add to `warnings`. */
+  readonly uncomparedTables?: number;
   /** The shard DDL lock that holds it up. */
   readonly lockId?: string;
   readonly blockingDdls: readonly string[];

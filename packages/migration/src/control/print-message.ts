@@ -1,12 +1,13 @@
 /**
  * Answers as dmctl prints them: every field in the schema's order, empty lists as `[` and `]` on two lines, 64-bit integers as strings,
- * `<`, `>` and `&` escaped. Fields that stock clients do not know (from 1000 on) are left out.
+ * `<`, `>` and `&` escaped. Fields that stock clients do not know (from 1000 on) are left out, except for warnings.
  */
 import type { Message } from "@skein/rpc";
 import type protobuf from "protobufjs";
 import { wireSchema } from "../wire/wire.ts";
 
 const firstOwnField = 1000;
+const shownOwnField = ".pb.SubTaskStatus.warnings";
 /** In the schema of later releases and in their HTTP interface; the release whose answers are matched prints neither. */
 const laterFields: ReadonlySet<string> = new Set([".pb.SyncStatus.ioTotalBytes", ".pb.SyncStatus.dumpIOTotalBytes"]);
 
@@ -25,7 +26,7 @@ function messageText(type: protobuf.Type, message: Message, step: string, at: st
   const lines: string[] = [];
   for (const field of type.fieldsArray.toSorted((a, b) => a.id - b.id)) {
     field.resolve();
-    if (field.id >= firstOwnField || laterFields.has(field.fullName)) continue;
+    if ((field.id >= firstOwnField && field.fullName !== shownOwnField) || laterFields.has(field.fullName)) continue;
     const value = message[field.name];
     if (value === undefined && field.partOf !== null) continue; // another member of the choice is set, or none
     lines.push(`${inner}${JSON.stringify(field.name)}: ${fieldText(field, value, step, inner)}`);

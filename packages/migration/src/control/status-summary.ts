@@ -4,7 +4,12 @@ import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage }
 export interface StatusSummary {
   readonly result: boolean;
   readonly msg: string;
-  readonly tasks: readonly { readonly taskName: string; readonly taskStatus: string; readonly sources: readonly string[] }[];
+  readonly tasks: readonly {
+    readonly taskName: string;
+    readonly taskStatus: string;
+    readonly sources: readonly string[];
+    readonly warnings?: string;
+  }[];
 }
 
 interface Part {
@@ -27,8 +32,14 @@ export function statusSummary(status: QueryStatusListMessage): StatusSummary {
       taskName,
       taskStatus: taskStatus(taskName, of),
       sources: of.map(({ source }) => source.sourceStatus?.source ?? "").sort(),
+      ...warningsNote(taskName, of),
     }));
   return { result: status.result, msg: status.msg, tasks };
+}
+
+function warningsNote(name: string, parts: readonly Part[]): { readonly warnings?: string } {
+  const total = parts.reduce((sum, { subtask }) => sum + (subtask.warnings?.total ?? 0), 0);
+  return total === 0 ? {} : { warnings: `${total} about differences in the target. Please run \`query-status ${name}\` to see them.` };
 }
 
 /** The first rule that matches decides. */
@@ -71,7 +82,7 @@ export function whyText(status: QueryStatusListMessage): string {
 function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
-  lines.push(...tableLines(subtask));
+  lines.push(...tableLines(subtask), ...warningLines(subtask));
   const errors = subtask.result?.errors ?? [];
   for (const error of errors) {
     const cause = error.RawCause === "" ? "" : `: ${error.RawCause}`;
@@ -85,6 +96,17 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
     if (errors.length > 0) lines.push(`    then: dmctl resume-task ${subtask.name}`);
     else lines.push("    blocked: it was paused", `    next: dmctl resume-task ${subtask.name}`);
   } else if (errors.length === 0 && blockers.length === 0) lines.push("    nothing blocks it");
+  return lines;
+}
+
+function warningLines({ warnings = { total: 0, first: [] }, detail }: SubTaskStatusMessage): string[] {
+  const lines = warnings.first.flatMap(({ ErrCode, Message, Workaround }) => [
+    `    warning ${ErrCode}: ${Message}`,
+    `    next: ${Workaround}`,
+  ]);
+  const [hidden, uncompared] = [warnings.total - warnings.first.length, detail?.uncomparedTables ?? 0];
+  if (hidden > 0) lines.push(`    further warnings, in the worker's log: ${hidden}`);
+  if (uncompared > 0) lines.push(`    tables whose definitions are not compared yet: ${uncompared}`);
   return lines;
 }
 

@@ -22,7 +22,7 @@ export function apiStatus({ source, status }: Subtask): object {
   const number = (fields: Readonly<Record<string, unknown>>, name: string) => Number(fields[name] ?? 0);
   const words = (fields: Readonly<Record<string, unknown>>, name: string) => (fields[name] as string | undefined) ?? "";
   const orNull = (value: unknown) => (Array.isArray(value) && value.length > 0 ? (value as readonly unknown[]) : null);
-  const { dump, load, sync } = status;
+  const { dump, load, sync, warnings } = status;
   const errors = status.result?.errors ?? [];
   return {
     name: status.name,
@@ -34,6 +34,12 @@ export function apiStatus({ source, status }: Subtask): object {
     ...(errors.length === 0
       ? {}
       : { error_msg: errors.map((each) => `${each.Message}${each.RawCause === "" ? "" : `: ${each.RawCause}`}`).join("; ") }),
+    ...(warnings === undefined
+      ? {}
+      : {
+          warning_count: warnings.total,
+          warnings: warnings.first.map((each) => ({ code: each.ErrCode, message: each.Message, workaround: each.Workaround })),
+        }),
     ...(dump === undefined
       ? {}
       : {

@@ -9,6 +9,7 @@ import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Target } from "../target/target.ts";
 import type { Operators } from "./core/operators.ts";
+import type { DefinitionGuard } from "./definition-guard.ts";
 import type { LogHistory } from "./log-history.ts";
 import type { PendingAlters } from "./pending-alters.ts";
 import type { Tables } from "./tables.ts";
@@ -22,6 +23,7 @@ export interface DdlHandlerOptions {
   readonly target: Target;
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
+  readonly definitions: Pick<DefinitionGuard, "mark">;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly router: Router;

@@ -34,7 +34,6 @@ import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
-import { warnOfDifferentDefinitions } from "./definition-guard.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
@@ -82,16 +81,17 @@ export class DdlHandler {
   }
 
   async handle(logged: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { flavor, shards } = this.#options;
+    const { flavor, shards, definitions } = this.#options;
     const event = await correctGeneratedCreate(this.#options, logged, signal);
     const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     this.#isReady = false;
+    const outline = this.#outline(event, sqlMode);
+    // Also if a filter or an operator keeps the statement from the target.
+    if (outline !== null && treatmentOf(outline).kind === "follow") definitions.mark(concernedNames(outline, event.schema));
     await this.#steps.begin(event, signal);
-    const outcome = await (shards === null
+    return await (shards === null
       ? this.#instructed(event, place.start, sqlMode, null, signal)
       : this.#sharded(shards, event, place, sqlMode, signal).run());
-    if (shards === null) await warnOfDifferentDefinitions(this.#options, outcome, event, signal);
-    return outcome;
   }
 
   #sharded(shards: SourceShards, event: QueryEvent, place: EventPlace, sqlMode: string, signal: AbortSignal): ShardDdl {

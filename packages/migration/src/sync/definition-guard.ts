@@ -1,65 +1,191 @@
 /**
- * The last line of defence against a schema change that has another effect in the target. It trusts neither the translation nor the
- * tracker: once the last logged change of a table is replicated, both servers must show the same table.
+ * The last line of defence against a table that differs in the target. It trusts neither the copy, the translation nor the tracker: both
+ * servers must show the same table. It runs beside replication and stores nothing, since each run starts by comparing all tables.
+ *
+ *   marked ──▶ read in the source ──▶ wait until replication is that far ──▶ read in the target ──▶ warnings, checked again later
+ *      ▲                                   │
+ *      └────── a statement names it ───────┘
  */
-import { isCodedError } from "@skein/base";
-import { MysqlServerError, parseCreateTable, type QueryEvent, quoteTable, statementTables, type TableDefinition } from "@skein/mysql";
+import { type CodedError, isCodedError, type Logger, type World } from "@skein/base";
+import {
+  type Connection,
+  currentPosition,
+  MysqlConnectionError,
+  type MysqlEndpoint,
+  MysqlServerError,
+  openConnection,
+  type Position,
+  parseCreateTable,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
+import { valueRisks } from "../check/core/value-risks.ts";
+import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { dmErrors } from "../errors.ts";
+import type { Router } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
-import { fateOf } from "./core/table-fate.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
+import type { Target } from "../target/target.ts";
+import type { SyncStatus } from "../unit.ts";
+import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
-import type { DdlHandlerOptions, DdlOutcome } from "./ddl-options.ts";
+import { listTables, type Tables } from "./tables.ts";
 
-/** Logs 26107 for each table that the statement has left different from the source's. */
-export async function warnOfDifferentDefinitions(
-  options: DdlHandlerOptions,
-  { changes, executed }: DdlOutcome,
-  event: QueryEvent,
-  signal: AbortSignal,
-): Promise<void> {
-  if (executed === 0) return;
-  const { pending, log } = options;
-  const changed = new Map(
-    changes.flatMap((change) => ("table" in change ? [[quoteTable(change.table.schema, change.table.name), change.table] as const] : [])),
-  );
-  for (const [name, table] of changed) {
-    const differences = await differencesOf(options, table, signal);
-    if (differences.length === 0) continue;
-    // Asked only now, because reading the binlog ahead is costly. A later statement will be followed by its own comparison.
-    const later = await pending.after(event.end, signal);
-    const isNamed = ({ schema, name: other }: { readonly schema?: string; readonly name: string }) =>
-      schema === table.schema && other === table.name;
-    if (fateOf(table, later) === null || later.flatMap(statementTables).some(isNamed)) continue;
-    log.warn("a table differs in the target", { error: dmErrors.definitionDiffers([name, differences]) });
+export interface Replication {
+  readonly target: Target;
+  readonly router: Router;
+  readonly tables: Pick<Tables, "isWanted">;
+  readonly hasApplied: (position: Position) => boolean;
+}
+
+type Server = Pick<Connection, "query" | "flavor">;
+
+interface Shown {
+  readonly definition: TableDefinition;
+  /** Null if the server does not tell. */
+  readonly floatDefaults: ReadonlyMap<string, number> | null;
+}
+
+const pollMs = 200;
+const retryMs = 5000;
+const roundTablesMax = 1000;
+/** An operator, or the worker of another shard, may remove a difference at any time. */
+const recheckMs = 5000;
+const recheckMsPerTable = 100;
+
+export class DefinitionGuard {
+  readonly #world: World;
+  readonly #log: Logger;
+  readonly #endpoint: MysqlEndpoint;
+  /** All by `keyOf`. Each mark is a new object, which tells a comparison that it is out of date. */
+  readonly #marked = new Map<string, PlaceName>();
+  readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
+  #isListed = false;
+
+  constructor(world: World, log: Logger, source: MysqlEndpoint) {
+    this.#world = world;
+    this.#log = log;
+    this.#endpoint = source;
+  }
+
+  /** Call before a statement changes these tables in the target. */
+  mark(places: readonly PlaceName[]): void {
+    for (const { schema, name } of places) this.#marked.set(keyOf(schema, name), { schema, name });
+  }
+
+  /** Certain differences come before possible ones. */
+  status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
+    const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
+    const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
+    return {
+      warnings: [...all.filter(isCertain), ...all.filter((warning) => !isCertain(warning))],
+      uncomparedTables: Math.max(this.#marked.size, this.#isListed ? 0 : 1),
+    };
+  }
+
+  async watch(replication: Replication, signal: AbortSignal): Promise<never> {
+    const { clock } = this.#world;
+    let recheckedMs = clock.monotonicMs();
+    for (;;) {
+      const isDue = this.#warned.size > 0 && clock.monotonicMs() > recheckedMs + recheckMs + recheckMsPerTable * this.#warned.size;
+      try {
+        if (!this.#isListed || this.#marked.size > 0 || isDue) await this.#round(replication, isDue, signal);
+        if (isDue) recheckedMs = clock.monotonicMs();
+      } catch (error) {
+        signal.throwIfAborted();
+        // Replication has its own connections and decides whether a server is lost. The tables stay marked.
+        if (!isCodedError(error) && !(error instanceof MysqlConnectionError) && !(error instanceof MysqlServerError)) throw error;
+        this.#log.warn("definitions are compared later", { error });
+        await clock.sleep(retryMs, signal);
+      }
+      await clock.sleep(pollMs, signal);
+    }
+  }
+
+  async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
+    const { read, end, flavor } = await this.#readSource(replication, withWarned, signal);
+    while (!replication.hasApplied(end)) await this.#world.clock.sleep(pollMs / 10, signal);
+    for (const { place, mark, shown } of read) {
+      const key = keyOf(place.schema, place.name);
+      if (this.#marked.get(key) !== mark) continue;
+      const warnings = shown === null ? [] : await warningsOf(replication, shown, flavor, signal);
+      if (this.#marked.get(key) !== mark) continue;
+      this.#marked.delete(key);
+      this.#note(place, warnings);
+    }
+  }
+
+  /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
+  async #readSource({ tables }: Replication, withWarned: boolean, signal: AbortSignal) {
+    await using source = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
+    if (!this.#isListed) this.mark((await listTables(source, signal)).map(({ schema, table }) => ({ schema, name: table })));
+    this.#isListed = true;
+    const places = new Map(this.#marked.entries().take(roundTablesMax));
+    if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);
+    const read = [];
+    for (const [key, place] of places) {
+      const mark = this.#marked.get(key);
+      read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await show(source, place, signal) : null });
+    }
+    return { read, end: await currentPosition(source, signal), flavor: source.flavor };
+  }
+
+  #note(place: PlaceName, warnings: readonly CodedError[]): void {
+    const key = keyOf(place.schema, place.name);
+    const known = new Set(this.#warned.get(key)?.warnings.map(({ message }) => message));
+    for (const error of warnings) if (!known.has(error.message)) this.#log.warn("a table may differ in the target", { error });
+    if (warnings.length === 0) this.#warned.delete(key);
+    else this.#warned.set(key, { place, warnings });
   }
 }
 
-async function differencesOf(options: DdlHandlerOptions, place: PlaceName, signal: AbortSignal): Promise<string[]> {
-  const { router, tables, flavor, target } = options;
-  const route = router.route(place.schema, place.name);
-  const source = await sourceDefinition(options, place, signal);
-  const there = source === null ? null : await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenUnreadable);
-  if (source === null || there === null) return [];
-  const columns = there.columns.filter(({ name }) => !route.extracted.some(({ column }) => column.toLowerCase() === name.toLowerCase()));
-  return definitionDifferences(source, { ...there, columns }, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
+async function warningsOf(
+  { target, router }: Replication,
+  own: Shown,
+  flavor: Server["flavor"],
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const { schema, name } = own.definition;
+  const table = quoteTable(schema, name);
+  const route = router.route(schema, name);
+  const other = await show(target, { schema: route.schema, name: route.table }, signal);
+  if (other === null) return [dmErrors.definitionDiffers([table, [`${quoteTable(route.schema, route.table)} is missing or unreadable`]])];
+  const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
+  const there = { ...other.definition, columns: other.definition.columns.filter((column) => !added.has(column.name.toLowerCase())) };
+  const differences = definitionDifferences(own.definition, there, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
+  if (differences.length === 0) differences.push(...floatDifferences(own, other));
+  const risks = valueRisks(own.definition, there, target.isTiDB, flavor !== target.flavor);
+  return differences.length === 0 ? risks : [dmErrors.definitionDiffers([table, differences]), ...risks];
 }
 
-async function sourceDefinition(
-  { source, flavor }: DdlHandlerOptions,
-  { schema, name }: PlaceName,
-  signal: AbortSignal,
-): Promise<TableDefinition | null> {
-  const connection = await source();
+/** In the digits that servers do not print. */
+function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other }: Shown): string[] {
+  if (own === null || other === null) return [];
+  return [...new Set([...own.keys(), ...other.keys()])]
+    .filter((column) => own.get(column) !== other.get(column))
+    .map(
+      (column) =>
+        `column ${column}: default is ${own.get(column) ?? "rounded"} in the source and ${other.get(column) ?? "rounded"} in the target`,
+    );
+}
+
+/** Null for a view, a table that is gone, or one that cannot be read. */
+async function show(server: Server, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
+  const result = await server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal).catch(nullWhenRefused);
+  if (result === null || result.columns[0]?.name === "View") return null;
+  let definition: TableDefinition;
   try {
-    const { rows, columns } = await connection.query(`SHOW CREATE TABLE ${quoteTable(schema, name)}`, signal);
-    return columns[0]?.name === "View" ? null : parseCreateTable(rows[0]?.[1] ?? "", { flavor, schema });
+    definition = parseCreateTable(shownTable(result.rows[0]?.[1] ?? ""), { flavor: server.flavor, schema });
   } catch (error) {
-    return nullWhenUnreadable(error);
+    // It must not hold up the other tables. Replication stops at its first row.
+    if (isCodedError(error)) return null;
+    throw error;
   }
+  return { definition, floatDefaults: await exactFloatDefaults(server, definition, signal).catch(nullWhenRefused) };
 }
 
-/** A table that is gone, or that its server cannot open, has nothing to compare. */
-function nullWhenUnreadable(error: unknown): null {
+function nullWhenRefused(error: unknown): null {
   if (error instanceof MysqlServerError || (isCodedError(error) && error.cause instanceof MysqlServerError)) return null;
   throw error;
 }

@@ -229,6 +229,29 @@ describe("definitions", () => {
     }
   });
 
+  test("it does so also in an empty table, copied or dumped", async () => {
+    const copied = "CREATE TABLE t (`é` FLOAT NOT NULL DEFAULT 1234567, b FLOAT UNSIGNED DEFAULT 16777215 COMMENT 'DEFAULT 1')";
+    const expectExact = async (target: DatabaseServer) => {
+      await target.sql("INSERT INTO d.t VALUES ()");
+      expect(await target.sql("SELECT `é` + 0e0 a, b + 0e0 b FROM d.t")).toEqual([{ a: "1234567", b: "16777215" }]);
+    };
+    for (const [source, target] of [...families(), [mariadb10, mariadb11] as const]) {
+      expect(await reportedDifferences(source, target, { copied, logged: "DO 0" })).toEqual([]);
+      await expectExact(target);
+      await dumpAndLoad(source, target, copied);
+      await expectExact(target);
+    }
+  });
+
+  test("each server's own spelling of an expression is no difference", async () => {
+    const columns = `(a INT CHECK (a AND a NOT IN (-3)), s VARCHAR(9) DEFAULT (LOWER('É')), d DATETIME DEFAULT (NOW() + INTERVAL 1 DAY),
+      g INT AS (CASE WHEN NOT a THEN LENGTH(s) ELSE a MOD 2 END), h INT AS (s NOT LIKE 'x%' OR DAY(d) BETWEEN 1 AND 2))`;
+    for (const [source, target] of families())
+      expect(
+        await reportedDifferences(source, target, { copied: `CREATE TABLE t ${columns}`, logged: `CREATE TABLE u ${columns}` }),
+      ).toEqual([]);
+  });
+
   test("what the copy cannot reproduce is reported", async () => {
     const copied = `CREATE TABLE t (a INT, b INT WITHOUT SYSTEM VERSIONING) WITH SYSTEM VERSIONING; ALTER TABLE t DROP SYSTEM VERSIONING;
       CREATE TABLE u (a INT, s BIGINT UNSIGNED AS ROW START, e BIGINT UNSIGNED AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING`;

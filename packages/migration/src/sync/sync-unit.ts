@@ -4,7 +4,7 @@
  *
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
- *   progress: status and lag     error-commands: `binlog`     schema-commands: `binlog-schema`
+ *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -38,6 +38,7 @@ import { Applier } from "./applier.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
+import { DefinitionGuard } from "./definition-guard.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
@@ -111,6 +112,7 @@ class Syncer implements SyncUnit {
   readonly #source: SourceLink;
   readonly #order: LogOrder;
   readonly #progress: Progress;
+  readonly #definitions: DefinitionGuard;
   readonly #kill = new AbortController();
   #flavor: "mysql" | "mariadb";
   #target: Target | null = null;
@@ -133,6 +135,7 @@ class Syncer implements SyncUnit {
     this.#source = new SourceLink(world, config);
     this.#order = new LogOrder(config.enableGtid ? "gtid" : "file");
     this.#progress = new Progress(world, this.#log, this.#source, this.#order);
+    this.#definitions = new DefinitionGuard(world, this.#log, endpointOf(config.from));
   }
 
   /** The fence's epoch; 0 before the take-over. */
@@ -184,7 +187,7 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const sync = this.#progress.status();
+    const sync = { ...this.#progress.status(), ...this.#definitions.status() };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -310,6 +313,7 @@ class Syncer implements SyncUnit {
         target,
         tracker,
         tables,
+        definitions: this.#definitions,
         filter,
         eventFilter,
         router,
@@ -352,7 +356,9 @@ class Syncer implements SyncUnit {
     if (isAnew || durationMs !== null) await this.#options.flagsUsed?.();
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;
-    if (shards === null) return await this.#work(reader, null, signal).then(() => false);
+    const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
+    const compare = (s: AbortSignal) => this.#definitions.watch({ target, router, tables, hasApplied }, s);
+    if (shards === null) return await this.#work(reader, [compare], signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;
     const stream = {
@@ -364,14 +370,14 @@ class Syncer implements SyncUnit {
         reader.stop();
       },
     };
-    await this.#work(reader, (s) => shards.watch(stream, s), signal);
+    await this.#work(reader, [compare, (s) => shards.watch(stream, s)], signal);
     if (config.until !== undefined) await shards.untilReleased(() => this.#isStopAsked, signal);
     return !this.#isStopAsked && ((await shards.goBack(store, signal)) || wasStopped);
   }
 
-  async #work(reader: LogReader, beside: ((signal: AbortSignal) => Promise<void>) | null, signal: AbortSignal): Promise<void> {
+  async #work(reader: LogReader, beside: readonly ((signal: AbortSignal) => Promise<void>)[], signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
-    if (beside !== null) group.spawn(beside);
+    for (const work of beside) group.spawn(work);
     group.spawn((s) => this.#progress.poll(s));
     group.spawn(async (s) => {
       await reader.follow(s);

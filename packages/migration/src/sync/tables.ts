@@ -172,22 +172,14 @@ export class Tables {
     const { copy, saved } = this.#options;
     const found = [];
     // The copy's list is out of date once replication has run.
-    for (const { schema, table } of (saved.size === 0 ? copy?.tables : undefined) ?? (await this.#listSource(signal))) {
+    for (const { schema, table } of (saved.size === 0 ? copy?.tables : undefined) ??
+      (await listTables(await this.#options.source(), signal))) {
       if (!this.isWanted(schema, table)) continue;
       const known = this.#known(schema, table);
       const definition = known ?? (await this.#guess(schema, table, signal));
       if (definition !== null) found.push({ definition, isGuess: known === null });
     }
     return found;
-  }
-
-  async #listSource(signal: AbortSignal): Promise<{ readonly schema: string; readonly table: string }[]> {
-    const source = await this.#options.source();
-    const { rows } = await source.query(
-      "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2",
-      signal,
-    );
-    return rows.map(([schema, table]) => ({ schema: schema ?? "", table: table ?? "" }));
   }
 
   /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
@@ -385,6 +377,16 @@ export class Tables {
       throw error;
     }
   }
+}
+
+/** Without views and sequences. */
+export async function listTables(server: Connection, signal: AbortSignal): Promise<TableRef[]> {
+  const { rows } = await server.query(
+    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2",
+    signal,
+  );
+  const text = (name: string | null | undefined) => (server.mode === "bytes" ? textOf(name ?? "") : (name ?? ""));
+  return rows.map(([schema, table]) => ({ schema: text(schema), table: text(table) }));
 }
 
 const sequenceColumnCount = 8;

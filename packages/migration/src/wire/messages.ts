@@ -67,10 +67,12 @@ export interface SubTaskStatusMessage {
   readonly load?: Readonly<Record<string, unknown>>;
   readonly sync?: Readonly<Record<string, unknown>>;
   readonly validation?: { readonly stage: Stage } | null;
+  readonly warnings?: { readonly total: number; readonly first: readonly ProcessErrorMessage[] };
   readonly detail?: {
     readonly lagMs: number | string;
     readonly backlogBytes?: number | string;
     readonly lagHistory?: readonly { readonly time: number; readonly seconds: number }[];
+    readonly uncomparedTables?: number;
     readonly isAddingTables?: boolean;
     readonly etaSeconds: number | string;
     readonly rowsPerSecond: number;

@@ -122,7 +122,9 @@ message SubTaskStatus {
   oneof status { string msg = 6; CheckStatus check = 7; DumpStatus dump = 8; LoadStatus load = 9; SyncStatus sync = 10; }
   ValidationStatus validation = 11;
   SubTaskDetail detail = 1000;
+  oneof differences { Warnings warnings = 1001; }
 }
+message Warnings { int32 total = 1; repeated ProcessError first = 2; }
 message CheckStatus { bool passed = 1; int32 total = 2; int32 successful = 3; int32 failed = 4; int32 warning = 5; bytes detail = 6; }
 message DumpStatus {
   int64 totalTables = 1; double completedTables = 2; double finishedBytes = 3; double finishedRows = 4; double estimateTotalRows = 5;
@@ -149,6 +151,7 @@ message SubTaskDetail {
   int64 backlogBytes = 20;
   bool isAddingTables = 21;
   repeated LagSample lagHistory = 22;
+  int32 uncomparedTables = 23;
   // -1 when it is not known.
   int64 etaSeconds = 2;
   double rowsPerSecond = 3;

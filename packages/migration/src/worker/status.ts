@@ -16,6 +16,8 @@ export function processError(error: CodedError): ProcessErrorMessage {
   };
 }
 
+const warningsShownMax = 100;
+
 /** The unit shown for a step until the step reports its own. */
 const firstUnitOf: Readonly<Record<StepKind, UnitKind>> = { copy: "Dump", dump: "Dump", load: "Load", sync: "Sync" };
 
@@ -71,8 +73,12 @@ export function subtaskStatus(facts: {
     }
     case "Sync": {
       const { sync } = unit;
+      const { warnings = [] } = sync;
       return {
         ...base,
+        ...(warnings.length === 0
+          ? {}
+          : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } }),
         sync: {
           totalEvents: whole(sync.totalEvents),
           totalTps: whole(sync.totalTps),
@@ -106,6 +112,7 @@ export function subtaskStatus(facts: {
           blockers,
           lagMs: whole(sync.lagMs),
           backlogBytes: sync.backlogBytes ?? 0,
+          uncomparedTables: sync.uncomparedTables ?? 0,
           lagHistory: sync.lagHistory ?? [],
           isAddingTables: sync.addedTables !== undefined,
           tables: sync.addedTables ?? [],

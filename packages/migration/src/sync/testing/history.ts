@@ -1,7 +1,7 @@
 /** Runs a small history of statements: the first part is copied, and the rest is replicated by a task that is behind. */
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { isCodedError, type Logger, nodeWorld, silentLogger } from "@skein/base";
+import { type CodedError, isCodedError, type Logger, nodeWorld, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
@@ -12,7 +12,7 @@ import { createLoadUnit } from "../../copy/load-unit.ts";
 import { endpointOf } from "../../endpoint.ts";
 import { testSubtask } from "../../testing/subtask.ts";
 import type { CopyWatermarks } from "../tables.ts";
-import { expectEqual, never, start, synced, world } from "./running-unit.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "./running-unit.ts";
 
 export interface History {
   /** Tables that the user created in the target. */
@@ -56,6 +56,17 @@ export async function check(source: DatabaseServer, target: DatabaseServer, hist
   expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
 }
 
+/** What the status shows once the task has caught up. */
+export async function warningsOf(config: SubtaskConfig): Promise<readonly CodedError[]> {
+  const running = start(config);
+  try {
+    await synced(running, config);
+    return await comparedWarnings(running);
+  } finally {
+    await running.kill();
+  }
+}
+
 /** Like `check`, and returns what the copy and the replication reported as different definitions. */
 export async function reportedDifferences(source: DatabaseServer, target: DatabaseServer, history: History): Promise<string[]> {
   const reports: string[] = [];
@@ -67,9 +78,9 @@ export async function reportedDifferences(source: DatabaseServer, target: Databa
     with: () => log,
   };
   const watched = nodeWorld({ log });
-  await catchUp(await prepare(source, target, history, watched), watched);
+  const warnings = await warningsOf(await prepare(source, target, history, watched));
   await expectEqual(source, target, "d");
-  return reports;
+  return [...new Set([...reports, ...warnings.filter(({ code }) => code === 26107).map(({ detail }) => detail)])];
 }
 
 /** Runs the statements in the source, and migrates the result through dump files. */

@@ -1,5 +1,5 @@
 /** A replication unit between two real servers, for integration tests. */
-import { nodeWorld, type World } from "@skein/base";
+import { type CodedError, nodeWorld, type World } from "@skein/base";
 import { openConnection } from "@skein/mysql";
 import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
@@ -62,6 +62,15 @@ export async function synced(running: Running, config: SubtaskConfig): Promise<v
     await world.clock.sleep(20);
   }
   throw new Error(`not synced: ${JSON.stringify(running.unit.status())}`);
+}
+
+/** Waits until no table is left to compare. */
+export async function comparedWarnings({ unit, ended }: Running): Promise<readonly CodedError[]> {
+  for (;;) {
+    const status = unit.status();
+    if (status.kind === "Sync" && status.sync.uncomparedTables === 0) return status.sync.warnings ?? [];
+    await Promise.race([world.clock.sleep(10), ended.then(({ error }) => Promise.reject(error as Error))]);
+  }
 }
 
 export async function contents(server: DatabaseServer, table: string): Promise<string[]> {

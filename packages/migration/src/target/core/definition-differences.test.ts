@@ -16,6 +16,10 @@ test.each([
   ["(a longtext COLLATE utf8mb4_bin DEFAULT NULL CHECK (json_valid(`a`)))", "(a json DEFAULT NULL)"],
   ["(a char(1) COLLATE utf8mb4_uca1400_ai_ci NOT NULL)", "(a char(1) COLLATE utf8mb4_0900_ai_ci NOT NULL)"],
   ["(a text NOT NULL, UNIQUE KEY a (a) USING HASH)", "(a text NOT NULL, UNIQUE KEY a ((unhex(sha2(weight_string(rtrim(`a`)),256)))))"],
+  ["(a int CHECK (`a` > -1 and `a` < 9 and `a`))", "(a int, CONSTRAINT c CHECK ((((`a` > -(1)) and (`a` < 9)) and (0 <> `a`))))"],
+  ["(s text NOT NULL, g text AS (lcase(concat(`s`,'é'))))", "(s text NOT NULL, g text AS (lower(concat(`s`,_utf8mb4'é'))))"],
+  ["(a int, g int AS (!(`a` MOD 2 regexp '1') or `a` = 0))", "(a int, g int AS ((not(regexp_like((`a` % 2),'1'))) or (0 = `a`)))"],
+  ["(a datetime DEFAULT (current_timestamp() + interval 1 day))", "(a datetime DEFAULT ((now() + interval 1 day)))"],
 ])("a faithful translation of %s is no difference", (mariadb, mysql) => {
   expect(differences(["mariadb", mariadb], ["mysql", mysql])).toEqual([]);
 });
@@ -27,6 +31,17 @@ test.each([
   ["(a int)", "(a int, KEY k (a))", "index k is only in the target"],
   ["(a int, UNIQUE KEY k (a))", "(a int, KEY k (a))", "index k: definition is unique (a) in the source and index (a) in the target"],
   ["(a int CHECK (a > 0))", "(a int)", "table: number of checks is 1 in the source and 0 in the target"],
+  ["(a int CHECK (a > 0))", "(a int CHECK (a >= 0))", "check a > 0 is only in the source"],
+  [
+    "(a int, g int AS ((!a) + 1))",
+    "(a int, g int AS (!(a + 1)))",
+    "column g: expression is (!a) + 1 in the source and !(a + 1) in the target",
+  ],
+  [
+    "(a char DEFAULT (lcase('a')))",
+    "(a char DEFAULT (lcase('A')))",
+    "column a: default is (lcase('a')) in the source and (lcase('A')) in the target",
+  ],
   ["(a int) ENGINE=MyISAM", "(a int) ENGINE=InnoDB", "table: engine is myisam in the source and innodb in the target"],
   [
     "(a int, CONSTRAINT f FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE)",

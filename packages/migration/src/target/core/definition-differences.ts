@@ -14,6 +14,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { isSameExpression } from "./same-expression.ts";
 
 export interface Families {
   readonly source: ServerFlavor;
@@ -27,13 +28,49 @@ type Facts = Map<string, string>;
 export function definitionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
   const [ours, theirs] = [factsOf(source, families), factsOf(target, families)];
   const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
-  return [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
+  const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
     const [own, other] = [ours.get(label), theirs.get(label)];
     if (own === other) return [];
     if (!label.includes(": ") && (own === undefined || other === undefined))
       return [`${label} is only in the ${own === undefined ? "target" : "source"}`];
     return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
   });
+  return [...differences, ...expressionDifferences(source, target, families)];
+}
+
+/** Of the expressions that both tables have. Those that one lacks are among the facts. */
+function expressionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
+  const [ours, theirs] = [expressionsOf(source, families), expressionsOf(target, families)];
+  const differences = [...ours].flatMap(([label, own]) => {
+    const other = theirs.get(label);
+    return other === undefined || isSameExpression(own, other) ? [] : [`${label} is ${own} in the source and ${other} in the target`];
+  });
+  // Checks are matched by meaning, since their generated names differ.
+  const [own, other] = [checksOf(source, families), checksOf(target, families)];
+  const missing = own.length === other.length ? own.filter((check) => !other.some((one) => isSameExpression(check, one))) : [];
+  return [...differences, ...missing.map((check) => `check ${check} is only in the source`)];
+}
+
+function expressionsOf({ columns, indexes }: TableDefinition, families: Families): Map<string, string> {
+  const expressions = new Map<string, string>();
+  for (const column of columns) {
+    if (column.generated !== undefined) expressions.set(`column ${column.name}: expression`, column.generated.expression);
+    if (defaultText(column, families.source === families.target) === computed)
+      expressions.set(`column ${column.name}: default`, column.defaultSql ?? "");
+  }
+  for (const { name, parts } of indexes)
+    for (const [at, { expression }] of parts.entries())
+      if (expression !== undefined) expressions.set(`index ${name}: part ${at + 1}`, expression);
+  return expressions;
+}
+
+/** Between families, without those that stand for the type JSON. */
+function checksOf({ checks, columns }: TableDefinition, { source, target }: Families): string[] {
+  const all = [
+    ...checks.filter(({ enforced }) => enforced).map(({ expression }) => expression),
+    ...columns.flatMap(({ check }) => check ?? []),
+  ];
+  return all.filter((check) => source === target || !/^\(?json_valid\(/i.test(check));
 }
 
 function factsOf(table: TableDefinition, families: Families): Facts {
@@ -51,12 +88,8 @@ function factsOf(table: TableDefinition, families: Families): Facts {
     const [deletes, updates] = [onDelete, onUpdate].map((action = "RESTRICT") => action.replace("NO ACTION", "RESTRICT"));
     add(`foreign key ${`(${own.join()}) to (${referencedColumns.join()})`.toLowerCase()} ON DELETE ${deletes} ON UPDATE ${updates}`);
   }
-  const checks = [
-    ...table.checks.filter(({ enforced }) => enforced).map(({ expression }) => expression),
-    ...columns.flatMap(({ check }) => check ?? []),
-  ];
   add("table", {
-    "number of checks": String(checks.filter((check) => isSameFamily || !/^\(?json_valid\(/i.test(check)).length),
+    "number of checks": String(checksOf(table, families).length),
     collation: collationOf(table.collation, families),
     comment: table.comment,
     engine: families.target === "tidb" ? undefined : table.engine?.replace(/^Aria$/, isSameFamily ? "Aria" : "InnoDB").toLowerCase(),
@@ -89,6 +122,7 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
   };
 }
 
+const computed = "an expression";
 const longText = { name: "longtext", length: undefined } as const;
 const standIns: ReadonlySet<string> = new Set(["longtext", "char36", "varchar15", "varchar39"]);
 
@@ -96,12 +130,12 @@ function collationOf(collation: string, { source, target }: Families): string {
   return source === target ? collation : mapCollation(collation, target).name;
 }
 
-/** Literals are compared by value. Each version prints expressions in its own way, so only their presence counts. */
+/** Literals are compared by value. Expressions are compared separately. */
 function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefinition, isSameFamily: boolean): string | undefined {
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
   const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
-  if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return "an expression";
+  if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (/binary$|blob$/.test(type.name) && /^0x|^x'|[^\0-~]/.test(bare)) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
   if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";

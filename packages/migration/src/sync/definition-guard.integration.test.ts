@@ -1,0 +1,49 @@
+import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { prepare, warningsOf } from "./testing/history.ts";
+import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
+
+let source: DatabaseServer;
+let target: DatabaseServer;
+beforeAll(async () => {
+  [source, target] = await Promise.all([startMariadb(world), startMariadb(world)]);
+});
+afterAll(async () => {
+  await source[Symbol.asyncDispose]();
+  await target[Symbol.asyncDispose]();
+});
+
+const details = (warnings: readonly { readonly detail: string }[]) => warnings.map(({ detail }) => detail);
+const differs = (difference: string) => `the definition of \`d\`.\`t\` differs in the target: ${difference}`;
+
+test.each(["", "pessimistic", "optimistic"] as const)("a difference is shown while it lasts, with shard-mode '%s'", async (shardMode) => {
+  const config = { ...(await prepare(source, target, { copied: "CREATE TABLE t (a INT PRIMARY KEY)", logged: "DO 0" })), shardMode };
+  const expected = [differs("index k is only in the target")];
+  const running = start(config);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await target.sql("CREATE INDEX k ON d.t (a)");
+    await source.sql("ALTER TABLE d.t ADD b INT");
+    await synced(running, config);
+    expect(details(await comparedWarnings(running))).toEqual(expected);
+  } finally {
+    await running.kill();
+  }
+  expect(details(await warningsOf(config))).toEqual(expected);
+  await target.sql("DROP INDEX k ON d.t");
+  expect(await warningsOf(config)).toEqual([]);
+});
+
+test("expressions and the unprinted digits of a FLOAT are compared, and a versioned table is named", async () => {
+  const config = await prepare(source, target, {
+    prepared: "CREATE TABLE t (a INT, g INT AS (a + 2)); CREATE TABLE u (f FLOAT NOT NULL DEFAULT 1234570)",
+    copied: "CREATE TABLE t (a INT, g INT AS (a + 1)); CREATE TABLE u (f FLOAT NOT NULL DEFAULT 1234567)",
+    logged: "CREATE TABLE h (a INT) WITH SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LIMIT 1 AUTO",
+  });
+  expect(await warningsOf(config)).toMatchObject([
+    { detail: differs("column g: expression is `a` + 1 in the source and `a` + 2 in the target") },
+    { detail: expect.stringContaining("column f: default is 1234567 in the source and rounded in the target") },
+    { code: 26109, detail: expect.stringContaining("`d`.`h`") },
+  ]);
+});
