@@ -54,7 +54,7 @@ export interface HoldLimits {
 const usualLimits: HoldLimits = { heldBytesMax: 4 * 1024 * 1024, preparedBytesMax: 16 * 1024 * 1024 };
 
 const preparedBytesEach = 1024;
-/** Limit on decoding row events before yielding to the event loop. */
+/** Limit on decoding events before yielding to the event loop. */
 const turnBytesMax = 256 * 1024;
 
 interface Transaction {
@@ -80,6 +80,7 @@ export class LogReader {
   #file: string;
   #transaction: Transaction | null = null;
   #committedMs = 0;
+  #turnBytes = 0;
 
   constructor(options: LogReaderOptions) {
     this.#options = options;
@@ -155,6 +156,12 @@ export class LogReader {
       // Most events are handled synchronously, and awaiting each would double their cost.
       const work = this.#handleOne(event, signal);
       if (work !== null) await work;
+      // With a backlog the next events are always at hand, so nothing else would make the reader wait for megabytes.
+      this.#turnBytes += event.sizeBytes;
+      if (this.#turnBytes >= turnBytesMax) {
+        this.#turnBytes = 0;
+        await turnOf(this.#options.clock);
+      }
       if (event.endsTransaction) {
         progress.transactions++;
         this.#transaction = null;
