@@ -357,10 +357,8 @@ export class DdlHandler {
     const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const [place] = names;
-    const sourceEngine =
-      /^create (?:table|sequence)$/.test(outline.what) && place !== undefined
-        ? await sessionEngine(this.#options, place, event.sql, signal)
-        : null;
+    const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
+    const sourceEngine = isCreate ? await sessionEngine(this.#options, place, event.sql, signal) : null;
     const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
     const session = writtenSession(event, {
       defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },
@@ -371,8 +369,7 @@ export class DdlHandler {
       isAsLogged: written.isAsLogged,
       lacksParent: outline.names.some(({ role, schema = event.schema, name }) => role === "referenced" && !tables.isWanted(schema, name)),
     });
-    if (outline.what === "create table" && place !== undefined && (await isCompressedByDefault(this.#options, place, event.sql, signal)))
-      session.push("innodb_compression_default = 1");
+    if (isCreate && (await isCompressedByDefault(this.#options, place, event.sql, signal))) session.push("innodb_compression_default = 1");
     const outcome = await this.#steps.run(
       {
         tables: names.map(({ schema, name }) => route(schema, name)),

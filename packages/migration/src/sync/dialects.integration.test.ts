@@ -299,6 +299,9 @@ describe("between versions", () => {
 test.each(
   Object.entries({
     "a selected column without a default": "ALTER TABLE t ALTER a DROP DEFAULT; CREATE TABLE u SELECT * FROM t",
+    "a sequence with the session's default compression": "SET innodb_compression_default = 1; CREATE SEQUENCE u",
+    "equal rows without a key that are numbered later": `CREATE TABLE u (a INT); INSERT INTO u VALUES (1), (2), (1), (3), (2), (1);
+      ALTER TABLE u ADD id SERIAL`,
     "the session's engine, if the table is renamed later":
       "SET default_storage_engine = MyISAM; CREATE TABLE u (a INT, INDEX (a)); RENAME TABLE u TO v; CREATE SEQUENCE q",
     "CREATE … SELECT in a session with other escapes and another charset": String.raw`ALTER TABLE t ALTER s SET DEFAULT 'é\\';

@@ -156,12 +156,7 @@ export class LogReader {
       // Most events are handled synchronously, and awaiting each would double their cost.
       const work = this.#handleOne(event, signal);
       if (work !== null) await work;
-      // With a backlog the next events are always at hand, so nothing else would make the reader wait for megabytes.
-      this.#turnBytes += event.sizeBytes;
-      if (this.#turnBytes >= turnBytesMax) {
-        this.#turnBytes = 0;
-        await turnOf(this.#options.clock);
-      }
+      if (this.#endsTurn(event)) await turnOf(this.#options.clock);
       if (event.endsTransaction) {
         progress.transactions++;
         this.#transaction = null;
@@ -173,6 +168,14 @@ export class LogReader {
       if (this.#isStopAsked) return true;
     }
     return false;
+  }
+
+  /** With a backlog the next events are always at hand, so the reader would otherwise decode megabytes without waiting once. */
+  #endsTurn({ sizeBytes }: BinlogEvent): boolean {
+    this.#turnBytes += sizeBytes;
+    if (this.#turnBytes < turnBytesMax) return false;
+    this.#turnBytes = 0;
+    return true;
   }
 
   #handleOne(event: BinlogEvent, signal: AbortSignal): Promise<void> | null {
@@ -277,15 +280,11 @@ export class LogReader {
   }
 
   async #applyHeld(transaction: Transaction, outline: TransactionOutline, signal: AbortSignal): Promise<void> {
-    let bytes = 0;
     let number = 0;
     for (const event of transaction.held) {
       const work = outline.isKept(++number) ? this.#applyRows(event, number, transaction, signal) : null;
       if (work !== null) await work;
-      bytes += event.sizeBytes;
-      if (bytes < turnBytesMax) continue;
-      bytes = 0;
-      await turnOf(this.#options.clock);
+      if (this.#endsTurn(event)) await turnOf(this.#options.clock);
     }
   }
 
@@ -319,7 +318,10 @@ export class LogReader {
     };
     let number = 0;
     if (known !== undefined) {
-      for (const rows of known.rows) await this.#applyRows(rows, ++number, transaction, signal, at);
+      for (const rows of known.rows) {
+        await this.#applyRows(rows, ++number, transaction, signal, at);
+        if (this.#endsTurn(rows)) await turnOf(this.#options.clock);
+      }
       return;
     }
     if ([at.start, transaction.start].some((position) => operators.at(position).some(({ kind }) => kind === "skip"))) {
@@ -328,6 +330,7 @@ export class LogReader {
     }
     for await (const rows of history.preparedRows(xid, this.#startOf(event), signal)) {
       await this.#applyRows(rows, ++number, transaction, signal, at);
+      if (this.#endsTurn(rows)) await turnOf(this.#options.clock);
     }
   }
 

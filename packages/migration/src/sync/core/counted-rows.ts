@@ -34,12 +34,25 @@ export function removalLists(changes: ReadonlyMap<TablePlan, CountedChanges>, li
 
 export function countedInserts(changes: ReadonlyMap<TablePlan, CountedChanges>, limits: StatementLimits): ByteString[] {
   const puts = new StatementGroups(limits);
-  for (const [plan, { rows, isSafe }] of changes) {
+  for (const [plan, { inserted, isSafe }] of changes) {
     // A unique key that allows NULLs identifies no row, but still refuses a duplicate.
     const put = isSafe && plan.uniques.length > 0 && !plan.plainInserts && !plan.hasStricterKey ? "replace" : "insert";
-    for (const { row, count } of rows.values()) for (let left = count; left > 0; left--) puts.add(put, plan, row, "");
+    for (const row of survivors(inserted)) puts.add(put, plan, row, "");
   }
   return puts.statements();
+}
+
+/** The last copies of each row, in the source's order: an AUTO_INCREMENT column that is added later numbers rows as they lie. */
+function survivors(inserted: readonly CountedRow[]): Row[] {
+  const taken = new Map<CountedRow, number>();
+  const rows: Row[] = [];
+  for (const counted of inserted.toReversed()) {
+    const copies = taken.get(counted) ?? 0;
+    if (copies >= counted.count) continue;
+    taken.set(counted, copies + 1);
+    rows.push(counted.row);
+  }
+  return rows.reverse();
 }
 
 function splitBySize(list: RemovalList): RemovalList[] {

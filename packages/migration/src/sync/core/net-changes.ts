@@ -38,11 +38,14 @@ export interface CountedRow {
 export interface CountedChanges {
   /** Keyed by all values of the row. A count of 0 means that its changes cancel out. */
   readonly rows: ReadonlyMap<string, CountedRow>;
+  /** One for each inserted copy, in the source's order. */
+  readonly inserted: readonly CountedRow[];
   readonly isSafe: boolean;
 }
 
 interface Counted {
   readonly rows: Map<string, CountedRow>;
+  readonly inserted: CountedRow[];
   isSafe: boolean;
 }
 
@@ -168,15 +171,19 @@ export class NetChanges {
     let table = this.#countedOf.get(plan);
     if (table === undefined) {
       const twin = [...this.#counted].find(([other]) => hasSameImages(other, plan));
-      table = twin?.[1] ?? { rows: new Map(), isSafe: false };
+      table = twin?.[1] ?? { rows: new Map(), inserted: [], isSafe: false };
       if (twin === undefined) this.#counted.set(plan, table);
       this.#countedOf.set(plan, table);
     }
     if (isSafe) table.isSafe = true;
     const image = plan.image(row);
-    const known = table.rows.get(image);
-    if (known === undefined) table.rows.set(image, { row, count: by });
-    else known.count += by;
+    let counted = table.rows.get(image);
+    if (counted === undefined) {
+      counted = { row, count: 0 };
+      table.rows.set(image, counted);
+    }
+    counted.count += by;
+    if (by > 0) table.inserted.push(counted);
   }
 
   #table(plan: TablePlan, isSafe: boolean): Map<string | number, Entry> {

@@ -58,7 +58,16 @@ function spelling(expression: Ast.Expression): string {
       const { operand = [], branches, otherwise = [] } = expression;
       return call("case", [operand, branches.flatMap(({ when, result }) => [when, result]), otherwise].flat().map(spelling));
     }
-    default:
+    case "row":
+    case "default":
+    case "parameter":
+    case "userVariable":
+    case "systemVariable":
+    case "assignVariable":
+    case "insertedValue":
+    case "subquery":
+    case "exists":
+    case "quantified":
       return JSON.stringify(expression);
   }
 }
