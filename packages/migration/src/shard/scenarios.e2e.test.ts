@@ -4,6 +4,7 @@
  *   a: SQL, target: SQL    on that server          dmctl: words       prints the answer's message
  *   start: a b [only a]    starts the task         task: line         a line of its file
  *   from here:             it has no copy          kill: workers | master
+ *   safe mode:             from now on
  *
  * The block's output is the merged table, the locks, and what holds up each source.
  */
@@ -90,6 +91,7 @@ async function step(line: string, task: string[]): Promise<string[]> {
   const answers: string[] = [];
   if (who === "task") task.push(what);
   else if (who === "from here") await cluster.notePositions();
+  else if (who === "safe mode") await restartInSafeMode();
   else if (who === "start") {
     const [sources = [], started = []] = what.split(" only ").map((names) => names.split(" "));
     await cluster.startTask({ sources, started, lines: task.join("\n") });
@@ -105,6 +107,13 @@ async function step(line: string, task: string[]): Promise<string[]> {
       .catch(retryWithout(who, what));
   if (who !== "task") await cluster.catchUp();
   return answers;
+}
+
+async function restartInSafeMode(): Promise<void> {
+  for (const [action, body] of Object.entries({ stop: {}, start: { safe_mode_time_duration: "10m" } })) {
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    expect(await (await fetch(`http://${cluster.masters[0]?.address}/api/v1/tasks/m/${action}`, request)).text()).toBe("");
+  }
 }
 
 /** The default schema is gone after a scenario has dropped it. */

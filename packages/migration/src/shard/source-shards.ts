@@ -6,6 +6,7 @@ import { dmErrors } from "../errors.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { EventPlace, LogOrder } from "../sync/core/log-order.ts";
+import type { NetChanges } from "../sync/core/net-changes.ts";
 import { type Operators, operatorPosition } from "../sync/core/operators.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import type { Tables } from "../sync/tables.ts";
@@ -15,13 +16,17 @@ import type { SyncStatus } from "../unit.ts";
 import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
 import { type Group, type Member, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
 import { type Cause, Holds } from "./core/holds.ts";
+import { inPortions } from "./core/key-values.ts";
+import { replicatedKeys } from "./core/replicated-keys.ts";
 import { structureOf } from "./core/structure.ts";
 import { noWaits, stillWaiting, type Waits, waitsOf } from "./core/waits.ts";
 import { createShardTables, GroupStore } from "./group-store.ts";
+import { KeyCollisions, protectsShards, type TaskSubtasks } from "./key-collisions.ts";
 
 export interface SourceShardsOptions {
   readonly world: World;
   readonly config: SubtaskConfig;
+  readonly subtasks?: TaskSubtasks | undefined;
   readonly flavor: "mysql" | "mariadb";
   readonly target: Target;
   readonly order: LogOrder;
@@ -132,6 +137,30 @@ export class SourceShards {
     const shard = this.#shard(refOf(definition));
     await this.#update(this.targetOf(shard), (group) => ({ group: admit(group, shard, structureOf(definition)) }));
     this.#admitted.add(definition);
+  }
+
+  /**
+   * Throws 36144 if the batch takes a key that another shard has. Call it before changes in safe mode are applied, and for all changes
+   * after the target has refused a duplicate. A source that cannot be asked holds up nothing: most rows in the way are being replayed.
+   */
+  async refuseCollisions(changes: NetChanges, isSafeOnly: boolean, signal: AbortSignal): Promise<void> {
+    const { world, config, target, router, subtasks = async () => [config] } = this.#options;
+    if (isSafeOnly && (config.syncer.safeMode || !protectsShards(config))) return;
+    using collisions = new KeyCollisions(world, config, subtasks, signal);
+    for (const [{ sourceSchema: schema, sourceTable: table }, keys] of replicatedKeys(changes, isSafeOnly)) {
+      const shard = { schema, table, route: router.route(schema, table) };
+      const portions = keys.flatMap((key) => [...inPortions(key)]);
+      if (portions.length === 0 || !(await this.isMerged(shard))) continue;
+      for (const key of portions) {
+        // Of two rows in one batch, neither is in the target.
+        const { doubt } = await (changes.hasSharedKeys
+          ? collisions.refuseAmongShards(shard, key)
+          : collisions.refuse(shard, key, (sql) => target.query(sql, signal)));
+        if (doubt === null) continue;
+        world.log.warn("keys of a merged table were not compared with all shards", { task: config.name, schema, table, reason: doubt });
+        break;
+      }
+    }
   }
 
   async ask(table: TableRef, question: Omit<Question, "shard">): Promise<Answer> {

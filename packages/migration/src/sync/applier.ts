@@ -10,9 +10,11 @@
 import type { World } from "@skein/base";
 import { type Connection, MysqlServerError, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import type { SourceShards } from "../shard/source-shards.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { duplicateIn } from "../target/target-errors.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { NetChanges } from "./core/net-changes.ts";
 import type { PartialChange } from "./core/partial-rows.ts";
@@ -42,6 +44,8 @@ export interface ApplierOptions {
   readonly extraStatements: () => readonly string[];
   /** The statement that advances a table's checkpoint row to this position. */
   readonly placeStatement: (table: SourceTable, place: TablePlace) => string;
+  /** Null for a task without `shard-mode`. */
+  readonly shards?: Pick<SourceShards, "refuseCollisions"> | null;
   readonly signal: AbortSignal;
 }
 
@@ -262,13 +266,15 @@ export class Applier {
   }
 
   async #apply(batch: Batch): Promise<void> {
-    const { limits, world } = this.#options;
+    const { limits, world, shards, signal } = this.#options;
     const lanes = planBatch(batch.changes, limits);
     if (lanes.length === 0) return;
     await world.faults.at("sync:batch");
+    if (shards) await shards.refuseCollisions(batch.changes, true, signal);
     try {
       await this.#applyLanes(batch, lanes);
     } catch (error) {
+      if (duplicateIn(error) !== null) await shards?.refuseCollisions(batch.changes, false, signal);
       throw explained(error, lanes);
     }
   }
@@ -332,8 +338,6 @@ export class Applier {
   }
 }
 
-const duplicateEntry = 1062;
-
 /** The server reports only the duplicate value. Add the reason and the remedy. */
 function explained(error: unknown, lanes: readonly Lane[]): unknown {
   const cause = error instanceof Error ? error.cause : undefined;
@@ -345,7 +349,7 @@ function explained(error: unknown, lanes: readonly Lane[]): unknown {
       error,
     );
   }
-  if (cause.errno !== duplicateEntry) return error;
+  if (duplicateIn(error) === null) return error;
   const tables = [...new Set(lanes.flatMap(({ stricterTables }) => stricterTables))];
   return tables.length === 0 ? error : dmErrors.stricterKey([tables.map(textOf).join(", "), cause.message], cause);
 }

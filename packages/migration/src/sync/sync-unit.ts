@@ -29,6 +29,7 @@ import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
 import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { lenientMode } from "../target/core/strictness.ts";
@@ -66,6 +67,7 @@ export interface SyncUnitOptions {
   readonly selection?: TableSelection;
   readonly gate?: StreamGate;
   readonly relay?: (() => Relay | null) | undefined;
+  readonly subtasks?: TaskSubtasks | undefined;
   readonly worker: string;
   readonly signal: AbortSignal;
   /** Watermarks of the preceding full copy; null in incremental mode. */
@@ -254,7 +256,7 @@ class Syncer implements SyncUnit {
     const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
     const operators = this.#operators;
     const shards = await openSourceShards(
-      { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start },
+      { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },
       signal,
     );
     const tables = new Tables({
@@ -285,6 +287,7 @@ class Syncer implements SyncUnit {
       store,
       order,
       guard,
+      shards,
       limits: {
         lanesMax: syncer.workerCount,
         statementRowsMax: syncer.multipleRows || syncer.compact ? 500 : Math.max(1, syncer.batch),

@@ -75,6 +75,7 @@ export class NetChanges {
   /** Target tables whose remaining changes keep their order, because one with a partial row image had to. */
   readonly #ordered = new Set<string>();
   #hasPatches = false;
+  #hasSharedKeys = false;
   #lastTarget = "";
   #lastTable: { entries: Map<string | number, Entry>; isSafe: boolean } | undefined;
   #changes = 0;
@@ -96,6 +97,10 @@ export class NetChanges {
   get hasPatches(): boolean {
     return this.#hasPatches;
   }
+  /** Two source tables have written the same key of a merged table. */
+  get hasSharedKeys(): boolean {
+    return this.#hasSharedKeys;
+  }
   get tables(): ReadonlyMap<string, TableChanges> {
     return this.#tables;
   }
@@ -112,7 +117,7 @@ export class NetChanges {
     const isOrdered = this.#isOrdered(plan);
     if (plan.countsRows && !isOrdered) this.#count(plan, row, 1, isSafe);
     else if (plan.identity === null || isOrdered) this.#serial.push({ plan, before: null, after: row, isSafe });
-    else this.#put(this.#table(plan, isSafe), plan.identity(row), plan, row);
+    else this.#put(plan.identity(row), plan, row, isSafe);
   }
 
   delete(plan: TablePlan, row: Row, isSafe: boolean): void {
@@ -138,11 +143,13 @@ export class NetChanges {
     const entries = this.#table(plan, isSafe);
     const from = plan.identity(before);
     const to = plan.identity(after);
-    if (from !== to) this.#remove(entries, from, plan, before);
+    if (from !== to) {
+      this.#remove(entries, from, plan, before);
+      return this.#put(to, plan, after, isSafe);
+    }
     const entry = entries.get(to);
     if (entry !== undefined) entry.after = { row: after, plan };
-    else if (from === to) entries.set(to, { before: { row: before, plan }, after: { row: after, plan }, image: after, plan });
-    else entries.set(to, { before: null, after: { row: after, plan }, image: after, plan });
+    else entries.set(to, { before: { row: before, plan }, after: { row: after, plan }, image: after, plan });
   }
 
   addPartial(plan: TablePlan, { before, after, needsOrder }: PartialChange, isSafe: boolean): void {
@@ -201,10 +208,17 @@ export class NetChanges {
     return table.entries;
   }
 
-  #put(entries: Map<string | number, Entry>, key: string | number, plan: TablePlan, row: Row): void {
+  #put(key: string | number, plan: TablePlan, row: Row, isSafe: boolean): void {
+    const entries = this.#table(plan, isSafe);
     const entry = entries.get(key);
     if (entry === undefined) entries.set(key, { before: null, after: { row, plan }, image: row, plan });
-    else entry.after = { row, plan };
+    else if (entry.after === null || entry.after.plan.sourceKey === plan.sourceKey) entry.after = { row, plan };
+    else {
+      // Merging the two would lose a row without the target ever seeing the duplicate.
+      this.#hasSharedKeys = true;
+      this.#ordered.add(plan.target);
+      this.#serial.push({ plan, before: null, after: row, isSafe });
+    }
   }
 
   #remove(entries: Map<string | number, Entry>, key: string | number, plan: TablePlan, row: Row): void {
