@@ -1,5 +1,17 @@
+import { existsSync, statfsSync } from "node:fs";
+import { freemem } from "node:os";
 import { defineConfig } from "vitest/config";
 import { isLong } from "./packages/sim/src/seeds.ts";
+
+const memoryFolder = "/dev/shm";
+const spareBytesMin = 8 * 2 ** 30;
+
+/** MySQL and MariaDB sync several files for each DDL, which takes a third of their tests' time. Skein's own servers stay on the disk. */
+function databaseFolder(): string {
+  if (isLong || !existsSync(memoryFolder)) return "";
+  const { bavail, bsize } = statfsSync(memoryFolder);
+  return Math.min(bavail * bsize, freemem()) >= spareBytesMin ? memoryFolder : "";
+}
 
 /** One project per kind of test; the file name says which: `x.test.ts`, `x.simulation.test.ts`, `x.integration.test.ts`, `x.e2e.test.ts`. */
 const kind = (name: string, include: string[], exclude: string[], timeoutMs: number) => ({
@@ -9,6 +21,7 @@ const kind = (name: string, include: string[], exclude: string[], timeoutMs: num
     exclude: ["**/node_modules/**", ...exclude],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
+    env: { SKEIN_DATABASE_FOLDER: process.env["SKEIN_DATABASE_FOLDER"] ?? databaseFolder() },
     pool: "forks" as const,
     // Pure tests share their processes: importing the packages anew for each file takes longer than most of the tests.
     isolate: name !== "unit" && name !== "simulation",

@@ -61,7 +61,8 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
   const { program, title } = await findServer(world, family, options);
   if (program === null) throw serverErrors.programMissing([title]);
   const isPrivate = options.dataFolder === undefined;
-  const dataFolder = options.dataFolder ?? join(await makePrivateFolder(world, family), "data");
+  const parent = process.env["SKEIN_DATABASE_FOLDER"] || undefined;
+  const dataFolder = options.dataFolder ?? join(await makePrivateFolder(world, family, parent), "data");
   const logFile = `${dataFolder}.log`;
   const credentialsFile = `${dataFolder}.password`;
   const user = options.user ?? "root";

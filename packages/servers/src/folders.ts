@@ -8,13 +8,13 @@ import { serverErrors } from "./errors.ts";
  * Creates a private temporary folder that is removed however this process ends. The name contains the process id, so that a
  * later run can remove folders left by a power failure.
  */
-export async function makePrivateFolder(world: World, what: string): Promise<string> {
-  const path = join(tmpdir(), `skein-${what}-${process.pid}-${Buffer.from(world.random.bytes(6)).toString("hex")}`);
+export async function makePrivateFolder(world: World, what: string, parent = tmpdir()): Promise<string> {
+  const path = join(parent, `skein-${what}-${process.pid}-${Buffer.from(world.random.bytes(6)).toString("hex")}`);
   try {
-    await removeAbandoned(world);
+    await removeAbandoned(world, parent);
     await world.disk.makeFolder(path);
   } catch (error) {
-    throw serverErrors.noTemporaryFolder([tmpdir()], error);
+    throw serverErrors.noTemporaryFolder([parent], error);
   }
   removeAtEnd(world, path);
   return path;
@@ -38,13 +38,13 @@ export function removeAtEnd(world: World, path: string): void {
   removing.stdin?.write(`${path}\n`);
 }
 
-async function removeAbandoned(world: World): Promise<void> {
+async function removeAbandoned(world: World, parent: string): Promise<void> {
   if ((await world.disk.stat("/proc/self")) === null) return; // without /proc, live processes cannot be identified
-  for (const name of await world.disk.list(tmpdir())) {
+  for (const name of await world.disk.list(parent)) {
     const pid = /^skein-[a-z-]+-(\d+)-[0-9a-f]{12}$/.exec(name)?.[1];
     if (pid === undefined || (await world.disk.stat(`/proc/${pid}`)) !== null) continue;
     // another user's folder stays, and several may tidy up at once
-    await world.disk.remove(join(tmpdir(), name), { recursive: true }).catch(() => {});
+    await world.disk.remove(join(parent, name), { recursive: true }).catch(() => {});
   }
 }
 

@@ -13,7 +13,7 @@ function startDemo(
   args: readonly string[],
   folder = tmpdir(),
 ): { readonly child: Child; readonly text: () => string; waitFor(part: string): Promise<void> } {
-  const child = world.processes.spawn(process.execPath, [main, "demo", ...args], { env: { TMPDIR: folder } });
+  const child = world.processes.spawn(process.execPath, [main, "demo", ...args], { env: { TMPDIR: folder, SKEIN_DATABASE_FOLDER: "" } });
   let text = "";
   let onText = () => {};
   for (const stream of [child.stdout, child.stderr])
