@@ -36,6 +36,7 @@ export const binlogErrors = {
     scope: "internal",
     level: "high",
     message: (sql: string) => `only ROW format binlogs are supported; unexpected DML statement found in query event: ${sql}`,
-    workaround: "Please set `binlog_format=ROW` on the source for all sessions, and start again from a position after this statement.",
+    workaround:
+      "Please set `binlog_format=ROW` on the source for all sessions, and start again from a position after this statement. If the table is versioned by transaction id, MariaDB logs statements in any case: version it by TIMESTAMP instead.",
   }),
 };

@@ -4,13 +4,15 @@ import { statusSummary, whyText } from "../control/status-summary.ts";
 import { dmErrors } from "../errors.ts";
 import { apiStatus } from "../openapi/task-status.ts";
 import type { SyncStatus } from "../unit.ts";
+import { wireSchema } from "../wire/wire.ts";
 import { subtaskStatus } from "./status.ts";
 
 function shown(count: number) {
   const warnings = Array.from({ length: count }, (_, at) => dmErrors.definitionDiffers([`t${at}`, ["index k is only in the target"]]));
   const sync = { warnings, uncomparedTables: 3, unresolvedGroups: [], blocker: null } as Partial<SyncStatus> as SyncStatus;
   const state = { stage: "Running", result: null } as Parameters<typeof subtaskStatus>[0]["state"];
-  const status = subtaskStatus({ name: "pay", state, step: "sync", unit: { kind: "Sync", sync }, epoch: 1 });
+  const sent = subtaskStatus({ name: "pay", state, step: "sync", unit: { kind: "Sync", sync }, epoch: 1 });
+  const status = wireSchema.decode("pb.SubTaskStatus", wireSchema.encode("pb.SubTaskStatus", { ...sent })) as unknown as typeof sent;
   const source = { result: true, msg: "", sourceStatus: null, subTaskStatus: [status] };
   const list = { result: true, msg: "", sources: [source] };
   return {

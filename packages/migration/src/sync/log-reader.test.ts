@@ -1,0 +1,31 @@
+import { silentLogger } from "@skein/base";
+import type { BinlogEvent } from "@skein/mysql";
+import { expect, test } from "vitest";
+import { LogOrder } from "./core/log-order.ts";
+import { LogReader, type LogReaderOptions } from "./log-reader.ts";
+
+test("a backlog that is always at hand is read in turns of 256 KiB", async () => {
+  const at = (offset: number) => ({ file: "bin.000001", offset, gtidSet: null });
+  const commit = (number: number) => ({ kind: "xid", sizeBytes: 1024, endsTransaction: true, end: at(number * 1024) }) as BinlogEvent;
+  const progress = { events: 0, bytes: 0, rows: 0, transactions: 0, blocker: null, notePending: () => {} };
+  const eventsAtTurns: number[] = [];
+  const nothing = async () => {};
+  const reader = new LogReader({
+    log: silentLogger,
+    clock: {
+      afterTurn: (run: () => void) => {
+        eventsAtTurns.push(progress.events);
+        run();
+      },
+    },
+    async *open() {
+      for (let first = 0; first < 1000; first += 100) yield Array.from({ length: 100 }, (_, next) => commit(first + next));
+    },
+    start: at(0),
+    order: new LogOrder("file"),
+    applier: { isIdle: true, advance: () => {}, dispatch: nothing, drain: nothing, flush: nothing },
+    progress,
+  } as unknown as LogReaderOptions);
+  await reader.follow(new AbortController().signal);
+  expect(eventsAtTurns).toEqual([256, 512, 768]);
+});
