@@ -8,7 +8,7 @@ import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { catchUp, check, dumpAndLoad, type History, prepare } from "./testing/history.ts";
+import { catchUp, check, dumpAndLoad, type History, prepare, warningsOf } from "./testing/history.ts";
 import { contents, expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -213,7 +213,7 @@ test("a new column that depends on the time zone is reported once", async () => 
   });
   const warn = vi.fn<Logger["warn"]>();
   const log: Logger = { ...silentLogger, warn, with: () => log };
-  await catchUp(config, { ...world, log });
+  expect(await warningsOf(config, { ...world, log })).toMatchObject([{ code: 26101 }]);
   expect(warn.mock.calls.flatMap(([, fields]) => fields?.["error"] ?? [])).toMatchObject([{ code: 26101 }]);
 });
 

@@ -57,8 +57,8 @@ export async function check(source: DatabaseServer, target: DatabaseServer, hist
 }
 
 /** What the status shows once the task has caught up. */
-export async function warningsOf(config: SubtaskConfig): Promise<readonly CodedError[]> {
-  const running = start(config);
+export async function warningsOf(config: SubtaskConfig, inWorld = world): Promise<readonly CodedError[]> {
+  const running = start(config, "w1", inWorld);
   try {
     await synced(running, config);
     return await comparedWarnings(running);
