@@ -24,11 +24,15 @@ find_node() {
   [ -x "$node" ]
 }
 
-# exec_node ARGUMENT… replaces the shell with $node, configured as for every server and console.
-exec_node() {
-  # Cached compiled code halves the start time. Node ignores a cache that it cannot write.
+# Cached compiled code halves the start time. Node ignores a cache that it cannot write.
+use_compile_cache() {
   : "${NODE_COMPILE_CACHE=$root/.cache/compile}"
   export NODE_COMPILE_CACHE
+}
+
+# exec_node ARGUMENT… replaces the shell with $node, configured as for every server and console.
+exec_node() {
+  use_compile_cache
   # Streams produce a lot of short-lived garbage, so the young generation is kept small and the old one is collected when it
   # has doubled. With the defaults, each grows by a hundred megabytes (`./skein bench memory`).
   # DEP0123: gRPC uses IP addresses as TLS server names, which an operator can do nothing about.
