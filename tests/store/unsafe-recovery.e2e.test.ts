@@ -157,6 +157,10 @@ test.concurrent("regions with two, one or no replicas left, or only a learner; t
   }, patience);
   for (const key of keys) expect(await raw.get(key)).toEqual(bytes("after"));
   expect(await pdCtl(cluster, "store", "remove-tombstone")).toContain("Success!");
+  await world.disk.remove(killed.logFile);
+  await killed.start();
+  await vi.waitUntil(() => killed.hasEndedByItself, patience);
+  expect(Buffer.from(await world.disk.readFile(killed.logFile)).toString()).toContain("72108");
 });
 
 test.concurrent("the survivor missed splits, and others are in flight with merges when two of three stores die", async () => {

@@ -202,10 +202,7 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
           damaged_regions_id: report.damagedRegionIds,
         },
       });
-      const answer = await sent.catch((error: unknown) => {
-        const isTombstone = pdClientErrors.refused.is(error) && error.detail.includes("STORE_TOMBSTONE");
-        throw isTombstone ? raftstoreErrors.storeTombstone([report.storeId]) : error;
-      });
+      const answer = await sent.catch(explainTombstone(report.storeId));
       return { isRecovering: answer.recovery_plan !== null };
     },
     recoveryReport: async (storeId, report) =>
@@ -242,5 +239,13 @@ export function createPdLink(client: PdClient, options: PdLinkOptions): PdLink &
       room = run;
     },
     [Symbol.dispose]: () => heartbeats.close(),
+  };
+}
+
+/** The placement driver refuses a removed store even after its tombstone was deleted. */
+export function explainTombstone(storeId: number): (error: unknown) => never {
+  return (error) => {
+    const isTombstone = pdClientErrors.refused.is(error) && error.detail.includes("STORE_TOMBSTONE");
+    throw isTombstone ? raftstoreErrors.storeTombstone([storeId]) : error;
   };
 }

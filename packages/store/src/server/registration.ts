@@ -5,6 +5,7 @@ import type { PdClient } from "@skein/placement/client";
 import type { Engine } from "../engine/engine.ts";
 import { FolderAge } from "../raftstore/inputs/folder-age.ts";
 import { identIn } from "../raftstore/inputs/founding.ts";
+import { explainTombstone } from "../raftstore/pd-link.ts";
 import type { RaftStore } from "../raftstore/raft-store.ts";
 import { askWho } from "../raftstore/transport/ask-who.ts";
 import type { ServerConfig } from "./config.ts";
@@ -76,7 +77,7 @@ export function createRegistration(world: World, options: RegistrationOptions): 
     },
     async register(storeId) {
       await age.raise(await claimed?.());
-      await patient(() => pd.putStore(metaOf(storeId)));
+      await patient(() => pd.putStore(metaOf(storeId))).catch(explainTombstone(storeId));
     },
     keep(store, end, signal) {
       const claim = {
