@@ -17,6 +17,10 @@ type Figures = Record<string, number>;
 const clientsPerNode = 32;
 /** Rows per table. The few pages of `hot` change hands all the time. */
 const schemas = { own0: 2500, own1: 2500, hot: 250, cold: 5000 };
+/** The JavaScript compiler works by counts of calls, so every server gets the same number before it is measured, however fast it is. */
+const warmUpTransactionsPerNode = 60_000;
+/** Each moves some 500 pages. */
+const warmUpTransferRounds = 8;
 const rowsPerLoad = 50_000;
 const rate = (name: string): Metric => ({ name, unit: "/s", better: "higher" });
 const cpu: Metric = { name: "cpu", unit: "µs", better: "lower" };
@@ -35,8 +39,14 @@ export const benchmark: Benchmark = {
       const { endpoint, pids } = await startSkein(context, stack, 1);
       return { endpoints: [endpoint], pids };
     });
-    const updates = (database: () => Promise<Database>, schemaOf: (node: number) => keyof typeof schemas) =>
-      warmedUp(async () => updateRows(context, await database(), schemaOf, seconds));
+    const warmUpLimits = ["--time=0", `--events=${Math.ceil(warmUpTransactionsPerNode * context.scale)}`];
+    const updates = (database: () => Promise<Database>, schemaOf: (node: number) => keyof typeof schemas) => {
+      const run = async (limits: readonly string[]) => updateRows(context, await database(), schemaOf, limits);
+      return warmedUp(
+        () => run([`--time=${seconds}`]),
+        () => run(warmUpLimits),
+      );
+    };
     const ownRows = (node: number) => (node === 0 ? "own0" : "own1");
     const ownRowsOnOne = updates(oneNode, ownRows);
     const cases: BenchCase[] = [
@@ -87,7 +97,7 @@ export const benchmark: Benchmark = {
 };
 
 function transferCase(context: BenchContext, twoNodes: () => Promise<Database>): BenchCase {
-  const transfer = warmedUp(async () => {
+  const transfer = async () => {
     const [reader, writer] = (await twoNodes()).endpoints as [SqlEndpoint, SqlEndpoint];
     await createTables(context, writer, "cold");
     let micros = 0;
@@ -97,12 +107,15 @@ function transferCase(context: BenchContext, twoNodes: () => Promise<Database>):
         ? dsc.remoteReadMicros(writer, reader, `cold.sbtest${table}`)
         : dsc.remoteReadMicros(reader, writer, `cold.sbtest${table}`));
     return { time: micros / sysbenchTables };
-  });
+  };
+  const warmUp = async () => {
+    for (let round = 0; round < warmUpTransferRounds * context.scale; round++) await transfer();
+  };
   return {
     name: "a page from another node",
     metrics: [{ name: "time", unit: "µs", better: "lower" }],
     contenders: [
-      ours("8 KiB from memory", transfer),
+      ours("8 KiB from memory", warmedUp(transfer, warmUp)),
       peer("4 KiB from the disk", async () => ({ time: await dsc.directReadMicros(context) })),
     ],
     limits: { time: { must: 1, aim: 0.5, times: "4 KiB from the disk" } },
@@ -145,10 +158,15 @@ function scanCase(context: BenchContext, oneNode: () => Promise<Database>, regio
 }
 
 /** Each transaction is one `UPDATE … WHERE id = ?` in autocommit mode. */
-async function updateRows(context: BenchContext, database: Database, schemaOf: (node: number) => keyof typeof schemas, seconds: number) {
+async function updateRows(
+  context: BenchContext,
+  database: Database,
+  schemaOf: (node: number) => keyof typeof schemas,
+  limits: readonly string[],
+) {
   const loads = database.endpoints.map((endpoint, node) => ({ endpoint, schema: schemaOf(node) }));
   for (const { endpoint, schema } of loads) await createTables(context, endpoint, schema);
-  const args = ["oltp_update_non_index", `--threads=${clientsPerNode}`, `--time=${seconds}`, "--db-ps-mode=auto", "--rand-type=uniform"];
+  const args = ["oltp_update_non_index", `--threads=${clientsPerNode}`, ...limits, "--db-ps-mode=auto", "--rand-type=uniform"];
   return measure(context, database, "transactions", async () => {
     // With one seed, both nodes would visit the rows in the same order.
     const runs = loads.map(({ endpoint, schema }) =>
@@ -185,8 +203,8 @@ function once<Result>(make: () => Promise<Result>): () => Promise<Result> {
   return () => (made ??= make());
 }
 
-/** One run that is not measured fills the caches and lets the JavaScript compiler finish. */
-function warmedUp(run: () => Promise<Figures>): () => Promise<Figures> {
-  const warmUp = once(run);
+/** Work that is not measured fills the caches and lets the JavaScript compiler finish. */
+function warmedUp(run: () => Promise<Figures>, prepare: () => Promise<unknown> = run): () => Promise<Figures> {
+  const warmUp = once(prepare);
   return () => warmUp().then(run);
 }
