@@ -1,11 +1,21 @@
 /** Finds what would keep the new node from starting, before the cluster hears of it. */
 import { posix } from "node:path";
-import { type HostSession, quote, type Target } from "@skein/operator";
+import { type HostSession, quote, shell, type Target } from "@skein/operator";
 import type { Addition } from "@skein/shared-disk";
 import { asmWord, exportFunction, type Installation, noServerRuns, toolStep } from "./scripts.ts";
 import { type Member, readFile, type SurveyedCluster } from "./survey.ts";
 
 export type NewHost = Omit<Member, "files">;
+
+/** A host may be reached through NAT, so only an address that the operator has chosen is checked. */
+export async function requireOwnAddress(session: HostSession, target: Target, address: string): Promise<void> {
+  if (address === target.manageHost || !/^[\d.]+$/.test(address)) return;
+  const routes = await session.look(target, shell("list its addresses", "cat /proc/net/fib_trie"));
+  const own = new Set([...routes.matchAll(/([\d.]+)\n\s+\/32 host LOCAL/g)].map(([, each]) => each));
+  if (own.has(address)) return;
+  const known = [...own].filter((each) => !each?.startsWith("127.")).join(", ");
+  throw new Error(`${address} is not an address of ${target.manageHost}, which has ${known}; correct --address. Nothing was changed.`);
+}
 
 export async function checkNewHost(session: HostSession, target: Target, cluster: SurveyedCluster, addition: Addition): Promise<NewHost> {
   const { model } = cluster;

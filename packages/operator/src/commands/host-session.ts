@@ -2,6 +2,7 @@
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { assert, isCodedError, type Secret } from "@skein/base";
+import { hostErrors } from "../errors/host-errors.ts";
 import { operationErrors } from "../errors/operation-errors.ts";
 import { storageFolder } from "../home/home.ts";
 import { formatSummary, summarize } from "../plan/describe.ts";
@@ -28,6 +29,8 @@ export interface HostSessionOptions {
   readonly subject: string;
   /** The line that resumes the operation; with `--rollback`, it undoes it. */
   readonly commandLine: string;
+  /** In place of the advice that names the options of `tiup`. */
+  readonly advice: Readonly<Record<"unreachable" | "loginRefused", string>>;
   readonly user: string | undefined;
   readonly identityFile: string | undefined;
   readonly usePassword: boolean;
@@ -57,7 +60,8 @@ export async function withHostSession(
     return 0;
   } catch (error) {
     if (!isCodedError(error)) throw error;
-    stderr.write(formatFailure(error, []));
+    const kind = (["unreachable", "loginRefused"] as const).find((name) => hostErrors[name].is(error));
+    stderr.write(formatFailure(kind === undefined ? error : error.with({ workaround: options.advice[kind] }), []));
     return signal.aborted ? 130 : 1;
   }
 }
@@ -115,7 +119,10 @@ export class HostSession {
   async #continue(journal: Journal, direction: Position["direction"]): Promise<void> {
     const remaining = routeOf(journal.plan, turned(journal, direction)).map(({ stage }) => stage);
     const intent = `Will ${direction === "forward" ? "resume" : "roll back"} \`${journal.command}\`.`;
-    if (await this.#mayRun(intent, remaining)) await this.#finish(journal, direction);
+    if (!(await this.#mayRun(intent, remaining))) return;
+    // A prompt in the middle of a step would be drawn over by its progress.
+    if (this.#options.usePassword) await this.#findCredential();
+    await this.#finish(journal, direction);
   }
 
   async #mayRun(intent: string, plan: Plan): Promise<boolean> {
@@ -155,10 +162,15 @@ export class HostSession {
   }
 
   async #hostOf({ manageHost: host, sshPort: port }: Target): Promise<Host> {
-    const { world, env } = this.#around;
-    const { user = userInfo().username, usePassword, identityFile } = this.#options;
+    const { user = userInfo().username } = this.#options;
     if (host === thisMachine) return this.#pools.local.get({ host, port, user, credential: { kind: "agent", socket: "" } });
+    return this.#pools.ssh.get({ host, port, user, credential: await this.#findCredential() });
+  }
+
+  #findCredential(): Promise<Credential> {
+    const { world, env } = this.#around;
+    const { usePassword, identityFile } = this.#options;
     this.#credential ??= findCredential(world, { usePassword, identityFile, env, askSecret: (prompt) => this.prompts.askSecret(prompt) });
-    return this.#pools.ssh.get({ host, port, user, credential: await this.#credential });
+    return this.#credential;
   }
 }
