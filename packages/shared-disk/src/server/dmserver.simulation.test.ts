@@ -243,7 +243,11 @@ test("a host that wakes up after it was expelled begins no write but heartbeats,
 async function insist(cluster: SimulatedCluster, step: () => Promise<string>): Promise<void> {
   if (/(DCRDISK|execute) success/.test(await step())) return;
   await bringUp(cluster, [0, 1]);
-  expect(await step()).toMatch(/(DCRDISK|execute) success/);
+  // The successor of a killed CSS goes on with an order that was stored, and may have completed it by now.
+  let answer = await step();
+  for (let seconds = 0; seconds < 10 && answer.includes("[-1089]"); seconds++) answer = await cluster.pass(1).then(step);
+  if (answer.includes("DCR holds no new node")) expect(await cluster.monitor("show config")).toContain("DSC2");
+  else expect(answer).toMatch(/(DCRDISK|execute) success/);
 }
 
 test("a kill at any write while a node is added loses no row, and fails no statement on another node", { timeout: 7_200_000 }, async () => {
