@@ -206,6 +206,32 @@ test.each(["mariadb", "mysql"])("a short-lived row advances the counter in %s", 
   expect(await expectEqual(mariadb, target, "d")).toBe(2 * endings.length);
 });
 
+test("a versioned row without a key is found after a cascade has changed it", async () => {
+  await check(mariadb, other, {
+    copied: `CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1);
+      CREATE TABLE c (p INT, v INT, s TIMESTAMP(6) AS ROW START INVISIBLE, e TIMESTAMP(6) AS ROW END INVISIBLE,
+        PERIOD FOR SYSTEM_TIME (s, e), FOREIGN KEY (p) REFERENCES p (id) ON DELETE SET NULL) WITH SYSTEM VERSIONING;
+      INSERT INTO c VALUES (1, 1), (1, 2), (1, 3)`,
+    logged:
+      "DELETE FROM p; DELETE FROM c WHERE v = 1; UPDATE c SET v = 4 WHERE v = 2; SET foreign_key_checks = 0; DELETE FROM c WHERE v = 3",
+  });
+});
+
+test("an update of a versioned parent with its own period columns cascades as an update", async () => {
+  await check(mariadb, other, {
+    copied: `CREATE TABLE p (id INT PRIMARY KEY, v INT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END,
+        PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING;
+      CREATE TABLE c (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE ON UPDATE CASCADE);
+      INSERT INTO p (id, v) VALUES (1, 1), (2, 2); INSERT INTO c VALUES (1, 1), (2, 2)`,
+    logged: "UPDATE p SET v = 9 WHERE id = 1; UPDATE p SET id = 3 WHERE id = 2",
+  });
+});
+
+test("the zero of a YEAR(2) is not the year 2000", async () => {
+  const logged = "SET sql_mode = ''; INSERT INTO t VALUES (2000), (1900)";
+  await check(mariadb, other, { copied: "CREATE TABLE t (y YEAR(2), UNIQUE (y))", logged });
+});
+
 test("a new column that depends on the time zone is reported once", async () => {
   const config = await prepare(mariadb, other, {
     copied: "CREATE TABLE t (at TIMESTAMP NULL)",

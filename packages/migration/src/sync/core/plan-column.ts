@@ -78,6 +78,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
     typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";
   const asText = !isStoredAsText || family !== "fixedBytes" ? null : source.type.name === "uuid" ? uuidText : addressText;
   const refusesNull = target !== undefined && replacesNull(source, target);
+  const isShortYear = target?.type.name === "year" && target.type.length === 2;
   const literal = (value: Value): ByteString => {
     if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL"]);
     if (value === null) return "NULL";
@@ -86,6 +87,8 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
     if (isUtf8) refuseMalformed(source, value);
     if (numberOf !== null) return numberOf(value);
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
+    // In a YEAR(2), 0 means 2000. Only a year out of range stores the zero.
+    if (isShortYear && value === 0) return "1900";
     if (typeof value === "string") return isNumber ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
     return String(isWidenedFloat ? Math.fround(Number(value)) : value);

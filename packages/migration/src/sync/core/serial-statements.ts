@@ -15,7 +15,12 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
     if (before === null) writer.put(plan, after as Row, safe);
     else if (after === null) writer.remove(plan, before);
     else if (!hasAll(plan, after)) writer.patch(plan, before, after);
-    else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
+    else if (plan.keepsRowStart && plan.cascades) {
+      // Only an update cascades as the source's did, and only an insert can set the start of the row's period.
+      writer.update(plan, before, after);
+      writer.remove({ ...plan, cascades: false }, after);
+      writer.put(plan, after, safe);
+    } else if (plan.keepsRowStart || (safe && plan.key !== null && !plan.cascades)) {
       writer.remove(plan, before);
       writer.put(plan, after, safe);
     } else {
@@ -78,7 +83,7 @@ class SerialWriter {
       plan,
       (large) => {
         const assignments = plan.columns
-          .filter(({ sourceIndex }) => sourceIndex >= 0)
+          .filter((column) => column.sourceIndex >= 0 && column !== plan.ownRowStart)
           .map((column) => {
             const value = valueOf(column, after);
             return `${column.sqlName}=${large?.stored(column, value) ?? column.literal(value)}`;

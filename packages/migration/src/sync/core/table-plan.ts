@@ -62,6 +62,8 @@ export interface TablePlan {
    * on its own is in no log, so the target's engine has to do it again, in the same order.
    */
   readonly cascades: boolean;
+  /** The start of a versioned row's period, if cascades may have set it by the target's clock. */
+  readonly ownRowStart: PlanColumn | undefined;
   /**
    * Rows are identified only by all their values and their order is irrelevant, so copies are counted. False if the target's rows have
    * extra columns, or if only the server can compare a column.
@@ -195,6 +197,7 @@ export function planTable(
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
     cascades: role === "cascades",
+    ownRowStart: role === "cascades" ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
     countsRows: keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
     isSequence,
