@@ -173,6 +173,7 @@ describe.each([
     await inTarget.query("BEGIN; INSERT stuck.a VALUES (500)");
     await live.must("start-task", await live.file("stuck", ["a"], { "task-mode": "full" }));
     await expect.poll(() => live.why("stuck"), patience).toMatch(/Load \(0\.00 %.*end time unknown.*holds a row lock in `stuck`.`a`/s);
+    await expect.poll(() => live.cluster.logs(50), patience).toMatch(/progress.*task=stuck.*finishedRows=0\].*holds a row lock/);
     await inTarget.query("ROLLBACK");
     await expect.poll(() => live.why("stuck"), patience).toContain("Finished, Load (100.00 %");
     await live.must("stop-task", "stuck");

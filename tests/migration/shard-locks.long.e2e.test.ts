@@ -71,10 +71,12 @@ test("the dashboard shows who a lock waits for, then a conflict with both statem
   await go("DDL locks");
   await see("b, c");
   await see(/ADD COLUMN `<b>note`/);
+  await see(/Next: /);
   await look("lock");
   await run("b", "ALTER TABLE t1 ADD other INT");
   await see("pessimistic, conflict");
   await see(/ADD COLUMN `other`/);
+  await page.getByRole("heading", { name: "b-`shop`.`t1`" }).waitFor();
   await see(/binlog replace/);
   await look("lock-conflict");
   expect(await page.locator("b").count()).toBe(0);

@@ -186,6 +186,60 @@ test.each([
   expect(await live.to.query(`SELECT v FROM ${schema}.t`)).toEqual([{ v: kept }, { v: "1" }]);
 });
 
+test("import-mode import-into runs as the usual copy, and needs no shared folder", async () => {
+  await live.from.query(create("imported", "CREATE TABLE t (id INT KEY); INSERT t VALUES (1)"));
+  const instance = { loader: { "import-mode": "import-into" } };
+  const instances = [{ "source-id": "src", "block-allow-list": "b", ...instance }];
+  const checked = await live.dmctl("check-task", await live.file("imported", ["*"], { "mysql-instances": instances }));
+  expect(checked).toContain("import-mode import-into runs as the usual copy");
+  await start("imported", instance);
+  await converged("imported");
+});
+
+test.each([false, true])(
+  "a target that compares keys by their bytes follows a source that ignores case (safe mode: %s)",
+  async (isSafe) => {
+    const name = `bytes_${isSafe}`;
+    const table = (collation: string) => `CREATE TABLE t (k VARCHAR(9) COLLATE ${collation} KEY, v INT)`;
+    await live.from.query(create(name, `${table("utf8mb4_general_ci")}; INSERT t VALUES ('a', 1), ('b', 1), ('c', 1)`));
+    await live.to.query(create(name, table("utf8mb4_bin")));
+    await start(name, { syncer: { "safe-mode": isSafe } });
+    await live.applied(name);
+    await live.from.query("UPDATE t SET k = 'A' WHERE k = 'a'; REPLACE t VALUES ('B', 2); DELETE FROM t WHERE k = 'C'");
+    await live.applied(name);
+    expect((await live.to.query(`SELECT CONCAT(k, v) r FROM ${name}.t ORDER BY k`)).map(({ r }) => r)).toEqual(["A1", "B2"]);
+  },
+);
+
+test("a unit that cannot be opened pauses with the reason, and starts by itself once it can", async () => {
+  await live.from.query(create("opened", "CREATE TABLE t (id INT KEY)"));
+  await live.to.query("CREATE USER opener IDENTIFIED BY 'pw'; GRANT ALL ON *.* TO opener");
+  await start("opened", {}, { "target-database": { host: live.target.host, port: live.target.port, user: "opener", password: "pw" } });
+  await live.applied("opened");
+  await ok("pause-task", "opened");
+  await live.to.query("ALTER USER opener ACCOUNT LOCK");
+  await live.dmctl("resume-task", "opened");
+  await expect.poll(() => live.why("opened"), patience).toMatch(/Paused.*error 10006.*account is locked/s);
+  await live.to.query("ALTER USER opener ACCOUNT UNLOCK");
+  await live.from.query("INSERT opened.t VALUES (1)");
+  await expect.poll(() => live.ids("opened.t"), patience).toEqual([1]);
+});
+
+test("a source that comes back with another server id neither repeats nor loses rows of its relay log", async () => {
+  await live.from.query(create("turned", "CREATE TABLE t (id INT)"));
+  await ok("start-relay", "-s", "src");
+  await start("turned");
+  await live.from.query("INSERT turned.t VALUES (1)");
+  await converged("turned");
+  await ok("pause-relay", "-s", "src");
+  await live.from.query("SET GLOBAL server_id = 4711; SET SESSION server_id = 4711; INSERT turned.t VALUES (2); FLUSH BINARY LOGS");
+  await ok("resume-relay", "-s", "src");
+  await live.from.query("INSERT turned.t VALUES (3)");
+  await live.applied("turned");
+  expect(await live.ids("turned.t")).toEqual([1, 2, 3]);
+  await ok("stop-relay", "-s", "src");
+});
+
 test("safe mode replays changes that the target has, and deletes no children of a row that it rewrites", async () => {
   const tables = create(
     "again",

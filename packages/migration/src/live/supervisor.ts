@@ -13,6 +13,7 @@ import { Probe } from "./servers.ts";
 import { Throttle } from "./throttle.ts";
 
 const lookMs = 1000;
+const looksPerLogLine = 10;
 /** Less lag is the normal state of a busy task. */
 const behindMsMin = 2000;
 
@@ -58,7 +59,7 @@ export class Supervisor {
     using source = new Probe(this.#world, this.#config.from);
     using target = new Probe(this.#world, this.#config.to);
     let before: string | number | null = null;
-    for (;;) {
+    for (let look = 1; ; look++) {
       await this.#world.clock.sleep(lookMs, signal);
       const status = unit.status();
       const mark = markOf(status);
@@ -67,10 +68,29 @@ export class Supervisor {
       const inSource = isStalled && isCopying ? await findSourceWait(source, signal) : null;
       this.#wait = inSource ?? (isStalled ? await findTargetWait(target, this.#config, signal) : null);
       before = mark;
-      if (status.kind !== "Sync") continue;
+      if (status.kind !== "Sync") {
+        if (look % looksPerLogLine === 0) this.#logProgress(status);
+        continue;
+      }
       this.#lagHistory = withSample(this.#lagHistory, this.#world.clock.nowMs(), status.sync.lagMs / 1000);
       this.#backlog.note(this.#world.clock.monotonicMs(), await readBacklog(source, status.sync, signal));
     }
+  }
+
+  #logProgress(status: Exclude<UnitStatus, { readonly kind: "Sync" }>): void {
+    const { finishedRows, finishedBytes, etaSeconds, blocker } = this.#withHold(status.kind === "Dump" ? status.dump : status.load);
+    const totalRows = status.kind === "Dump" ? status.dump.estimateTotalRows : status.load.totalRows;
+    const { name: task, sourceId: source } = this.#config;
+    this.#world.log.info("progress", {
+      task,
+      source,
+      unit: status.kind,
+      finishedRows,
+      totalRows,
+      finishedBytes,
+      etaSeconds,
+      blocker: blocker?.what,
+    });
   }
 
   #amend(status: UnitStatus): UnitStatus {

@@ -6,7 +6,7 @@ import { type Child, freePort, type World } from "@skein/base";
 import { createRpcClient, type Message } from "@skein/rpc";
 import { masterWire } from "../wire/wire.ts";
 
-const bin = resolve(import.meta.dirname, "../../../../bin");
+const ownBin = resolve(import.meta.dirname, "../../../../bin");
 
 export interface Process {
   readonly name: string;
@@ -35,6 +35,7 @@ export function createProcessCluster(world: World) {
     port: number,
     flags: readonly string[],
     cwd = ".",
+    bin = ownBin,
   ): Promise<Process> {
     const logFile = join(folder, `${name}.log`);
     const spawn = () =>

@@ -9,7 +9,8 @@ export function locksView({ locks, sources }: Overview): Content {
 
 function lockCard(lock: Lock, sources: readonly Source[]): Content {
   const { conflict } = lock;
-  const sides = (conflict === undefined ? [lock.DDLs] : [conflict.otherDDLs, conflict.DDLs]).filter((side) => side.length > 0);
+  const sides: Readonly<Record<string, readonly string[]>> =
+    conflict === undefined ? { Statement: lock.DDLs } : { "The others": conflict.otherDDLs, [conflict.shard]: conflict.DDLs };
   const blockers = sources.flatMap(({ name, subtasks }) =>
     subtasks
       .filter((each) => each.unresolvedDDLLockID === lock.ID)
@@ -22,7 +23,9 @@ function lockCard(lock: Lock, sources: readonly Source[]): Content {
     tag(
       "div",
       { class: "grid" },
-      sides.map((side) => code(side.join(";\n"))),
+      Object.entries(sides).map(
+        ([who, ddls]) => ddls.length > 0 && tag("div", { class: "stack" }, tag("h3", {}, who), code(ddls.join(";\n"))),
+      ),
     ),
     conflict === undefined ? blockers : notice("bad", conflict.what, conflict.nextStep),
   );

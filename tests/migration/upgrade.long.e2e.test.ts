@@ -1,0 +1,80 @@
+/** A rolling upgrade from version 0.1.0, which is taken from the repository's history, while a task replicates. */
+import { join } from "node:path";
+import { freePort, nodeWorld } from "@skein/base";
+import { compareSchemas } from "@skein/cli";
+import { checkoutFolder, openSql, startMariadb } from "@skein/servers";
+import { expect, onTestFinished, test } from "vitest";
+import { createProcessCluster, type Process } from "../../packages/migration/src/testing/processes.ts";
+import { build, inCache, once, toolchain } from "../clients/stock-client.ts";
+
+const world = nodeWorld();
+const release = "f872291";
+const patienceMs = 120_000;
+
+/** Returns its `bin` folder, or null in a checkout without that history. */
+async function unpackRelease(): Promise<string | null> {
+  const [folder, archive] = [inCache(release), inCache(`${release}.tar`)];
+  await world.disk.makeFolder(folder);
+  const git = await toolchain(world, "git", "git");
+  if ((await world.processes.run(git, ["archive", "-o", archive, release], { cwd: checkoutFolder })).code !== 0) return null;
+  await build(world, "version 0.1.0", "tar", ["-xf", archive], folder);
+  const install = ["ci", "--omit=dev", "--no-audit", "--no-fund"];
+  const npm = await toolchain(world, "npm", "npm");
+  await once(world, release, join(folder, "package-lock.json"), () => build(world, "version 0.1.0", npm, install, folder));
+  return join(folder, "bin");
+}
+
+test.for(["master", "worker"] as const)(
+  "a task loses nothing if the %s is upgraded first",
+  { timeout: 900_000 },
+  async (first, { skip }) => {
+    const oldBin = await unpackRelease();
+    if (oldBin === null) return skip("the checkout lacks the history of version 0.1.0");
+    const cluster = createProcessCluster(world);
+    onTestFinished(() => cluster.end());
+    await using source = await startMariadb(world);
+    await using target = await startMariadb(world);
+    await using from = await openSql(source);
+    const folder = await cluster.makeFolder();
+    const ports = { master: await freePort(world), worker: await freePort(world) };
+    const flags = {
+      master: ["-master-addr", `127.0.0.1:${ports.master}`, "-data-dir", join(folder, "master")],
+      worker: ["-worker-addr", `127.0.0.1:${ports.worker}`, "-join", `127.0.0.1:${ports.master}`],
+    };
+    const start = (role: typeof first, bin?: string) => cluster.start(`dm-${role}`, role, ports[role], flags[role], folder, bin);
+    const running: Record<typeof first, Process> = { master: await start("master", oldBin), worker: await start("worker", oldBin) };
+    const ask = (method: string, request: object) =>
+      cluster.until(method, async () => (await cluster.ask(running.master, method, { ...request }))["result"] === true, patienceMs);
+    let turn = 0;
+    const replicates = async () => {
+      await from.query(`INSERT keyed (id) VALUES (${++turn}); INSERT bag VALUES (1); ALTER TABLE keyed ADD c${turn} INT DEFAULT ${turn}`);
+      const isEqual = async () => (await compareSchemas(source, target, ["shop"])).every(({ equal }) => equal);
+      await cluster.until(`change ${turn} arrives`, isEqual, patienceMs);
+    };
+
+    await from.query("CREATE DATABASE shop; USE shop; CREATE TABLE keyed (id INT PRIMARY KEY); CREATE TABLE bag (n INT)");
+    await cluster.freeWorkers(running.master, 1);
+    const endpoint = ({ host, port, user, password }: typeof source) => ({ host, port, user, password });
+    await ask("OperateSource", { op: "StartSource", config: [JSON.stringify({ "source-id": "s", from: endpoint(source) })] });
+    const instances = {
+      "mysql-instances": [{ "source-id": "s", "block-allow-list": "b" }],
+      "block-allow-list": { b: { "do-dbs": ["shop"] } },
+    };
+    await ask("StartTask", {
+      task: JSON.stringify({ name: "shop", "task-mode": "all", "target-database": endpoint(target), ...instances }),
+    });
+    await replicates();
+    for (const role of [first, first === "master" ? "worker" : "master"] as const) {
+      running[role].child.kill("SIGTERM");
+      await running[role].child.exited;
+      await from.query("INSERT bag VALUES (2)");
+      running[role] = await start(role);
+      await replicates();
+      for (const op of ["Pause", "Resume"]) await ask("OperateTask", { op, name: "shop" });
+      await replicates();
+      expect(await cluster.ask(running.master, "QueryStatus", { name: "shop" })).toMatchObject({
+        sources: [{ subTaskStatus: [{ stage: "Running", unit: "Sync" }] }],
+      });
+    }
+  },
+);
