@@ -44,6 +44,13 @@ export async function findTargetWait(target: Probe, config: SubtaskConfig, signa
       nextStep: `End that session's transaction, or run KILL ${holder} in the target.`,
     };
   const table = qualifiedName.exec(statement)?.[0];
+  // MySQL names the holder only if performance_schema is on.
+  const waiting = `SELECT 1 FROM information_schema.INNODB_TRX WHERE trx_mysql_thread_id = ${Number(id)} AND trx_state = 'LOCK WAIT'`;
+  if ((await first(waiting)) !== undefined)
+    return {
+      what: `a transaction of the target holds a row lock${table === undefined ? "" : ` in ${table}`}; the task has waited ${seconds} s`,
+      nextStep: "End that transaction; information_schema.INNODB_TRX in the target lists the open ones.",
+    };
   return {
     what: `a statement${table === undefined ? "" : ` on ${table}`} has run for ${seconds} s in session ${id} of the target${state === "" ? "" : ` (${state})`}`,
     nextStep: /lock/i.test(state)
