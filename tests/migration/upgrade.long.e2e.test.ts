@@ -18,7 +18,7 @@ async function unpackRelease(): Promise<string | null> {
   const git = await toolchain(world, "git", "git");
   if ((await world.processes.run(git, ["archive", "-o", archive, release], { cwd: checkoutFolder })).code !== 0) return null;
   await build(world, "version 0.1.0", "tar", ["-xf", archive], folder);
-  const install = ["ci", "--omit=dev", "--no-audit", "--no-fund"];
+  const install = ["install", "--no-save", "--omit=dev", "--no-audit", "--no-fund"];
   const npm = await toolchain(world, "npm", "npm");
   await once(world, release, join(folder, "package-lock.json"), () => build(world, "version 0.1.0", npm, install, folder));
   return join(folder, "bin");
