@@ -22,6 +22,7 @@ export type {
 } from "./binlog/core/events.ts";
 export { fitsLog, hasHiddenPeriod, hiddenColumnCount, isRowEnd, isRowStart } from "./binlog/core/hidden-columns.ts";
 export { MalformedBinlogError } from "./binlog/core/malformed.ts";
+export { updatesDirectly } from "./binlog/core/omitted-columns.ts";
 export {
   type BinlogFileName,
   compareBinlogFiles,

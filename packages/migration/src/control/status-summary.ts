@@ -89,7 +89,8 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
     lines.push(`    error ${error.ErrCode} (${error.ErrClass}): ${error.Message}${cause}`);
     if (error.Workaround !== "") lines.push(`    next: ${error.Workaround}`);
   }
-  const blockers = subtask.detail?.blockers ?? [];
+  // A paused subtask's blocker repeats its error.
+  const blockers = subtask.stage === "Paused" ? [] : (subtask.detail?.blockers ?? []);
   for (const blocker of blockers) lines.push(`    blocked: ${blocker.what}`, `    next: ${blocker.nextStep}`);
   if (subtask.msg !== undefined && subtask.msg !== "") lines.push(`    ${subtask.msg}`);
   if (subtask.stage === "Paused") {

@@ -31,4 +31,11 @@ export const shardErrors = {
     (target: string, problem: string) => `merged table ${target} can keep only one row per key: ${problem}`,
     "Please change the key in one of the shards and remove its row from the target, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then start again with an empty table and `start-task --remove-meta`. To keep just one of the rows, set `on-duplicate-logical: replace`.",
   ),
+  shardTimes: syncUnit(
+    36145,
+    (column: string, target: string) =>
+      `column ${column} was added to ${target} with the current time as its default: existing rows of all shards get the time of one`,
+    "If each shard's own time matters, run `validation repair` once all shards have the column.",
+    { level: "medium" },
+  ),
 } as const;

@@ -232,6 +232,13 @@ export const unitErrors = {
     "Please set the table's structure with `binlog-schema update` (`--from-target` if both sides match), then `resume-task`. A source with `binlog_row_metadata = MINIMAL` logs it.",
     { scope: "upstream" },
   ),
+  hiddenReplace: syncUnit(
+    36146,
+    (table: string) =>
+      `a trigger, function or view changed ${table} with a partial row image; if it ran REPLACE, the target kept the columns that were reset to their defaults`,
+    "Please set `binlog_row_image = FULL` in the source, and use `validation repair` to find and mend such rows.",
+    { level: "medium", scope: "upstream" },
+  ),
   rowImageLacking: syncUnit(
     36107,
     (table: string, problem: string) => `the binlog has too few columns for a change of ${table}: ${problem}`,

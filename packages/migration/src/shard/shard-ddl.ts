@@ -15,6 +15,7 @@ import {
   type Position,
   printStatement,
   type QueryEvent,
+  quoteIdentifier,
   type StatementOutline,
   statementRenames,
   statementTables,
@@ -38,7 +39,7 @@ import { type Change, describeChange } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
 import type { Cause } from "./core/holds.ts";
 import { asModify, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
-import { structureOf } from "./core/structure.ts";
+import { addedClockColumns, structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
 
 export interface ShardDdlOptions extends DdlHandlerOptions {
@@ -256,11 +257,20 @@ export class ShardDdl {
     } finally {
       tracker.setTable(before);
     }
+    if (!turn.isSkipped) await this.#warnOfTimes(part.table, before, after);
     const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes };
     return await this.#ask(part, request, turn, {
       track: () => this.#keep({ kind: "tableAltered", table: after, before }),
       run: (run, isMerged) => this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before),
     });
+  }
+
+  async #warnOfTimes(table: TableRef, before: TableDefinition, after: TableDefinition): Promise<void> {
+    const { shards, definitions } = this.#options;
+    const timed = addedClockColumns(before, after);
+    if (timed.length === 0 || !(await shards.isMerged(table))) return;
+    const target = tableName(shards.targetOf(table));
+    for (const name of timed) definitions.warnOfRows(`${target} ${name}`, () => dmErrors.shardTimes([quoteIdentifier(name), target]));
   }
 
   /** Whether the target has the structure of this shard, so that it can be read back from there. */

@@ -23,7 +23,7 @@ export interface DdlHandlerOptions {
   readonly target: Target;
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
-  readonly definitions: Pick<DefinitionGuard, "mark">;
+  readonly definitions: Pick<DefinitionGuard, "mark" | "warnOfRows">;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly router: Router;

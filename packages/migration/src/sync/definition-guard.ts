@@ -49,6 +49,7 @@ interface Shown {
 
 const pollMs = 200;
 const retryMs = 5000;
+const rowWarningsMax = 10_000;
 const roundTablesMax = 1000;
 /** An operator, or the worker of another shard, may remove a difference at any time. */
 const recheckMs = 5000;
@@ -61,6 +62,7 @@ export class DefinitionGuard {
   /** All by `keyOf`. Each mark is a new object, which tells a comparison that it is out of date. */
   readonly #marked = new Map<string, PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
+  readonly #rowWarnings = new Map<string, CodedError>();
   #isListed = false;
 
   constructor(world: World, log: Logger, source: MysqlEndpoint) {
@@ -74,12 +76,20 @@ export class DefinitionGuard {
     for (const { schema, name } of places) this.#marked.set(keyOf(schema, name), { schema, name });
   }
 
+  /** For rows that may differ although the definitions agree. No comparison finds that again, so only the log outlasts the unit. */
+  warnOfRows(key: string, warning: () => CodedError): void {
+    if (this.#rowWarnings.has(key) || this.#rowWarnings.size >= rowWarningsMax) return;
+    const error = warning();
+    this.#rowWarnings.set(key, error);
+    this.#log.warn("rows may differ in the target", { error });
+  }
+
   /** Certain differences come before possible ones. */
   status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     return {
-      warnings: [...all.filter(isCertain), ...all.filter((warning) => !isCertain(warning))],
+      warnings: [...all.filter(isCertain), ...this.#rowWarnings.values(), ...all.filter((warning) => !isCertain(warning))],
       uncomparedTables: Math.max(this.#marked.size, this.#isListed ? 0 : 1),
     };
   }

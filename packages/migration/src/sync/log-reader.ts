@@ -6,7 +6,7 @@
  *             └ too large to hold: its outcome is looked up in the log, and the rest passes or is left out
  */
 import type { Logger, World } from "@skein/base";
-import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, type Row, type RowsEvent } from "@skein/mysql";
+import { type BinlogEvent, compareBinlogFiles, type Position, type QueryEvent, quoteTable, type Row, type RowsEvent } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { RowFilter } from "../expression/core/expression-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
@@ -14,11 +14,12 @@ import type { Applier } from "./applier.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
-import { guardedFilter, lacksComputedColumn, partialChanges, withDefaults } from "./core/partial-rows.ts";
+import { guardedFilter, lacksComputedColumn, mayHideReplace, partialChanges, withDefaults } from "./core/partial-rows.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { presentChanges } from "./core/present-rows.ts";
 import type { TablePlaces } from "./core/table-places.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
+import type { DefinitionGuard } from "./definition-guard.ts";
 import { type LogHistory, type TransactionEnd, xidOf } from "./log-history.ts";
 import type { Progress } from "./progress.ts";
 import type { Statements } from "./statements.ts";
@@ -36,6 +37,7 @@ export interface LogReaderOptions {
   readonly guard: PositionGuard;
   readonly tables: Pick<Tables, "cached" | "isCopied" | "resolve">;
   readonly shards?: Pick<SourceShards, "skips"> | null;
+  readonly definitions?: Pick<DefinitionGuard, "warnOfRows">;
   readonly places: TablePlaces;
   readonly statements: Pick<Statements, "handle">;
   readonly operators: Operators;
@@ -366,6 +368,8 @@ export class LogReader {
     const isPartial = !rows.decoder.isComplete(event) || lacksComputedColumn(rows.plan, event);
     let changes = isPartial ? withDefaults(rows.plan, event, rows.decoder.decodePartial(event)) : rows.decoder.decode(event);
     const { sourceKey } = rows.plan;
+    if (isPartial && mayHideReplace(rows.plan, event))
+      this.#options.definitions?.warnOfRows(sourceKey, () => dmErrors.hiddenReplace([quoteTable(event.table.schema, event.table.table)]));
     const perChange = action === "update" ? 2 : 1;
     const count = changes.length / perChange;
     const before = transaction.changes.add(sourceKey, count);

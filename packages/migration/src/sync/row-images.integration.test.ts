@@ -12,7 +12,7 @@ import { plainStart, testSubtask } from "../testing/subtask.ts";
 import { openUnit } from "../worker/open-unit.ts";
 import { partialSetUp, partialStatement, partialTables } from "./testing/partial-workload.ts";
 import { RandomRows } from "./testing/random-rows.ts";
-import { expectEqual, never, type Running, start, synced, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, never, type Running, start, synced, world } from "./testing/running-unit.ts";
 
 const pairs = [
   ["MariaDB", startMariadb, startMariadb],
@@ -287,6 +287,26 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
       );
       await synced(running, config);
       expect(await expectEqual(source, target, "special")).toBe(4);
+    });
+  });
+
+  test("a REPLACE in a trigger, a function or through a view is a warning, and a plain update is none", async () => {
+    const config = taskFor("hidden");
+    const tables = ["by_function", "by_trigger", "by_view", "counted", "direct"];
+    await replicating(config, async (running) => {
+      await source.sql(`CREATE DATABASE hidden; USE hidden; CREATE TABLE log (id INT PRIMARY KEY);
+        ${tables.map((name) => `CREATE TABLE ${name} (id INT PRIMARY KEY, n INT, v INT); INSERT ${name} VALUES (1, 1, 1);`).join("")}
+        CREATE VIEW shown AS SELECT id, n FROM by_view; SET GLOBAL log_bin_trust_function_creators = 1;
+        CREATE FUNCTION f() RETURNS INT BEGIN UPDATE counted SET n = 3; REPLACE by_function (id, n) VALUES (1, 2); RETURN 1; END;
+        CREATE TRIGGER g AFTER INSERT ON log FOR EACH ROW BEGIN REPLACE by_trigger (id, n) VALUES (1, 2); UPDATE counted SET n = 2; END`);
+      await minimal(
+        "hidden",
+        `INSERT log VALUES (f()); REPLACE shown VALUES (1, 2);
+        UPDATE direct SET id = 1, n = 2; INSERT direct (id) VALUES (1) ON DUPLICATE KEY UPDATE n = 3`,
+      );
+      await synced(running, config);
+      const warned = (await comparedWarnings(running)).map(({ code, message }) => `${code} ${/`hidden`.`(\w+)`/.exec(message)?.[1]}`);
+      expect(warned.sort()).toEqual(["36146 by_function", "36146 by_trigger", "36146 by_view"]);
     });
   });
 

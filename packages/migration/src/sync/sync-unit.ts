@@ -348,6 +348,7 @@ class Syncer implements SyncUnit {
       guard,
       tables,
       shards,
+      definitions: this.#definitions,
       places: structures.places,
       statements,
       operators,

@@ -69,3 +69,18 @@ export function typeText({ type: { name, length, decimals, unsigned, members }, 
   const sizes = members ?? (/int$|^year$/.test(name) ? [] : [length, decimals].filter((size) => size !== undefined));
   return `${name}${sizes.length > 0 ? `(${sizes.join(",")})` : ""}${unsigned === true ? " unsigned" : ""}${nullable ? "" : " not null"}`;
 }
+
+const clock =
+  /\b(?:current_(?:timestamp|date|time)|localtime(?:stamp)?|utc_(?:timestamp|date|time))\b|\b(?:now|curdate|curtime|sysdate|unix_timestamp)\s*\(/i;
+
+/** New columns whose default is read from the clock. A renamed column is not new. */
+export function addedClockColumns(before: TableDefinition, after: TableDefinition): string[] {
+  const timed = ({ columns }: TableDefinition) =>
+    columns.filter(({ defaultSql = "" }) => !defaultSql.startsWith("'") && clock.test(defaultSql));
+  const isNew = (name: string) => !before.columns.some((column) => column.name.toLowerCase() === name.toLowerCase());
+  return timed(after).length > timed(before).length
+    ? timed(after)
+        .map(({ name }) => name)
+        .filter(isNew)
+    : [];
+}

@@ -7,7 +7,7 @@
  *
  * Most of them can be repeated, and run in any lane. The others need the row exactly as it was, so they run once and in order.
  */
-import { type PartialRow, quoteTable, type Row, type RowsEvent } from "@skein/mysql";
+import { type PartialRow, quoteTable, type Row, type RowsEvent, updatesDirectly } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { RowFilter } from "../../expression/core/expression-filter.ts";
 import type { PlanColumn } from "./plan-column.ts";
@@ -30,8 +30,23 @@ export interface PartialFacts {
 /** MariaDB may omit generated columns even from FULL images, which matters if the target stores them as plain columns. */
 export function lacksComputedColumn({ computedColumns }: TablePlan, { beforeColumns, afterColumns }: RowsEvent): boolean {
   if (computedColumns.length === 0) return false;
-  const lacks = (bits: Uint8Array | null, index: number) => bits !== null && ((bits[index >> 3] ?? 0) & (1 << (index & 7))) === 0;
   return computedColumns.some((index) => lacks(beforeColumns, index) || lacks(afterColumns, index));
+}
+
+const lacks = (bits: Uint8Array | null, index: number) => bits !== null && ((bits[index >> 3] ?? 0) & (1 << (index & 7))) === 0;
+
+/** An update that its statement does not explain, and that writes a whole unique key, as a REPLACE does and an UPDATE rarely. */
+export function mayHideReplace(
+  { key, uniques, columns }: TablePlan,
+  { statement, omittedColumns, afterColumns, table }: RowsEvent,
+): boolean {
+  if (typeof statement !== "string" || omittedColumns !== "unchanged") return false;
+  const isWritten = (part: number) => {
+    const { sourceIndex } = columns[part] as PlanColumn;
+    return sourceIndex < 0 || !lacks(afterColumns, sourceIndex);
+  };
+  const writesKey = [key, ...uniques.map((unique) => unique.columns)].some((parts) => parts?.every(isWritten) === true);
+  return writesKey && !updatesDirectly(statement, table.table);
 }
 
 /** `rows` are in decoder order. */

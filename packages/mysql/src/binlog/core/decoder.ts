@@ -408,6 +408,8 @@ export class BinlogDecoder {
     const second = action === "update" ? reader.copy(bitBytes) : null;
     const rest = body.subarray(reader.offset);
     const rowBytes = type >= eventType.writeRowsCompressedV1 ? this.#expand(rest) : rest;
+    const isAmbiguous = second !== null && this.#flavor === "mariadb" && lacksColumns(first, second, count);
+    const statement = isAmbiguous ? (annotation?.slice(0, annotationLengthMax) ?? null) : null;
     return {
       kind: "rows",
       action,
@@ -418,10 +420,8 @@ export class BinlogDecoder {
       beforeColumns: action === "insert" ? null : first,
       afterColumns: action === "insert" ? first : second,
       isPartial: type === eventType.partialUpdateRows,
-      omittedColumns:
-        second !== null && this.#flavor === "mariadb" && lacksColumns(first, second, count)
-          ? omittedBy(annotation?.slice(0, annotationLengthMax) ?? null, table)
-          : "unchanged",
+      omittedColumns: isAmbiguous ? omittedBy(statement, table) : "unchanged",
+      statement,
       rowBytes,
       ...this.#facts(context, false),
     };

@@ -126,6 +126,8 @@ export interface RowsEvent extends EventFacts {
   /** The after images may hold JSON as differences. */
   readonly isPartial: boolean;
   readonly omittedColumns: OmittedColumns;
+  /** The start of the statement, for an update of MariaDB whose images both lack a column. */
+  readonly statement?: string | null;
   /** The images; `createRowDecoder` reads them. */
   readonly rowBytes: Buffer;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { omittedBy } from "./omitted-columns.ts";
+import { omittedBy, updatesDirectly } from "./omitted-columns.ts";
 
 test.each([
   ["REPLACE INTO t (id) VALUES (1)", "defaults"],
@@ -13,4 +13,15 @@ test.each([
   [null, "unknown"],
 ])("%s leaves the omitted columns of d.t: %s", (statement, omitted) => {
   expect(omittedBy(statement, { schema: "d", table: "t" })).toBe(omitted);
+});
+
+test.each([
+  ["UPDATE other JOIN d.`t` USING (id) SET a = 1", true],
+  ["/* t */ INSERT IGNORE INTO d . t(id) VALUES (1) ON DUPLICATE KEY UPDATE a = 1", true],
+  ["UPDATE other SET t = 1", false],
+  ["INSERT other (t) VALUES (1)", false],
+  ["REPLACE INTO view_of_t VALUES (1)", false],
+  ["SELECT `d`.`f`()", false],
+])("%s updates t directly: %s", (statement, isDirect) => {
+  expect(updatesDirectly(statement, "t")).toBe(isDirect);
 });

@@ -13,15 +13,27 @@ const replaceHead = new RegExp(
   String.raw`^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:REPLACE(?:\s+(?:LOW_PRIORITY|DELAYED))?(?:\s+INTO)?|LOAD\s.*?\bREPLACE\s+INTO\s+TABLE)\b\s*(?:(${name})\s*\.\s*)?(${name})`,
   "is",
 );
+const updateHead = new RegExp(
+  String.raw`^\s*(?:SET\s+STATEMENT\s.*?\sFOR\s+)?(?:UPDATE\b(.*?)\bSET\b|INSERT(?:\s+(?:LOW_PRIORITY|HIGH_PRIORITY|IGNORE|INTO)\b)*\s*((?:(?:${name})\s*\.\s*)?(?:${name})))`,
+  "is",
+);
 const skipped = new RegExp(`(${name})|${quotedText}|${comments}`, "g");
 
 export function omittedBy(statement: string | null, table: { readonly schema: string; readonly table: string }): OmittedColumns {
   if (statement === null) return "unknown";
-  const [, schema, replaced] = replaceHead.exec(statement.replaceAll(skipped, (_, word?: string) => word ?? " ")) ?? [];
+  const [, schema, replaced] = replaceHead.exec(bare(statement)) ?? [];
   // Rows of other tables come from its triggers.
   const isReplaced = replaced !== undefined && isSame(replaced, table.table) && (schema === undefined || isSame(schema, table.schema));
   return isReplaced ? "defaults" : "unchanged";
 }
+
+/** Whether it is an UPDATE or INSERT of this table. Otherwise the rows come from a trigger, a function or a view, and maybe a REPLACE. */
+export function updatesDirectly(statement: string, table: string): boolean {
+  const [, updated, inserted] = updateHead.exec(bare(statement)) ?? [];
+  return (updated ?? inserted)?.match(new RegExp(name, "g"))?.some((word) => isSame(word, table)) === true;
+}
+
+const bare = (statement: string) => statement.replaceAll(skipped, (_, word?: string) => word ?? " ");
 
 function isSame(written: string, logged: string): boolean {
   const [quote = ""] = /^[`"]/.exec(written) ?? [];
