@@ -81,9 +81,8 @@ async function readLines(world: World, options: PdCtlOptions, root: Command, fla
     if (words[0] === "exit" || words[0] === "quit") return 0;
     try {
       const code = await runLine(world, options, root, words, flags, true);
-      if (code !== 0 && !isPrompt) return code;
+      if (code !== 0 && (!isPrompt || options.signal.aborted)) return code;
     } catch (error) {
-      if (options.signal.aborted) return 1;
       const code = refuse(io, error);
       if (!isPrompt) return code;
     }
@@ -95,12 +94,14 @@ async function readLines(world: World, options: PdCtlOptions, root: Command, fla
 function lineOf(root: Command, argv: readonly string[]): ParsedLine<Command> {
   const line = parseLine(root, argv);
   if (line.path.length === 1 && line.args[0] === "help") return { ...lineOf(root, line.args.slice(1)), isHelp: true };
-  if (line.path.length === 1 && line.args.length > 0 && !line.isHelp) {
-    const meant = nearestWord(line.args[0] ?? "", (root.subcommands ?? []).map(nameOf));
-    const hint = meant === null ? "" : `\nDid you mean "${meant}"?`;
-    throw new CommandLineError(`unknown command ${JSON.stringify(line.args[0])} for "${nameOf(root)}"${hint}`);
-  }
+  if (line.path.length === 1 && line.args.length > 0 && !line.isHelp) throw new CommandLineError(unknownCommandText(line));
   return line;
+}
+
+function unknownCommandText({ path, args: [word = ""] }: ParsedLine<Command>): string {
+  const meant = nearestWord(word, (path.at(-1)?.subcommands ?? []).map(nameOf));
+  const hint = meant === null ? "" : `\nDid you mean "${meant}"?`;
+  return `unknown command ${JSON.stringify(word)} for "${path.map(nameOf).join(" ")}"${hint}`;
 }
 
 function refuse(io: Terminal, error: unknown): number {
@@ -126,8 +127,8 @@ async function runLine(
     return 0;
   }
   if (command.run === undefined) {
-    // A command group, or an unknown subcommand.
     io.stdout(helpText(line.path, false));
+    if (line.args.length > 0) io.stderr(`${unknownCommandText(line)}\n`);
     return 0;
   }
   const flags: FlagValues = new Map([...given, ...line.flags]);
@@ -138,6 +139,10 @@ async function runLine(
   } catch (error) {
     if (error instanceof CommandFailed) {
       io.stdout(`Failed! ${error.message}\n`);
+      return 1;
+    }
+    if (options.signal.aborted) {
+      io.stderr("Interrupted. What the placement driver has already accepted continues.\n");
       return 1;
     }
     if (!(error instanceof NoEndpoint)) throw error;
