@@ -74,6 +74,7 @@ test("west is promoted with every write acknowledged in sync, and east rejoins",
   expect(await pdCtl("dr status --why")).toMatch(/^1: [^]*dr promote <surviving centre> --dry-run/);
 
   expect(await pdCtl("dr promote west --yes")).toMatch(/^0: [^]*Make pd-3 the only[^]*Success! west serves all keys[^]*COMPLETE IF/);
+  expect(await pdCtl("dr status")).toMatch(/DR Auto-Sync is off[^]*dr promote west, started .*, has finished.*dr rejoin/);
   await expectNoLoss();
   expect(await client.pd.allocId()).toBeGreaterThan(before.id + 100_000_000);
   expect(await client.timestamp()).toBeGreaterThan(before.timestamp);

@@ -37,10 +37,23 @@ export const failoverCommands: readonly Command[] = [
   },
 ];
 
+/** For `dr status`: the latest plan, while it still needs the operator. */
+export async function pendingPlanText(context: CommandContext, { state: drState }: DrStatus): Promise<string | null> {
+  const answer = await context.request("GET", "dr/failover");
+  const plan = answer.status === 200 ? (JSON.parse(answer.text) as FailoverStatus | null) : null;
+  if (plan === null) return null;
+  const title = `dr ${plan.action} ${plan.centre}`;
+  const step = `step ${plan.steps_done + 1} of ${plan.steps.length}`;
+  if (plan.state === "running") return `${title} is running, at ${step}: ${plan.steps[plan.steps_done]}. Repeat the command to follow it.`;
+  if (plan.state === "failed") return `${title}, started ${plan.started}, failed at ${step}: ${plan.error}`;
+  if (plan.action !== "promote" || drState !== "majority") return null;
+  return `${title}, started ${plan.started}, has finished. To return to two centres, rebuild the other one and use: dr rejoin`;
+}
+
 async function run(context: CommandContext, action: Action): Promise<void> {
   const { body, timeoutMs } = readArguments(context, action);
   const title = `dr ${action} ${body.centre}`;
-  const planning = new Session(context, planMsMax, "Nothing was changed. Check that -u names a running pd-server.");
+  const planning = new Session(context, planMsMax, planningAdvice);
   const quorumPlan = action === "promote" ? await planning.call<Plan | null>("dr/quorum/plan", body) : null;
   const plan = quorumPlan ?? (await planning.call<Plan>(`dr/${action}/plan`, body));
   if (plan.state === "new") context.print([...plan.findings, "Plan:", ...plan.steps.map((step, at) => `  ${at + 1}. ${step}`)].join("\n"));
@@ -48,7 +61,7 @@ async function run(context: CommandContext, action: Action): Promise<void> {
   if (context.isSet("dry-run")) return context.print("Dry run: nothing was changed.");
   if (plan.state === "new") await confirm(context, action, plan);
 
-  const session = new Session(context, timeoutMs, `A plan that has started continues; repeat ${title} to follow it.`);
+  const session = new Session(context, timeoutMs, () => `A plan that has started continues; repeat ${title} to follow it.`);
   if (quorumPlan !== null) session.report(`${quorumPlan.steps[0]}`);
   // A quorum recovery starts the promotion itself.
   const isStarted = plan.state !== "new" || (quorumPlan !== null && (await session.call("dr/quorum", body)) !== null);
@@ -61,6 +74,13 @@ async function run(context: CommandContext, action: Action): Promise<void> {
   const { primary, dr } = await followReplicas(session);
   context.print(`Success! The state is sync, with primary ${primary} and DR centre ${dr}.`);
   context.print(`Keep a majority of the pd-servers in ${primary}, or losing ${dr} stops the cluster.`);
+}
+
+function planningAdvice(hasAnswered: boolean): string {
+  const next = hasAnswered
+    ? "The pd-server runs, but no leader is ready. Repeat the command; if this persists, check that a majority of the pd-servers run."
+    : "Check that -u names a running pd-server.";
+  return `This command changed nothing. ${next}`;
 }
 
 function readArguments(context: CommandContext, action: Action) {
@@ -110,15 +130,19 @@ async function followReplicas(session: Session): Promise<DrStatus> {
   }
 }
 
+/** What to do after the deadline, given whether a pd-server answered the last request. */
+type Advice = (hasAnswered: boolean) => string;
+
 /** Requests that outlast restarts and elections of the placement driver, up to one deadline. All of them are safe to repeat. */
 class Session {
   readonly #context: CommandContext;
   readonly #startMs: number;
   readonly #limitMs: number;
-  readonly #advice: string;
+  readonly #advice: Advice;
   readonly #reported = new Set<string>();
+  #hasAnswered = false;
 
-  constructor(context: CommandContext, limitMs: number, advice: string) {
+  constructor(context: CommandContext, limitMs: number, advice: Advice) {
     this.#context = context;
     this.#startMs = context.world.clock.monotonicMs();
     this.#limitMs = limitMs;
@@ -137,17 +161,19 @@ class Session {
 
   async pause(awaited: string, ms = pollMs): Promise<void> {
     if (this.elapsedMs >= this.#limitMs)
-      throw new CommandFailed(`Stopped waiting after ${this.#limitMs / 1000} s: ${awaited}\n${this.#advice}`);
+      throw new CommandFailed(`Stopped waiting after ${this.#limitMs / 1000} s: ${awaited}\n${this.#advice(this.#hasAnswered)}`);
     await this.#context.world.clock.sleep(ms, this.#context.signal);
   }
 
   /** With a body, the request is a POST. */
   async call<T>(path: string, body?: object): Promise<T> {
     for (const reportAtMs = this.elapsedMs + 2 * reportMs; ; ) {
+      this.#hasAnswered = true;
       const { status, text } = await this.#context
         .request(body ? "POST" : "GET", path, body && JSON.stringify(body))
         .catch((error: unknown) => {
           if (!(error instanceof NoEndpoint)) throw error;
+          this.#hasAnswered = false;
           return { status: 503, text: error.message };
         });
       if (status === 200) return JSON.parse(text) as T;

@@ -1,6 +1,6 @@
 /** pd-ctl against a real placement driver. Stores are scripted: 1 is in the east, 2 and 3 are in the west. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { nodeWorld } from "@skein/base";
+import { nodeWorld, type World } from "@skein/base";
 import { expect, test } from "vitest";
 import { createPdClient } from "../client/index.ts";
 import { runPdCtl } from "../control/pd-ctl.ts";
@@ -15,18 +15,25 @@ const patience = { timeout: 30_000, interval: 20 };
 const toml = '[replication-mode]\nreplication-mode = "dr-auto-sync"\ndr-auto-sync = { label-key = "zone", primary = "east", dr = "west" }';
 
 /** `typed` is the operator's answer at a terminal. Returns the output with the exit code in front. */
-async function pdCtl(url: string, line: string, typed?: string): Promise<string> {
+async function pdCtl(
+  url: string,
+  line: string,
+  typed?: string,
+  { on = world, signal = new AbortController().signal } = {},
+): Promise<string> {
   let text = "";
   const write = (part: string) => void (text += part);
   const lines = async function* () {
     yield typed ?? "";
   };
   const io = { stdout: write, stderr: write, env: { PD_ADDR: url }, isTerminal: typed !== undefined, lines };
-  return `${await runPdCtl(world, { argv: line.split(" "), io, signal: new AbortController().signal, versionText: "" })}: ${text}`;
+  return `${await runPdCtl(on, { argv: line.split(" "), io, signal, versionText: "" })}: ${text}`;
 }
 
-async function openCluster(stack: AsyncDisposableStack) {
-  const pd = stack.use(await startTestPd({ components: pdComponents, toml }));
+const withClock = (changes: Partial<World["clock"]>): World => ({ ...world, clock: { ...world.clock, ...changes } });
+
+async function openCluster(stack: AsyncDisposableStack, on = world) {
+  const pd = stack.use(await startTestPd({ components: pdComponents, toml, world: on }));
   const client = stack.use(createPdClient(world, { endpoints: [pd.url] }));
   const startStore = async (id: number, zone: string) => {
     const listener = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
@@ -49,7 +56,9 @@ test("mistakes are refused with the next step, and change nothing", async () => 
   await refuses("promote west --timeout soon", "number of seconds");
   await refuses("promote west --yes", "still answering: store 1");
   await refuses("rejoin east --yes", "catches up by itself");
-  await refuses("demote east --yes", "only in sync");
+  await refuses("demote east --yes", "only in sync.*see what it waits for: dr status");
+  expect(await pdCtl(pd.url, "dr stauts")).toMatch(/unknown command "stauts" for "pd-ctl dr"\nDid you mean "status"\?\n$/);
+  expect(await pdCtl(pd.url, "unsafe remove-failed-stores 1 --timeout 5m")).toContain("--timeout takes a number of seconds");
   await stores[0].close();
   await refuses("promote west", "add --yes");
   await refuses("promote west", "Not confirmed", "yes");
@@ -76,6 +85,48 @@ test("a confirmed promotion survives a restart, and stops when an unreachable st
   expect(await promoting).toMatch(/^1: [^]*still answering: store 1\./);
   expect(await status()).toMatchObject({ state: "failed", steps_done: 0 });
   expect(await pdCtl(pd.url, "dr promote west --dry-run")).toContain("Plan:");
+});
+
+test("an interrupted command leaves the promotion running, and the status shows it", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { pd, stores, status } = await openCluster(stack);
+  await stores[0].close();
+  const interrupt = new AbortController();
+  const promoting = pdCtl(pd.url, "dr promote west --yes", undefined, { signal: interrupt.signal });
+  await expect.poll(status, patience).toMatchObject({ state: "running" });
+  interrupt.abort();
+  expect(await promoting).toMatch(/^1: [^]*Interrupted\. What the placement driver has already accepted continues\.\n$/);
+  expect(await pdCtl(pd.url, "dr status")).toMatch(/dr promote west is running, at step \d of 5/);
+});
+
+test("stores that have not reported to a new leader yet are not called down, and their data is never called dispensable", async () => {
+  await using stack = new AsyncDisposableStack();
+  let nowMs = world.clock.nowMs();
+  const { pd, client, stores, status } = await openCluster(stack, withClock({ nowMs: () => nowMs }));
+  await stores[0].close();
+  await pd.http("POST", "/dr/promote", '{"centre":"west"}');
+  nowMs += 1;
+  await client.storeHeartbeat({ stats: { store_id: 1 } });
+  await expect.poll(status, patience).toMatchObject({ state: "failed" });
+  expect(await pdCtl(pd.url, "dr status")).toMatch(/dr promote west, started .*, failed at step 1 of 5: .*still answering: store 1/);
+  await pdCtl(pd.url, "config set replication-mode majority");
+
+  nowMs += 60_000;
+  await pd.restart();
+  const plan = () => pd.http("POST", "/dr/rejoin/plan", '{"centre":"east"}');
+  expect(await plan()).toMatchObject({ status: 503, text: expect.stringContaining("have not reported to it yet") });
+  let waitedMs = 0;
+  const hurried = withClock({ monotonicMs: () => waitedMs, sleep: async () => void (waitedMs += 5000) });
+  const rejoin = (url: string) => pdCtl(url, "dr rejoin east --dry-run", undefined, { on: hurried });
+  expect(await rejoin(pd.url)).toMatch(
+    /^1: .*Stopped waiting.*\nThis command changed nothing\. The pd-server runs, but no leader is ready/,
+  );
+  const silent = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
+  stack.defer(() => silent.close());
+  expect(await rejoin(`127.0.0.1:${silent.port}`)).toContain("Check that -u names a running pd-server");
+
+  nowMs += 10_000;
+  expect((await plan()).text).toContain("no store with zone=east is up; start them on their data");
 });
 
 test("a member without a quorum refuses while another member answers, or when it has no usable DR_STATE", async () => {

@@ -2,11 +2,13 @@
 
 import { isDisconnected } from "../cluster/core/store-state.ts";
 import { pdErrors } from "../errors.ts";
+import { reconnectMs } from "../recovery/exchange.ts";
 import type { Measurement } from "../replication/core/measurement.ts";
 import { type DrState, stateName } from "../replication/core/state.ts";
 import { readRule, ruleJson } from "../rules/core/rule-json.ts";
 import { rulesOfGroup, sortedGroups } from "../rules/core/rule-set.ts";
 import { labelValue } from "../rules/core/store-labels.ts";
+import { refusal } from "../server/http-routes.ts";
 import type { Metadata } from "../server/services.ts";
 import { ruleLines, shortages, withPrimary } from "./core/layouts.ts";
 import { checkAlsoFailed, isCurrent, otherCentre, type Plan, promotionPlan, sidesOf, stepTexts } from "./core/plan.ts";
@@ -102,10 +104,10 @@ function rejoin(situation: Situation, request: FailoverRequest): Planned {
 
 function demote(situation: Situation, request: FailoverRequest): Planned {
   const { state, latest } = situation;
-  if (state.phase !== "sync")
-    throw refused(
-      `the centres can exchange roles only in sync, and the state is ${stateName(state.phase)}; after a promotion, use: dr rejoin`,
-    );
+  if (state.phase !== "sync") {
+    const next = state.phase === "majority" ? "after a promotion, use: dr rejoin" : "see what it waits for: dr status";
+    throw refused(`the centres can exchange roles only in sync, and the state is ${stateName(state.phase)}; ${next}`);
+  }
   // A demotion that failed halfway has exchanged the rules already.
   const isHalfDone = latest?.action === "demote" && nextStep(latest) === "dr-auto-sync";
   const layout = (isHalfDone ? latest.layout : null) ?? currentLayout(situation);
@@ -115,13 +117,17 @@ function demote(situation: Situation, request: FailoverRequest): Planned {
 }
 
 function rearrange(situation: Situation, action: Action, request: FailoverRequest, layout: Layout): Planned {
-  const { cluster } = situation.pd;
+  const { cluster, leaderSinceMs } = situation.pd;
   const { labelKey } = layout.config;
-  const up = cluster.stores().filter(({ meta }) => meta.state === "up" && !isDisconnected(meta, cluster.nowMs));
-  if (!up.some((store) => labelValue(store, labelKey) === request.centre))
-    throw refused(
-      `no store with ${labelKey}=${request.centre} is up; stores that a promotion removed must start with empty data directories`,
-    );
+  const serving = cluster.stores().filter(({ meta }) => meta.state === "up");
+  const up = serving.filter(({ meta }) => !isDisconnected(meta, cluster.nowMs));
+  if (up.length < serving.length && cluster.nowMs - leaderSinceMs < reconnectMs)
+    throw refusal(503, "this pd-server has just begun to lead, and some stores have not reported to it yet");
+  if (!up.some((store) => labelValue(store, labelKey) === request.centre)) {
+    const isRegistered = serving.some((store) => labelValue(store, labelKey) === request.centre);
+    const next = isRegistered ? "start them on their data" : "stores that a promotion removed must start with empty data directories";
+    throw refused(`no store with ${labelKey}=${request.centre} is up; ${next}`);
+  }
   const lacking = shortages(layout, up);
   if (lacking.length > 0) throw refused(`too few stores for the new rules (${lacking.join("; ")}); start more stores`);
   const record = { ...newRecord(action, request, liveEvidence(situation), cluster.nowMs), layout };

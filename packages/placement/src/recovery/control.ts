@@ -62,7 +62,8 @@ function problemOf(context: CommandContext): string | null {
   const bad = args[0]?.split(",").find((id) => !wholeNumber.test(id));
   if (bad !== undefined) return notUint(bad);
   const timeout = context.flag("timeout");
-  if (!Number.isFinite(Number(timeout))) return `strconv.ParseFloat: parsing ${JSON.stringify(timeout)}: invalid syntax`;
+  if (!Number.isFinite(Number(timeout)))
+    return `strconv.ParseFloat: parsing ${JSON.stringify(timeout)}: invalid syntax; --timeout takes a number of seconds`;
   if (!context.isSet("plan") && context.flag("plan") === "") return null;
   if (context.isSet("dry-run")) return "Failed! --dry-run and --plan cannot be combined";
   return /^[0-9a-f]{16}$/i.test(context.flag("plan")) ? null : "Failed! --plan takes the 16-digit hash that --dry-run prints";

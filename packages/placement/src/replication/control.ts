@@ -1,6 +1,6 @@
 /** The `dr` commands of pd-ctl. */
 import { type Command, CommandFailed, failureText } from "../control/command.ts";
-import { failoverCommands } from "../failover/control.ts";
+import { failoverCommands, pendingPlanText } from "../failover/control.ts";
 import type { DrStatus } from "./core/reports.ts";
 import { statusText } from "./core/status-text.ts";
 
@@ -20,7 +20,10 @@ const statusCommand: Command = {
     const answer = await context.request("GET", "dr/status");
     if (answer.status !== 200)
       throw new CommandFailed(`Failed to get the DR status: ${failureText(answer).trim()}${answer.status === 503 ? noLeaderAdvice : ""}`);
-    context.print(statusText(JSON.parse(answer.text) as DrStatus, context.flag("why") === "true"));
+    const status = JSON.parse(answer.text) as DrStatus;
+    context.print(statusText(status, context.flag("why") === "true"));
+    const plan = await pendingPlanText(context, status);
+    if (plan !== null) context.print(`\n${plan}`);
   },
 };
 

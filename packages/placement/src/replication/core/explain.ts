@@ -66,7 +66,7 @@ export function outlook(state: DrState, facts: Facts, progress: Progress): strin
   const missing = storesText(storeIds(facts, (store) => !isUp(store)));
   const examples = progress.waitingFor.length === 0 ? "" : ` (waiting for region ${progress.waitingFor.join(", ")})`;
   if (state.phase !== "majority" && !facts.stores.every(isUp) && !hasMajority(facts, isUp))
-    return `no change while a majority of the voters may be lost; bring back ${missing}`;
+    return `no change while a majority of the voters may be lost; bring back ${missing}${promotionHint(state, facts)}`;
   switch (state.phase) {
     case "majority":
       return "sync_recover, after: config set replication-mode dr-auto-sync";
@@ -89,6 +89,11 @@ export function outlook(state: DrState, facts: Facts, progress: Progress): strin
         ? `sync_recover, after wait-recover-timeout (${formatDuration(facts.config.drAutoSync.waitRecoverTimeoutMs)}) in async`
         : `sync_recover, once you bring back ${missing}, or add replacements and run: store delete <id>`;
   }
+}
+
+function promotionHint({ centres: { primary, dr } }: DrState, facts: Facts): string {
+  const has = (centre: Centre, is: StoreFilter) => facts.stores.some((store) => store.centre === centre && is(store));
+  return has("dr", isUp) && !has("primary", isNotDown) ? `. If ${primary} is gone for good, see: dr promote ${dr} --dry-run` : "";
 }
 
 function unconfirmed(state: DrState, facts: Facts, among: StoreFilter): string {

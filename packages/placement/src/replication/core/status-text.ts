@@ -4,6 +4,8 @@ import { atLeast, recoveryPointText } from "./measurement.ts";
 import type { DrStatus } from "./reports.ts";
 
 const regionsShownMax = 10;
+/** A pd-server has no labels, so the failures cannot take its centre into account. */
+const pdCaveat = "This counts stores only. If a loss takes half or more of the pd-servers too, the cluster stops until you act.";
 
 export function statusText(status: DrStatus, withWhy: boolean): string {
   if (status.state === "majority") return "DR Auto-Sync is off (replication-mode is majority): a write may be in only one data centre.";
@@ -37,13 +39,16 @@ function details(status: DrStatus): string[] {
   const regions = status.regions
     .slice(0, regionsShownMax)
     .map((region) => [String(region.id), `${atLeast(region)}${region.entries}`, String(region.bytes), String(region.seconds)]);
-  const tables = [
-    [["STORE", "CENTRE", "HEALTH", "CONFIRMED STATE", "REPLICATION"], ...stores],
-    [["IF YOU LOSE", "ACKNOWLEDGED WRITES", "NEW WRITES"], ...failures],
-    [["REGION BEHIND", "ENTRIES", "BYTES", "SECONDS"], ...regions],
+  return [
+    ...section(["STORE", "CENTRE", "HEALTH", "CONFIRMED STATE", "REPLICATION"], stores),
+    ...section(["IF YOU LOSE", "ACKNOWLEDGED WRITES", "NEW WRITES"], failures).map((text) => `${text}\n${pdCaveat}`),
+    ...section(["REGION BEHIND", "ENTRIES", "BYTES", "SECONDS"], regions),
+    ...(status.regions.length > regions.length ? ["For more regions, run: dr status --json"] : []),
   ];
-  const more = status.regions.length > regions.length ? ["For more regions, run: dr status --json"] : [];
-  return [...tables.filter((rows) => rows.length > 1).map(table), ...more];
+}
+
+function section(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
+  return rows.length === 0 ? [] : [table([header, ...rows])];
 }
 
 function table(rows: readonly (readonly string[])[]): string {
