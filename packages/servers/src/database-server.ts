@@ -5,7 +5,7 @@ import { firstStatements, type ServerFamily, type ServerSettings, serverArgument
 import { serverErrors } from "./errors.ts";
 import { makePrivateFolder, removeAtEnd } from "./folders.ts";
 import { asRoot, cacheFolder, type Program } from "./program.ts";
-import { findServer, type ServerRelease } from "./releases.ts";
+import { databaseFolder, findServer, type ServerRelease } from "./releases.ts";
 import { launchServer, type ServerProcess } from "./server-process.ts";
 import { openSql, type SqlRow, sql } from "./sql.ts";
 
@@ -61,8 +61,7 @@ async function startDatabase(world: World, family: ServerFamily, options: Databa
   const { program, title } = await findServer(world, family, options);
   if (program === null) throw serverErrors.programMissing([title]);
   const isPrivate = options.dataFolder === undefined;
-  const parent = process.env["SKEIN_DATABASE_FOLDER"] || undefined;
-  const dataFolder = options.dataFolder ?? join(await makePrivateFolder(world, family, parent), "data");
+  const dataFolder = options.dataFolder ?? join(await makePrivateFolder(world, family, databaseFolder), "data");
   const logFile = `${dataFolder}.log`;
   const credentialsFile = `${dataFolder}.password`;
   const user = options.user ?? "root";

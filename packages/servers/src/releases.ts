@@ -34,6 +34,9 @@ const defaultReleases: Readonly<Record<ServerFamily, ServerRelease>> = {
   mysql: chosen("SKEIN_MYSQL", "mysql-9"),
 };
 
+/** The parent of private data folders; undefined for the temporary folder. */
+export const databaseFolder: string | undefined = process.env["SKEIN_DATABASE_FOLDER"] || undefined;
+
 function chosen(variable: string, usual: ServerRelease): ServerRelease {
   const name = process.env[variable];
   if (name === undefined || name === "") return usual;
