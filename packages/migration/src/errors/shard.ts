@@ -29,7 +29,7 @@ export const shardErrors = {
   shardKeysCollide: syncUnit(
     36144,
     (target: string, problem: string) => `merged table ${target} can keep only one row per key: ${problem}`,
-    "Please change the key in one of the shards and remove its row from the target, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then start again with an empty table and `start-task --remove-meta`. To keep just one of the rows, set `on-duplicate-logical: replace`.",
+    "Please make the shards' keys distinct, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then empty the target table and start again with `start-task --remove-meta`; resuming is not enough. To keep just one of the rows, set `on-duplicate-logical: replace`.",
   ),
   shardTimes: syncUnit(
     36145,

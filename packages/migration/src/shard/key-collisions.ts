@@ -103,10 +103,15 @@ export class KeyCollisions implements Disposable {
       // The shard's own row may have changed since it was read.
       if (addressOf(subtask) === addressOf(this.#config) && isSameTable(other, shard)) continue;
       const first = this.#subtasks?.find((each) => addressOf(each) === addressOf(this.#config)) ?? this.#config;
-      const names = [shardName({ ...shard, source: first.sourceId }), shardName({ ...other, source: subtask.sourceId })].toSorted();
+      const names = [shardName({ ...shard, source: first.sourceId }), shardName({ ...other, source: subtask.sourceId })];
+      const shown = shownKey(key, row);
+      // Under a collation, equal keys may print differently.
+      const hasRow = own.rows.some((each) => shownKey(key, each).toLowerCase() === shown.toLowerCase());
       throw dmErrors.shardKeysCollide([
         quoteTable(shard.route.schema, shard.route.table),
-        `${names.join(" and ")} have different rows with ${shownKey(key, row)}`,
+        hasRow
+          ? `${names.toSorted().join(" and ")} have different rows with ${shown}`
+          : `${names[0]} had a row with ${shown}, and ${names[1]} has one`,
       ]);
     }
   }

@@ -140,7 +140,7 @@ export class SourceShards {
   }
 
   /**
-   * Throws 36144 if the batch takes a key that another shard has. Call it before changes in safe mode are applied, and for all changes
+   * Throws 36144 if the batch takes or removes a key that another shard has. Call it before changes in safe mode are applied, and for all changes
    * after the target has refused a duplicate. A source that cannot be asked holds up nothing: most rows in the way are being replayed.
    */
   async refuseCollisions(changes: NetChanges, isSafeOnly: boolean, signal: AbortSignal): Promise<void> {

@@ -1,4 +1,7 @@
-/** The unique values that a batch of replicated changes takes, for each shard. */
+/**
+ * The unique values that a batch of replicated changes takes or gives up, for each shard. Giving up counts because the shard's row may
+ * never have reached the target, so that the removal would hit another's.
+ */
 import type { Row } from "@skein/mysql";
 import type { NetChanges } from "../../sync/core/net-changes.ts";
 import type { PlanColumn } from "../../sync/core/plan-column.ts";
@@ -6,21 +9,28 @@ import type { TablePlan } from "../../sync/core/table-plan.ts";
 import type { KeyValues } from "./key-values.ts";
 
 interface Write {
-  readonly before: Row | null;
-  readonly after: Row;
+  /** A row with the values, and its other state in the batch, if any. */
+  readonly row: Row;
+  readonly other: Row | null;
 }
 
-/** With `isSafeOnly`, of the changes that are written by REPLACE, which the target never refuses. */
+/** With `isSafeOnly`, of the changes that are replayed, which the target never refuses. */
 export function replicatedKeys(changes: NetChanges, isSafeOnly: boolean): Map<TablePlan, KeyValues[]> {
   const writes = new Map<TablePlan, Write[]>();
   const add = (plan: TablePlan, write: Write) => writes.get(plan)?.push(write) ?? writes.set(plan, [write]);
   for (const { entries, isSafe } of changes.tables.values()) {
     if (isSafeOnly && !isSafe) continue;
-    for (const { before, after } of entries.values())
-      if (after !== null) add(after.plan, { before: before?.plan === after.plan ? before.row : null, after: after.row });
+    for (const { before, after, image, plan } of entries.values()) {
+      if (after === null) add(plan, { row: image, other: null });
+      else add(after.plan, { row: after.row, other: before?.plan === after.plan ? before.row : null });
+    }
   }
-  for (const { plan, before, after, isSafe } of changes.serial) if (after !== null && (isSafe || !isSafeOnly)) add(plan, { before, after });
-  return new Map([...writes].map(([plan, all]) => [plan, keysOf(plan).map((key) => takenValues(key, all))]));
+  for (const { plan, before, after, isSafe } of changes.serial) {
+    if (isSafeOnly && !isSafe) continue;
+    if (after !== null) add(plan, { row: after, other: before });
+    if (before !== null) add(plan, { row: before, other: after });
+  }
+  return new Map([...writes].map(([plan, all]) => [plan, keysOf(plan).map((key) => movedValues(key, all))]));
 }
 
 function keysOf({ key, uniques, columns }: TablePlan): PlanColumn[][] {
@@ -28,13 +38,13 @@ function keysOf({ key, uniques, columns }: TablePlan): PlanColumn[][] {
   return [...keys].map((parts) => parts.map((part) => columns[part] as PlanColumn));
 }
 
-function takenValues(key: readonly PlanColumn[], writes: readonly Write[]): KeyValues {
+function movedValues(key: readonly PlanColumn[], writes: readonly Write[]): KeyValues {
   const own = key.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0);
-  const isTaken = ({ before, after }: Write) =>
-    own.every((index) => after[index] !== null && after[index] !== undefined) &&
-    (before === null || own.some((index) => before[index] !== after[index]));
+  const isMoved = ({ row, other }: Write) =>
+    own.every((index) => row[index] !== null && row[index] !== undefined) &&
+    (other === null || own.some((index) => other[index] !== row[index]));
   return {
     columns: key.map(({ name }) => name),
-    values: writes.filter(isTaken).map(({ after }) => key.map((column) => column.comparable(after[column.sourceIndex] ?? null))),
+    values: writes.filter(isMoved).map(({ row }) => key.map((column) => column.comparable(row[column.sourceIndex] ?? null))),
   };
 }
