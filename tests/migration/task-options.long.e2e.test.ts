@@ -220,6 +220,7 @@ test("a unit that cannot be opened pauses with the reason, and starts by itself 
   await live.to.query("ALTER USER opener ACCOUNT LOCK");
   await live.dmctl("resume-task", "opened");
   await expect.poll(() => live.why("opened"), patience).toMatch(/Paused.*error 10006.*account is locked/s);
+  expect(await live.why("opened")).not.toMatch(/blocked: .code=/);
   await live.to.query("ALTER USER opener ACCOUNT UNLOCK");
   await live.from.query("INSERT opened.t VALUES (1)");
   await expect.poll(() => live.ids("opened.t"), patience).toEqual([1]);

@@ -17,3 +17,10 @@ export function appliedUpTo(end: LogMark, status: Applied, { enableGtid, flavor 
   // Behind by GTID and ahead by file: the file is a former server's.
   return byGtid ? null : end;
 }
+
+/** Why a source has not reached a position, after standing still for so long. */
+export function stallReason(status: Pick<Applied, "unresolvedGroups"> | null, seconds: number): string {
+  const tables = status?.unresolvedGroups.map(({ target }) => target) ?? [];
+  if (tables.length === 0) return `it has not advanced for ${seconds} s`;
+  return `not all shards of ${tables.join(", ")} have run its schema change; \`shard-ddl-lock\` lists them`;
+}

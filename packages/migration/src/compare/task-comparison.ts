@@ -3,7 +3,7 @@ import type { World } from "@skein/base";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { SubTaskStatusMessage } from "../wire/messages.ts";
-import { type Applied, appliedUpTo } from "./applied.ts";
+import { type Applied, appliedUpTo, stallReason } from "./applied.ts";
 import { type LogMark, logEnd } from "./change-log.ts";
 import { describeDifference } from "./core/rows.ts";
 import { scopeOfTask } from "./core/scope.ts";
@@ -51,7 +51,7 @@ export function drain(task: RunningTask, servers: Servers, signal: AbortSignal):
         const sync = (status?.sync ?? null) as Applied | null;
         if (sync !== null && appliedUpTo(end, sync, config) === end) return end;
         if (sync !== null && sync.syncerBinlog !== last.position) last = { position: sync.syncerBinlog, atMs: clock.monotonicMs() };
-        if (clock.monotonicMs() - last.atMs > stalledMsMax) throw refuse(`it has not advanced for ${stalledMsMax / 1000} s`);
+        if (clock.monotonicMs() - last.atMs > stalledMsMax) throw refuse(stallReason(sync, stalledMsMax / 1000));
         await clock.sleep(pollMs, signal);
       }
     }),
