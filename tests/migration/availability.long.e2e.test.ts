@@ -109,7 +109,7 @@ test.each([3, 20])("%i sources have one writer each while their workers freeze, 
   const workers: Process[] = [];
   const addWorker = async (name: string, freeCount: number) => {
     workers.push(...(await cluster.startWorkers([master], name)));
-    await cluster.freeWorkers(master, freeCount);
+    await cluster.freeWorkers(master, freeCount, patienceMs);
   };
   const endpoint = ({ host, port, user, password }: typeof source) => ({ host, port, user, password });
   for (const id of ids) {

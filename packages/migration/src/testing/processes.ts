@@ -105,11 +105,15 @@ export function createProcessCluster(world: World) {
     }
   }
 
-  async function freeWorkers(master: Process, count: number): Promise<void> {
-    await until(`${count} workers are free`, async () => {
-      const text = JSON.stringify(await ask(master, "ListMember", { worker: true }));
-      return text.split('"stage":"free"').length - 1 >= count;
-    });
+  async function freeWorkers(master: Process, count: number, limitMs?: number): Promise<void> {
+    await until(
+      `${count} workers are free`,
+      async () => {
+        const text = JSON.stringify(await ask(master, "ListMember", { worker: true }));
+        return text.split('"stage":"free"').length - 1 >= count;
+      },
+      limitMs,
+    );
   }
 
   async function end(): Promise<void> {
