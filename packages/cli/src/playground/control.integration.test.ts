@@ -1,9 +1,10 @@
 /** The playground's control port, with authorised and unauthorised callers. */
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
-import { checkoutFolder } from "@skein/servers";
+import { checkoutFolder, makePrivateFolder } from "@skein/servers";
 import { expect, test } from "vitest";
 import { askControl, readControl, serveControl } from "./control.ts";
 
@@ -65,4 +66,24 @@ test("a killed playground's file is ignored, even if its pid has been reused", a
   } finally {
     await world.disk.remove(path);
   }
+});
+
+test("a playground that is still exiting leaves the file of its successor alone", async () => {
+  const name = `control-test-next-${process.pid}`;
+  const marker = await makePrivateFolder(world, "control-test");
+  const script = `
+    import { nodeWorld } from "@skein/base";
+    import { removeAtEnd } from "@skein/servers";
+    import { serveControl } from "./control.ts";
+    const [world, name, marker] = [nodeWorld(), ...process.argv.slice(1)];
+    await (await serveControl(world, name, async () => []))[Symbol.asyncDispose]();
+    removeAtEnd(world, marker);
+    console.log("stopped");
+    process.stdin.resume();`;
+  const old = spawn(process.execPath, ["--input-type=module", "-e", script, name, marker], { cwd: import.meta.dirname });
+  await once(old.stdout, "data");
+  await using _control = await serveControl(world, name, async () => ["done"]);
+  old.kill("SIGKILL");
+  await expect.poll(() => world.disk.stat(marker), { timeout: 30_000 }).toBeNull();
+  expect(await askControl(world, name, ["status"])).toEqual({ ok: true, lines: ["done"] });
 });

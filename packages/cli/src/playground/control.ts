@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { causeText, type World } from "@skein/base";
-import { cacheFolder, removeAtEnd } from "@skein/servers";
+import { cacheFolder } from "@skein/servers";
 import { UsageError } from "../command.ts";
 import { asTyped } from "../release.ts";
 
@@ -93,7 +93,6 @@ export async function serveControl(
   });
   const path = controlFile(name);
   await world.disk.makeFolder(folder);
-  removeAtEnd(world, path);
   await world.disk.writeFileAtomic(path, JSON.stringify({ port: listener.port, token, pid: process.pid } satisfies ControlFile), {
     mode: 0o600,
   });
