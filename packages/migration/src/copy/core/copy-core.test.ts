@@ -93,6 +93,7 @@ describe("columns", () => {
     expect(copyColumns(source, there, ["x"])).toEqual({
       select: "`a`, `b` + 0e0, `c`, `d`, `e`",
       insert: "`a`,`b`,`c`,`d`,`e`,`x`",
+      fields: source.columns,
       encoded: [
         { kind: "plain", introducer: "" },
         { kind: "quoted", introducer: "" },
