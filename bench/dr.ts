@@ -20,6 +20,7 @@ import {
   whyNoSlowLink,
 } from "@skein/cli";
 import { createKvClient } from "@skein/kvclient";
+import { median } from "../packages/cli/src/bench/core/summary.ts";
 import { buildLoad, loadKey, runLoad } from "./support/kvload.ts";
 import { runTxnLoad, txnKey } from "./support/txn-load.ts";
 
@@ -165,7 +166,7 @@ async function timeLink({ world, signal }: BenchContext, cluster: RegionCluster,
     const startedMs = clock.monotonicMs();
     await network.connect({ host, port: closedPort }).catch(() => timesMs.push(clock.monotonicMs() - startedMs));
   }
-  return timesMs.sort((a, b) => a - b)[timesMs.length >> 1] ?? Number.NaN;
+  return median(timesMs);
 }
 
 /** From the cut until a put that was sent right after it is acknowledged. */
