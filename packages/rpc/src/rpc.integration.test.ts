@@ -1,10 +1,12 @@
+import { createHash, randomBytes } from "node:crypto";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect as connectHttp2, constants } from "node:http2";
 import { get } from "node:https";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Duplex } from "node:stream";
+import { type Duplex, Writable } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { nodeWorld } from "@skein/base";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
@@ -135,8 +137,28 @@ describe("one port", () => {
     };
     expect(await ask(10)).toBe("/0;/1;/2;/3;/4;/5;/6;/7;/8;/9;");
     asked = 0;
-    await ask(1000);
+    let parsed = 0;
+    const count = () => void parsed++;
+    subscribe("http.server.request.start", count);
+    await ask(1000).finally(() => unsubscribe("http.server.request.start", count));
     expect(asked).toBeLessThan(20);
+    expect(parsed).toBeGreaterThan(asked);
+    expect(parsed).toBeLessThan(100);
+  });
+
+  test("a large body arrives whole at a handler that reads it slowly", async () => {
+    const { port } = await serve({
+      http: (request, response) => {
+        const hash = createHash("sha1");
+        const slowly = new Writable({
+          write: (part: Buffer, _encoding, done) => void setImmediate(() => done(void hash.update(part))),
+        });
+        request.pipe(slowly).once("finish", () => response.end(hash.digest("hex")));
+      },
+    });
+    const body = randomBytes(3 * 1024 * 1024);
+    const answer = await fetch(`http://127.0.0.1:${port}/`, { method: "POST", body });
+    expect(await answer.text()).toBe(createHash("sha1").update(body).digest("hex"));
   });
 
   test("says which address is taken", async () => {

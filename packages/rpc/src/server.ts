@@ -13,7 +13,7 @@
 import { createServer as createHttpServer, type Server as HttpServer, type IncomingMessage, type RequestListener } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { TlsFiles, World } from "@skein/base";
+import { assert, type TlsFiles, type World } from "@skein/base";
 import { rpcErrors } from "./errors.ts";
 import { type AnswerRoom, answerRoom } from "./grpc/answer-room.ts";
 import { type ByteBudget, receivedBytes } from "./grpc/byte-budget.ts";
@@ -144,7 +144,10 @@ export async function createServer(world: World, options: ServerOptions): Promis
       else if (kind === "prefixed") {
         openPrefixed.add(connection);
         prefixed?.onConnection(connection);
-      } else http.emit("connection", connection as Socket);
+      } else {
+        http.emit("connection", connection as Socket);
+        parseInPieces(connection);
+      }
     };
     const onEnd = () => {
       timer.cancel();
@@ -237,6 +240,24 @@ function httpServer(world: World, answer: RequestListener, limits: ServerLimits,
     else socket.destroy();
   });
   return server;
+}
+
+const pieceBytes = 2048;
+
+/**
+ * Node's parser works through a whole read even after the connection was cut off. With thousands of pipelined requests in each, a few
+ * connections would block the event loop for seconds, long enough for a leader to lose its lease.
+ */
+function parseInPieces(connection: Duplex): void {
+  const [parse] = connection.listeners("data") as ((piece: Buffer) => void)[];
+  assert(parse !== undefined, "Node's HTTP server listens for the connection's data");
+  connection.on("data", (read: Buffer) => {
+    for (let at = 0; at < read.length && !connection.destroyed; at += pieceBytes) {
+      if (at > 0 && connection.isPaused()) return connection.unshift(read.subarray(at));
+      parse(read.subarray(at, at + pieceBytes));
+    }
+  });
+  connection.off("data", parse);
 }
 
 /** A body that trickles in holds a connection for `requestMs` at most. */
