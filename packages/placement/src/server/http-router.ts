@@ -113,7 +113,7 @@ async function answer(options: RouterOptions, root: Node, request: IncomingMessa
     if (route.isEarly !== true && !options.pd().isServing) throw pdErrors.notBootstrapped([]);
     write(response, await route.handle(requestOf(options, request, found, query, body, controller.signal)));
   } catch (error) {
-    if (response.headersSent) return void response.destroy();
+    if (response.headersSent || request.readableAborted) return void response.destroy();
     if (error instanceof HttpRefusal) return write(response, error.answer);
     if (!isCodedError(error)) options.log.error("a request failed", { method: request.method, path: request.url?.split("?")[0], error });
     write(response, { status: 500, json: detailOf(error) });
