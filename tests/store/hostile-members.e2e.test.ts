@@ -143,10 +143,12 @@ test("unread responses: store scans, metadata ranges and watches, and HTTP pages
       "/pd/api/v1/config",
       JSON.stringify({ "leader-schedule-limit": 4 + (i % 3) }),
     );
-    expect(changed.status).toBe(200);
+    expect(changed.status, changed.status === 200 ? "" : `${changed.text}\n${await cluster.logs()}`).toBe(200);
     await opened.client.raw().put(Buffer.from("beside"), Buffer.from("them"));
   }
-  for (const pid of pids) expect((await memoryOf(world, pid)).nowMib).toBeLessThan(residentMibMax);
+  // It queues behind the unread scans, so their memory has been allocated when it returns.
+  expect(await opened.client.raw().scan({ start: row(0), end: row(1), limit: 1 })).toHaveLength(1);
+  for (const pid of pids) expect((await memoryOf(world, pid)).peakMib).toBeLessThan(residentMibMax);
   for (const session of sessions) session.destroy();
   for (const stream of held) stream.destroy();
 }, 120_000);
