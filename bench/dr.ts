@@ -22,6 +22,7 @@ import {
 import { createKvClient } from "@skein/kvclient";
 import { median } from "../packages/cli/src/bench/core/summary.ts";
 import { buildLoad, loadKey, runLoad } from "./support/kvload.ts";
+import { once } from "./support/once.ts";
 import { runTxnLoad, txnKey } from "./support/txn-load.ts";
 
 const roundTripMs = 2;
@@ -30,6 +31,7 @@ const timeoutS = 10;
 const regionCount = 10_000;
 const splitsAtOnce = 100;
 const load = { clients: 64, valueBytes: 256, keys: 10_000 };
+const states = ["sync", "majority"] as const;
 
 type Centres = Awaited<ReturnType<typeof startCentres>>;
 type Leaders = "in the east" | "on all voters";
@@ -55,26 +57,36 @@ export const benchmark: Benchmark = {
       ...(missing === null ? {} : { missing }),
       run: async () => (centres === null ? {} : await run(centres)),
     });
-    let spread: Promise<void> | undefined;
-    const beside = (work: string, leaders: Leaders, missing: string | null, run: Load): BenchCase => ({
-      name: `${work}, 64 clients, leaders ${leaders}`,
-      metrics: [
-        { name: "requests", unit: "/s", better: "higher" },
-        { name: "p99", unit: "ms", better: "lower" },
-        { name: "round trip", unit: "ms", better: "lower" },
-      ],
-      contenders: (["sync", "majority"] as const).map((state) =>
-        contender(state, missing, async (started) => {
-          const { cluster } = started;
-          if (leaders === "on all voters") await (spread ??= spreadLeaders(context, started));
-          await switchTo(context, cluster, state);
-          const [{ perSecond, p99us }, roundTrip] = await Promise.all([run(cluster.pdEndpoints), timeLink(context, cluster, seconds)]);
-          return { requests: perSecond, p99: p99us / 1000, "round trip": roundTrip };
-        }),
-      ),
-      goals: { majority: { must: 0.9, aim: 1 } },
-      limits: { p99: { must: 1.3, aim: 1, times: "majority" } },
-    });
+    const spread = once(async () => centres !== null && (await spreadLeaders(context, centres)));
+    const beside = (work: string, leaders: Leaders, missing: string | null, run: Load): BenchCase => {
+      // Both contenders use the same processes. Whichever ran first would otherwise pay for compiling the code of both.
+      const warmUp = once(async () => {
+        if (centres === null) return;
+        if (leaders === "on all voters") await spread();
+        for (const state of states) {
+          await switchTo(context, centres.cluster, state);
+          await run(centres.cluster.pdEndpoints);
+        }
+      });
+      return {
+        name: `${work}, 64 clients, leaders ${leaders}`,
+        metrics: [
+          { name: "requests", unit: "/s", better: "higher" },
+          { name: "p99", unit: "ms", better: "lower" },
+          { name: "round trip", unit: "ms", better: "lower" },
+        ],
+        contenders: states.map((state) =>
+          contender(state, missing, async ({ cluster }) => {
+            await warmUp();
+            await switchTo(context, cluster, state);
+            const [{ perSecond, p99us }, roundTrip] = await Promise.all([run(cluster.pdEndpoints), timeLink(context, cluster, seconds)]);
+            return { requests: perSecond, p99: p99us / 1000, "round trip": roundTrip };
+          }),
+        ),
+        goals: { majority: { must: 0.9, aim: 1 } },
+        limits: { p99: { must: 1.3, aim: 1, times: "majority" } },
+      };
+    };
     const seconds = 5 * scale;
     const transactions = { ...load, seconds, warmUpSeconds: 1, keysOfTxn: 1, isPessimistic: false };
     const writes = (leaders: Leaders) => [

@@ -2,6 +2,7 @@
 import type { BenchCase, BenchContext, Benchmark, Contender, Metric } from "@skein/cli";
 import { cpuSecondsOf, type SqlEndpoint, sql } from "@skein/servers";
 import type { LocalCluster } from "@skein/shared-disk";
+import { once } from "./support/once.ts";
 import { prepareOrders, scanOrders } from "./support/orders.ts";
 import * as dsc from "./support/shared-disk.ts";
 import { startSkein } from "./support/sql-databases.ts";
@@ -196,12 +197,6 @@ function databaseOf({ nodes }: LocalCluster): Database {
 
 const ours = (name: string, run: Contender["run"]): Contender => ({ name, isOurs: true, run });
 const peer = (name: string, run: Contender["run"]): Contender => ({ name, isOurs: false, run });
-
-/** Servers start when a case first needs them, so `--case` starts no others. */
-function once<Result>(make: () => Promise<Result>): () => Promise<Result> {
-  let made: Promise<Result> | undefined;
-  return () => (made ??= make());
-}
 
 /** Work that is not measured fills the caches and lets the JavaScript compiler finish. */
 function warmedUp(run: () => Promise<Figures>, prepare: () => Promise<unknown> = run): () => Promise<Figures> {

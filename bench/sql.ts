@@ -4,6 +4,7 @@
  */
 import type { BenchCase, BenchContext, Benchmark, Contender } from "@skein/cli";
 import { cpuSecondsOf, sql } from "@skein/servers";
+import { once } from "./support/once.ts";
 import { prepareOrders, scanOrders } from "./support/orders.ts";
 import { type SqlDatabase, startSemiSyncMariadb, startSkein } from "./support/sql-databases.ts";
 import { sysbench, sysbenchTables } from "./support/sysbench.ts";
@@ -71,13 +72,12 @@ export const benchmark: Benchmark = {
 
 /** `warmUp` runs once and is not measured. It fills caches and lets the JavaScript compiler finish. */
 function contender(context: BenchContext, database: SqlDatabase, unit: string, work: Work, warmUp: Work | null): Contender {
-  let warming: Promise<void> | undefined;
+  const warmedUp = once(async () => await warmUp?.(database).then(() => database.settle()));
   return {
     name: database.name,
     isOurs: database.name === "skein",
     run: async () => {
-      warming ??= warmUp?.(database).then(() => database.settle());
-      await warming;
+      await warmedUp();
       return measure(context, database, unit, work);
     },
   };
