@@ -19,8 +19,8 @@ interface Events {
   readonly onSnapshotNeeded: (peer: Peer, to: number) => void;
 }
 
-/** Appends that no commit waits for are collected this long: a larger batch costs both stores less. */
-const deferMs = 10;
+/** Appends that no commit waits for are collected this long. Each batch costs a store about a millisecond of CPU and a sync, whatever its size. */
+const deferMs = 40;
 
 export class Outbox {
   /** By store. They leave before any other message to that store, which keeps the order. */
