@@ -32,7 +32,8 @@ export function whyStore(
   const say = (what: string, next = "") => void lines.push({ what, next });
   const { schedule, nowMs } = context;
   const shown = shownState(store, nowMs, schedule.maxStoreDownTimeMs);
-  const silence = formatDuration(Math.round(silentMs(store, nowMs) / 1000) * 1000);
+  // A leader that never heard from the store knows only its last saved heartbeat, which may be minutes older than the last one.
+  const silence = `${store.stats === null ? "up to " : ""}${formatDuration(Math.round(silentMs(store, nowMs) / 1000) * 1000)}`;
 
   if (store.meta.state === "tombstone") {
     say("It was removed and is empty. Its id is never reused.", "pd-ctl store remove-tombstone");
