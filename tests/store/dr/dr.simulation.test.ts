@@ -135,6 +135,37 @@ test("D4: a west leader that is paused without knowing it adds no write to the f
   expect(contentOf(west)?.("k000/late")).toBe(false);
 });
 
+test("D4: nor does one with a majority in the west, before or after it learns of the pause", async () => {
+  const centres = await startCentres({ seed: 1 });
+  const { cluster, machinesIn, cutLink, pass, until } = centres;
+  const west = machinesIn("west");
+  const isWest = ({ storeId }: { readonly storeId: number }) => west.some((machine) => machine.storeId === storeId);
+  await centres.configure({ "halt-scheduling": "true" });
+  const { store, peer } = cluster.cover()?.[0] ?? expect.unreachable();
+  const { regionId, region } = peer;
+  const learner = region.peers.find(({ role }) => role === "learner") ?? expect.unreachable();
+  const follower = region.peers.find((each) => !isWest(each) && each.id !== peer.id) ?? expect.unreachable();
+  await cluster.sim.complete(store.changePeers(regionId, [{ kind: "addVoter", peerId: learner.id, storeId: learner.storeId }]));
+  await cluster.sim.complete(store.changePeers(regionId, [{ kind: "addLearner", peerId: follower.id, storeId: follower.storeId }]));
+  store.transferLeader(regionId, learner.id);
+  await cluster.until("the west leads the region", () => cluster.leader(regionId)?.peer.id === learner.id);
+  const leader = cluster.leader(regionId) ?? expect.unreachable();
+  cutLink();
+  await until("async");
+  void centres.put("k000/late");
+  await pass(1000);
+  expect(leader.peer.queued.length).toBeGreaterThan(0);
+  expect(contentOf(west)?.("k000/late")).toBe(false);
+
+  // Delivered by hand: a placement driver that hears from the store again would end the pause.
+  const { centres: known } = leader.store.layers;
+  known.follow(machinesIn("east")[0]?.store?.layers.centres.order ?? expect.unreachable(), learner.storeId, 0);
+  expect(known.isPaused(learner.storeId)).toBe(true);
+  leader.store.layers.turn.markDirty(leader.peer);
+  await pass(1000);
+  expect(contentOf(west)?.("k000/late")).toBe(false);
+});
+
 test("D1, D3: the DR voter can be removed neither in sync nor in async", async () => {
   const centres = await startCentres({ seed: 1 });
   const west = centres.machinesIn("west").map(({ storeId }) => storeId);

@@ -62,11 +62,17 @@ export class Writes {
     return raft.round + 1;
   }
 
+  /** A majority is not enough: while replicas move, the DR centre can hold one by itself. */
+  #answeredRound(peer: Peer): number {
+    const { centres } = this.#uses;
+    return (centres.isEnforced ? centres.roundInBoth(peer) : null) ?? peer.raft.confirmedRound;
+  }
+
   /** Writes of one turn share entries, as long as they have the same term and epoch. */
   proposeQueued(peer: Peer): void {
     const { runtime } = this.#uses;
     if (peer.queued.length === 0 || peer.holdsWrites(runtime.tick)) return;
-    const held = peer.queued.findIndex(({ round }) => round > 0 && peer.isLeader && round > peer.raft.confirmedRound);
+    const held = peer.queued.findIndex(({ round }) => round > 0 && peer.isLeader && round > this.#answeredRound(peer));
     const queued = peer.queued.splice(0, held < 0 ? peer.queued.length : held);
     for (const { bytes } of queued) peer.queuedBytes -= bytes;
     const out = this.#entryScratch;

@@ -72,9 +72,10 @@ export class DrChecks {
     return check;
   }
 
-  #outcome({ id: ownId, raft, region, applied }: Peer, { round, index }: Check): "passed" | "open" | "oneCentre" {
+  #outcome(peer: Peer, { round, index }: Check): "passed" | "open" | "oneCentre" {
     const { centres } = this.#uses;
-    const answered = centres.reachedInBoth(region, (id) => (id === ownId ? raft.round : (raft.progress.get(id)?.heardRound ?? 0)));
+    const { raft, region, applied } = peer;
+    const answered = centres.roundInBoth(peer);
     if (answered === null) return "oneCentre";
     // Applied too, because one of these entries may remove the last voter of a centre.
     if (answered < round || applied < index) return "open";

@@ -25,10 +25,13 @@ export class Centres {
     return this.#order;
   }
 
-  /** Every leader commits in both centres. A phase that this version does not know counts as the strictest. */
+  /**
+   * Every leader commits in both centres. A phase that this version does not know counts as the strictest. So does being paused: the
+   * answers that a leader collected before must not let it go on alone.
+   */
   get isEnforced(): boolean {
     const { phase } = this.#order;
-    return phase !== "majority" && phase !== "async" && phase !== "catch_up";
+    return this.#isSelfPaused || (phase !== "majority" && phase !== "async" && phase !== "catch_up");
   }
 
   follow(order: dr.Order, ownStoreId: number, askedAtMs: number): void {
@@ -75,6 +78,11 @@ export class Centres {
   reachedInBoth(region: Region, valueOf: (peerId: number) => number): number | null {
     const { index, spansGroups } = groupCommit(membershipOf(region), valueOf, (id) => this.#groupOf(region, id));
     return spansGroups ? index : null;
+  }
+
+  /** The last round of heartbeats that a majority and both centres answered; null when the voters are not in both centres. */
+  roundInBoth({ id: ownId, raft, region }: Peer): number | null {
+    return this.reachedInBoth(region, (id) => (id === ownId ? raft.round : (raft.progress.get(id)?.heardRound ?? 0)));
   }
 
   /** Whether the leader's commits may have to wait for this peer. In `sync`, two of three voters are the leader and the remote one. */
