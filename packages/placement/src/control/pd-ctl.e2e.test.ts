@@ -17,6 +17,13 @@ test("a usage error exits with 1, an unreachable server with 0", async () => {
   );
 });
 
+test.each([[[]], [["--json"]]])("dr status %j exits with 1 when no server answers", async (flags) => {
+  expect(await run(["-u", "127.0.0.1:1", "dr", "status", ...flags])).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^Failed! .*no endpoint is available.*\nTry a pd-server of the other centre/),
+  });
+});
+
 test("the version, and lines of standard input until exit", async () => {
   expect((await run(["-V"])).stdout).toMatch(/^Release Version: /);
   expect(await run([], "tso 446266897047191553\nexit\ntso 0\n")).toMatchObject({

@@ -1,5 +1,5 @@
 /** The `dr` commands of pd-ctl. */
-import { type Command, CommandFailed, failureText } from "../control/command.ts";
+import { type Command, CommandFailed, failureText, NoEndpoint } from "../control/command.ts";
 import { failoverCommands, pendingPlanText } from "../failover/control.ts";
 import type { DrStatus } from "./core/reports.ts";
 import { statusText } from "./core/status-text.ts";
@@ -16,10 +16,12 @@ const statusCommand: Command = {
   ],
   run: async (context) => {
     if (context.args.length > 0) return context.usage();
-    if (context.flag("json") === "true") return context.get("dr/status");
-    const answer = await context.request("GET", "dr/status");
+    const answer = await context.request("GET", "dr/status").catch((error: unknown) => {
+      throw error instanceof NoEndpoint ? new CommandFailed(`${error.message}\nTry a pd-server of the other centre with -u.`) : error;
+    });
     if (answer.status !== 200)
       throw new CommandFailed(`Failed to get the DR status: ${failureText(answer).trim()}${answer.status === 503 ? noLeaderAdvice : ""}`);
+    if (context.flag("json") === "true") return context.print(answer.text);
     const status = JSON.parse(answer.text) as DrStatus;
     context.print(statusText(status, context.flag("why") === "true"));
     const plan = await pendingPlanText(context, status);
