@@ -63,6 +63,7 @@ test("west is promoted with every write acknowledged in sync, and east rejoins",
   // Only a region that is written to can show a loss.
   const regionOf = async (writer: number) => (await client.pd.getRegion(Buffer.from(`ledger/${writer}/0`)))?.meta.id;
   await expect.poll(async () => new Set(await Promise.all([0, 1, 2, 3].map(regionOf))).size, { timeout: 60_000 }).toBe(4);
+  await client.transact(async (transaction) => transaction.put(bytes("beside the ledger"), bytes("a transaction")));
   expect(await pdCtl("dr promote west --yes")).toMatch(/^1: Failed! .*still answering: store \d+ .*, store \d+/);
   const before = { id: await client.pd.allocId(), timestamp: await client.timestamp() };
 

@@ -24,9 +24,12 @@ export class Ledger implements AsyncDisposable {
     return this.#counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** Each writer gets a region of its own. */
+  /**
+   * Each writer gets a region of its own. The boundaries are encoded keys, or transactions and SQL could not use the cluster. The encoded
+   * form of a writer's prefix sorts after all of its raw keys.
+   */
   async start(): Promise<void> {
-    await this.#client.split(this.#counts.map((_, writer) => Buffer.from(`ledger/${writer}`)).slice(1), { isRaw: true });
+    await this.#client.split(this.#counts.map((_, writer) => Buffer.from(`ledger/${writer}`)).slice(0, -1));
     for (const writer of this.#counts.keys()) this.#group.spawn((signal) => this.#write(writer, signal));
   }
 
