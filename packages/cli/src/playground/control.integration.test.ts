@@ -47,6 +47,18 @@ test("commands need the token; garbage, long lines and idle connections block no
   expect(asked).toEqual([["status"]]);
 });
 
+test("a caller that is interrupted stops waiting for a long command", async () => {
+  const name = `control-test-long-${process.pid}`;
+  const interrupt = new AbortController();
+  const finished = Promise.withResolvers<readonly string[]>();
+  await using _control = await serveControl(world, name, () => {
+    interrupt.abort(new Error("interrupted"));
+    return finished.promise;
+  });
+  await expect(askControl(world, name, ["rejoin", "east"], interrupt.signal)).rejects.toThrow("interrupted");
+  finished.resolve([]);
+});
+
 test("a killed playground's file is ignored, even if its pid has been reused", async () => {
   const name = `control-test-left-${process.pid}`;
   const path = join(checkoutFolder, ".cache", "playground", `${name}.json`);

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
-import { causeText, type World } from "@skein/base";
+import { causeText, unlessAborted, type World } from "@skein/base";
 import { cacheFolder } from "@skein/servers";
 import { UsageError } from "../command.ts";
 import { asTyped } from "../release.ts";
@@ -131,14 +131,20 @@ function parse<T>(text: string): Partial<T> | null {
   }
 }
 
-/** Null when no playground of this name runs. */
-export async function askControl(world: World, name: string, words: readonly string[]): Promise<ControlAnswer | null> {
+/** Null when no playground of this name runs. `signal` ends the wait, not the command. */
+export async function askControl(
+  world: World,
+  name: string,
+  words: readonly string[],
+  signal?: AbortSignal,
+): Promise<ControlAnswer | null> {
   const control = await readControl(world, name);
   if (control === null) return null;
   const stream = await world.network.connect({ host: "127.0.0.1", port: control.port, timeoutMs: 5_000 });
   try {
     stream.write(`${JSON.stringify({ token: control.token, words } satisfies ControlRequest)}\n`);
-    return JSON.parse(await readLine(world, stream, answerTimeoutMs)) as ControlAnswer;
+    const line = readLine(world, stream, answerTimeoutMs);
+    return JSON.parse(await (signal === undefined ? line : unlessAborted(line, signal))) as ControlAnswer;
   } finally {
     stream.destroy();
   }

@@ -46,6 +46,8 @@ const verbs: readonly string[] = [
 const lookMs = 1_000;
 /** Without a terminal, the table is printed once per this many polls. */
 const looksPerPrint = 10;
+/** How long `ctl` waits for an answer without saying so. */
+const quietMs = 5_000;
 
 export const playgroundCommand: Command = {
   name: "playground",
@@ -311,7 +313,7 @@ async function obey(words: readonly string[], { centres, cluster, watcher, scree
   }
 }
 
-async function control({ world, io }: CommandContext, args: readonly string[]): Promise<number> {
+async function control({ world, io, signal }: CommandContext, args: readonly string[]): Promise<number> {
   const plain = args.flatMap((word) => {
     const [, verb = "", value] = /^--([a-z-]+)(?:=(.*))?$/s.exec(word) ?? [];
     if (!verbs.includes(verb)) return [word];
@@ -319,7 +321,10 @@ async function control({ world, io }: CommandContext, args: readonly string[]): 
   });
   const { values, positionals } = parseFlags(plain, { name: { type: "string", default: "default" } });
   if (positionals.length === 0) throw new UsageError(`ctl takes a command: ${verbs.join(", ")}`);
-  const answer = await askControl(world, values.name, positionals);
+  const notice = world.clock.timer(quietMs, () => {
+    if (io.isTerminal) io.err("still working; the playground's terminal shows the progress");
+  });
+  const answer = await askControl(world, values.name, positionals, signal).finally(() => notice.cancel());
   if (answer === null) {
     io.err(`skein: no playground is running under the name "${values.name}"; check --name, or start one: ${asTyped("skein")} playground`);
     return 1;
