@@ -12,3 +12,8 @@ test("gives the work's result or failure, or the reason of an abort that comes f
   late.reject(new Error("too late, and not unhandled"));
   await expect(unlessAborted(Promise.resolve(1), end.signal)).rejects.toThrow("the end");
 });
+
+test("without a signal, the work itself is returned", () => {
+  const work = Promise.resolve(1);
+  expect(unlessAborted(work, undefined)).toBe(work);
+});

@@ -1,6 +1,7 @@
 /** Runs atomic steps on the database's pages, wherever they are. Steps wait through recoveries. */
+
+import { unlessAborted } from "@skein/base";
 import { engineErrors } from "@skein/sql";
-import { abortable } from "../link/abortable.ts";
 import { Interrupted } from "../link/mesh.ts";
 import { asSqlError } from "../pages/as-sql-error.ts";
 import { pageErrors } from "../pages/errors.ts";
@@ -74,7 +75,7 @@ export class PageStore {
     let wanted: Map<number, boolean> | undefined;
     for (;;) {
       try {
-        const journal = this.#current() ?? (await abortable(this.ready(), signal));
+        const journal = this.#current() ?? (await unlessAborted(this.ready(), signal));
         const { cache, log } = journal;
         const pinned = wanted === undefined ? [] : await pinUnlessAborted(cache, wanted, signal);
         // Nothing else runs between here and the end of the step.
@@ -83,10 +84,10 @@ export class PageStore {
         const draft = new Draft(cache.frames, mesh.lsn + 1, file);
         const result = draft.attempt(step) as Result;
         if (draft.missing.size > 0) wanted = await prefetch(cache, draft.missing, wanted, signal);
-        else if (draft.pageCount > file.pageCount) await abortable(journal.grow(draft.pageCount), signal);
+        else if (draft.pageCount > file.pageCount) await unlessAborted(journal.grow(draft.pageCount), signal);
         else if (draft.changed.size === 0) return isPeek ? result : await after(draft.logged, result);
         else if (journal.apply(draft)) return await after(log.flushed.catch(throwUndetermined), result);
-        else await abortable(journal.checkpoint(), signal);
+        else await unlessAborted(journal.checkpoint(), signal);
       } catch (error) {
         if (pageErrors.damagedPage.is(error)) this.cache.dropUnreadable();
         if (!(error instanceof Interrupted)) throw asSqlError(error, this.#language);
@@ -167,14 +168,14 @@ async function prefetch(
 ): Promise<Map<number, boolean>> {
   for (const [id, isExclusive] of missing) wanted.set(id, isExclusive || wanted.get(id) === true);
   const fetch = async ([id, isExclusive]: [number, boolean]) => cache.unpin(await cache.pin(id, isExclusive));
-  if (missing.size > 2) await abortable(inParallel([...missing], fetch), signal);
+  if (missing.size > 2) await unlessAborted(inParallel([...missing], fetch), signal);
   return wanted;
 }
 
 async function pinUnlessAborted(cache: PageCache, wanted: ReadonlyMap<number, boolean>, signal: AbortSignal | undefined): Promise<Frame[]> {
   const pinning = pinAll(cache, wanted);
   try {
-    return await abortable(pinning, signal);
+    return await unlessAborted(pinning, signal);
   } catch (error) {
     const unpin = (frames: Frame[]) => {
       for (const frame of frames) cache.unpin(frame);

@@ -3,8 +3,8 @@
  * granting it any latch. So whoever has a leaf knows all the locks on it, and a crash loses only those of the node that crashed.
  */
 import type { Clock } from "@skein/base";
+import { unlessAborted } from "@skein/base";
 import { engineErrors } from "@skein/sql";
-import { abortable } from "../link/abortable.ts";
 import type { Mesh, Procedure } from "../link/mesh.ts";
 import { nodesMax } from "../tree/space.ts";
 
@@ -89,7 +89,7 @@ export class RowLocks {
         if (leftMs > 0) await this.#sleep(holder, Math.min(leftMs, checkMs), signal);
         if (!this.#isHolding(holder)) return;
         // The round trip also brings in a release that was on its way.
-        const waits = await abortable(this.#waits.gather(null), signal);
+        const waits = await unlessAborted(this.#waits.gather(null), signal);
         if (!this.#isHolding(holder) || holder.isOver) continue;
         if (leftMs <= 0) throw engineErrors.lockWaitTimeout();
         if (!isVictim(owner.id, new Map([...waits.flat(), ...this.#localWaits()]))) continue;
@@ -136,7 +136,7 @@ export class RowLocks {
     const timer = this.#clock.timer(ms, resolve);
     holder.waiters.add(resolve);
     try {
-      await abortable(promise, signal);
+      await unlessAborted(promise, signal);
     } finally {
       timer.cancel();
       holder.waiters.delete(resolve);

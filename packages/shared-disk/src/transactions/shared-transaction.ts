@@ -1,5 +1,5 @@
 /** Writes are buffered, and the commit puts them into the pages in one atomic step. So a crash leaves nothing to roll back. */
-import { assert } from "@skein/base";
+import { assert, unlessAborted } from "@skein/base";
 import { metaSpace } from "@skein/expression";
 import {
   type CommitOptions,
@@ -15,7 +15,6 @@ import {
   WriteBuffer,
 } from "@skein/sql";
 import type { Draft } from "../latches/draft.ts";
-import { abortable } from "../link/abortable.ts";
 import { keepReserve } from "../tree/space.ts";
 import { seek } from "../tree/tree.ts";
 import { valueAt, writeVersion } from "../tree/versions.ts";
@@ -104,7 +103,7 @@ export class SharedTransaction implements Transaction {
   }
 
   async lockUnchanged(keys: readonly string[], options?: LockOptions): Promise<void> {
-    const readLsn = await abortable(this.#statementLsn ?? this.#latest(), this.#statement.signal);
+    const readLsn = await unlessAborted(this.#statementLsn ?? this.#latest(), this.#statement.signal);
     this.#noteLocks(keys);
     if (this.#isOptimistic) return;
     if ((await this.#acquire(keys, options)).some(({ stamp }) => stamp > readLsn)) throw engineErrors.staleRead();
@@ -178,7 +177,7 @@ export class SharedTransaction implements Transaction {
   #reader(hidesOldEntries: boolean, take: ReadView["snapshot"]): Reader {
     const { signal } = this.#statement;
     let taken: number | undefined;
-    const wait = async (lsn: Promise<number>) => (taken = await abortable(lsn, signal));
+    const wait = async (lsn: Promise<number>) => (taken = await unlessAborted(lsn, signal));
     const snapshot = (isOneKey: boolean) => {
       const lsn = take(isOneKey);
       return typeof lsn === "number" ? lsn : (taken ?? wait(lsn));
