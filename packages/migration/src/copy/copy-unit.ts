@@ -284,7 +284,7 @@ class CopyUnit implements Unit {
       await saveWhole(run, low, low);
     } else this.#begin = begin.low;
     const { filter } = this.#options.selection ?? selectionOf(this.#config);
-    const listed = await sourceWork(() => listTables(connection, signal), signal);
+    const listed = await sourceWork(() => listTables(connection, signal, { withEstimates: true }), signal);
     const isAsked = (schema: string, table: string) => {
       if (asked.tables.length > 0) return asked.tables.includes(`${schema}.${table}`);
       if (asked.databases.length > 0) return asked.databases.includes(schema) && filter.tableAllowed(schema, table);

@@ -112,7 +112,7 @@ class DumpUnit implements Unit {
     const started = timeText(clock.nowMs());
     const filter = createTableFilter(this.#config.blockAllowList, { caseSensitive: this.#config.caseSensitive });
     await using control = await openSource(this.#world, this.#config.from, signal);
-    this.#tables = (await listTables(control, signal)).filter(({ schema, table }) => {
+    this.#tables = (await listTables(control, signal, { withEstimates: true })).filter(({ schema, table }) => {
       if (asked.tables.length > 0) return asked.tables.includes(`${schema}.${table}`);
       return filter.tableAllowed(schema, table) && (asked.databases.length === 0 || asked.databases.includes(schema));
     });

@@ -133,16 +133,21 @@ export interface SourceTable {
   readonly bytesEstimate: number;
 }
 
-/** Tables and sequences with the server's estimates, by name. Views and system schemas are not among them. */
-export async function listTables(connection: Connection, signal: AbortSignal): Promise<SourceTable[]> {
+/**
+ * Tables and sequences, by name. Views and system schemas are not among them. Estimates make the server open every table, so they are 0
+ * unless asked for.
+ */
+export async function listTables(connection: Connection, signal: AbortSignal, { withEstimates = false } = {}): Promise<SourceTable[]> {
+  const estimates = withEstimates ? "COALESCE(TABLE_ROWS, 0), COALESCE(DATA_LENGTH, 0)" : "0, 0";
   const { rows } = await connection.query(
-    "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, COALESCE(ENGINE, ''), COALESCE(TABLE_ROWS, 0), COALESCE(DATA_LENGTH, 0) FROM information_schema.TABLES " +
+    `SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, COALESCE(ENGINE, ''), ${estimates} FROM information_schema.TABLES ` +
       "WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND TABLE_SCHEMA NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys') ORDER BY TABLE_SCHEMA, TABLE_NAME",
     signal,
   );
+  const text = (name: string | null | undefined) => (connection.mode === "bytes" ? textOf(name ?? "") : (name ?? ""));
   return rows.map(([schema, table, type, engine, count, bytes]) => ({
-    schema: textOf(schema ?? ""),
-    table: textOf(table ?? ""),
+    schema: text(schema),
+    table: text(table),
     kind: type === "SEQUENCE" ? "sequence" : /^MRG_/i.test(engine ?? "") ? "merge" : "table",
     rowsEstimate: Number(count),
     bytesEstimate: Number(bytes),

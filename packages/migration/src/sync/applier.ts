@@ -40,6 +40,8 @@ export interface ApplierOptions {
   readonly flushIntervalMs: number;
   /** Everything up to here is in the target. */
   readonly start: Position;
+  /** Called whenever `applied` has moved. */
+  readonly onApplied?: () => void;
   /** Statements to include in the next checkpoint, which save table definitions. */
   readonly extraStatements: () => readonly string[];
   /** The statement that advances a table's checkpoint row to this position. */
@@ -179,7 +181,7 @@ export class Applier {
     this.#isPartial = false;
     if (this.#changes.isEmpty && this.#inFlight === null && this.#failure === null) {
       this.#partialEnd = null;
-      this.#applied = end;
+      this.#reach(end);
       this.#boundary = null;
     } else this.#boundary = end;
   }
@@ -204,7 +206,7 @@ export class Applier {
     this.#oldestMs = null;
     this.#inFlight = this.#apply(batch).then(
       () => {
-        if (batch.boundary !== null) this.#applied = batch.boundary;
+        if (batch.boundary !== null) this.#reach(batch.boundary);
         this.#partialEnd = batch.isPartial ? batch.place : null;
         this.#appliedChanges += batch.changes.changeCount;
         this.#inFlightOldestMs = null;
@@ -239,10 +241,15 @@ export class Applier {
     return this.#options.world.clock.monotonicMs() - this.#flushedMs >= ageMs && this.#flushed !== this.#applied;
   }
 
+  #reach(position: Position): void {
+    this.#applied = position;
+    this.#options.onApplied?.();
+  }
+
   /** Nothing is held and nothing is in flight: the last boundary is reached. */
   #settleBoundary(): void {
     if (this.#boundary === null) return;
-    this.#applied = this.#boundary;
+    this.#reach(this.#boundary);
     this.#boundary = null;
     this.#partialEnd = null;
   }

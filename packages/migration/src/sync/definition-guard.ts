@@ -6,7 +6,7 @@
  *      ▲                                   │
  *      └────── a statement names it ───────┘
  */
-import { type CodedError, isCodedError, type Logger, type World } from "@skein/base";
+import { type CodedError, isCodedError, type Logger, unlessAborted, type World } from "@skein/base";
 import {
   type Connection,
   currentPosition,
@@ -21,6 +21,7 @@ import {
 } from "@skein/mysql";
 import { valueRisks } from "../check/core/value-risks.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
+import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
@@ -30,7 +31,7 @@ import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
-import { listTables, type Tables } from "./tables.ts";
+import type { Tables } from "./tables.ts";
 
 export interface Replication {
   readonly target: Target;
@@ -64,6 +65,7 @@ export class DefinitionGuard {
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
   readonly #rowWarnings = new Map<string, CodedError>();
   #isListed = false;
+  #onApplied: (() => void) | null = null;
 
   constructor(world: World, log: Logger, source: MysqlEndpoint) {
     this.#world = world;
@@ -74,6 +76,11 @@ export class DefinitionGuard {
   /** Call before a statement changes these tables in the target. */
   mark(places: readonly PlaceName[]): void {
     for (const { schema, name } of places) this.#marked.set(keyOf(schema, name), { schema, name });
+  }
+
+  /** Call whenever the applied position has moved. */
+  noteApplied(): void {
+    this.#onApplied?.();
   }
 
   /** For rows that may differ although the definitions agree. No comparison finds that again, so only the log outlasts the unit. */
@@ -115,7 +122,7 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
     const { read, end, flavor } = await this.#readSource(replication, withWarned, signal);
-    while (!replication.hasApplied(end)) await this.#world.clock.sleep(pollMs / 10, signal);
+    await this.#untilApplied(replication, end, signal);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
@@ -126,10 +133,24 @@ export class DefinitionGuard {
     }
   }
 
+  async #untilApplied({ hasApplied }: Replication, end: Position, signal: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#onApplied = () => {
+      if (hasApplied(end)) resolve();
+    };
+    this.#onApplied();
+    try {
+      await unlessAborted(promise, signal);
+    } finally {
+      this.#onApplied = null;
+    }
+  }
+
   /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
   async #readSource({ tables }: Replication, withWarned: boolean, signal: AbortSignal) {
     await using source = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
-    if (!this.#isListed) this.mark((await listTables(source, signal)).map(({ schema, table }) => ({ schema, name: table })));
+    for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
+      if (kind !== "sequence" && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
     this.#isListed = true;
     const places = new Map(this.#marked.entries().take(roundTablesMax));
     if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);

@@ -300,6 +300,7 @@ class Syncer implements SyncUnit {
       batchBytesMax,
       flushIntervalMs: syncer.checkpointFlushIntervalMs,
       start,
+      onApplied: () => this.#definitions.noteApplied(),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
       placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),
       signal,

@@ -18,7 +18,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import { logsCascades } from "../copy/source.ts";
+import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { ExpressionFilter, RowFilter } from "../expression/core/expression-filter.ts";
 import type { EventFilter } from "../filter/core/event-filter.ts";
@@ -173,7 +173,7 @@ export class Tables {
     const found = [];
     // The copy's list is out of date once replication has run.
     for (const { schema, table } of (saved.size === 0 ? copy?.tables : undefined) ??
-      (await listTables(await this.#options.source(), signal))) {
+      (await listTables(await this.#options.source(), signal)).filter(({ kind }) => kind !== "sequence")) {
       if (!this.isWanted(schema, table)) continue;
       const known = this.#known(schema, table);
       const definition = known ?? (await this.#guess(schema, table, signal));
@@ -377,16 +377,6 @@ export class Tables {
       throw error;
     }
   }
-}
-
-/** Without views and sequences. */
-export async function listTables(server: Connection, signal: AbortSignal): Promise<TableRef[]> {
-  const { rows } = await server.query(
-    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2",
-    signal,
-  );
-  const text = (name: string | null | undefined) => (server.mode === "bytes" ? textOf(name ?? "") : (name ?? ""));
-  return rows.map(([schema, table]) => ({ schema: text(schema), table: text(table) }));
 }
 
 const sequenceColumnCount = 8;
