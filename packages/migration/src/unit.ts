@@ -59,6 +59,8 @@ export interface DumpStatus extends ProgressStatus {
 }
 
 export interface LoadStatus extends ProgressStatus {
+  /** `finishedBytes` and those of open transactions, where the unit knows them. */
+  readonly sentBytes?: number;
   readonly finishedBytes: number;
   readonly totalBytes: number;
   readonly finishedRows: number;

@@ -81,36 +81,48 @@ export async function copyChunk(
   let counted = { rows: 0, bytes: 0 };
   const onRows = (rows: number, bytes: number) => {
     counted = { rows: counted.rows + rows, bytes: counted.bytes + bytes };
+    run.countOpen(rows, bytes);
+  };
+  const forget = () => {
+    run.countOpen(-counted.rows, -counted.bytes);
+    counted = { rows: 0, bytes: 0 };
+  };
+  const checkProtection = async () => {
+    if (!reading.isProtected && (await isProtected(run, table, signal))) protect(run, reading);
+    return reading.isProtected;
   };
   const refusals: MysqlServerError[] = [];
   for (let tries = 1; ; tries++) {
-    if (!reading.isProtected && (await isProtected(run, table, signal))) protect(run, reading);
+    if (asksFirst(reading)) await checkProtection();
     try {
       await target.transactionWith(
         async (connection) => {
-          counted = { rows: 0, bytes: 0 };
+          forget();
           const [refusal, wasProtected] = [refusals.at(-1), reading.isProtected];
           await withRows(readRows(source, sql, signal), table.snapshot !== null, (rows) =>
             refusal === undefined
               ? writeRows(run, statements, connection, reading, rows, onRows, signal)
               : writeAmongOthers(run, connection, { table, reading, refusal }, rows, onRows, signal),
           );
-          if (!wasProtected && (await isProtected(run, table, signal))) throw new Overtaken();
+          if (!wasProtected && (await checkProtection())) throw new Overtaken();
           await connection.execute(store.saveChunk(table.schema, table.table, { ...chunk, ...counted }), signal);
         },
         { signal, wasApplied: (connection) => store.hasChunk(connection, table.schema, table.table, chunk.number) },
       );
-      run.count(table, counted.rows, counted.bytes);
-      learn(run, reading, chunk, counted);
+      const committed = counted;
+      forget();
+      run.count(table, committed.rows, committed.bytes);
+      learn(run, reading, chunk, committed);
       return move(table, { kind: "chunkDone" });
     } catch (error) {
+      forget();
       signal.throwIfAborted();
       if (error instanceof LoadWarnings) {
         reading.useLoad = false; // an INSERT says which value it was, or shows that nothing is lost
         continue;
       }
       const refusal = error instanceof Overtaken ? refusals.at(-1) : (duplicateIn(error) ?? undefined);
-      if (refusal !== undefined && reading.isProtected) {
+      if (refusal !== undefined && (await checkProtection())) {
         if (reading.place.takesOnlyInserts || refusals.push(refusal) > refusalCountMax)
           throw collisionError(table, textOf(refusal.message));
         continue;
@@ -120,6 +132,14 @@ export async function copyChunk(
       if ((await source.recover(error, tries, signal)) === "broken") return move(table, { kind: "break" });
     }
   }
+}
+
+/**
+ * The check before COMMIT is what protects other shards' rows. Asking before the write too saves a wasted first chunk in a table that was
+ * already there, and is all that can be done for an engine that cannot roll back.
+ */
+function asksFirst({ place, isMeasured }: TableReading): boolean {
+  return (!place.isNew && !isMeasured) || !/^innodb$/i.test(place.definition.engine ?? "innodb");
 }
 
 /** Abandoning a result ends its connection, and with it a snapshot. So there, a failed write reads the rest. */

@@ -43,6 +43,8 @@ export interface CopyRun {
   readonly canPrepare: boolean;
   /** Rows that are committed in the target. */
   count(table: CopyTable, rows: number, bytes: number): void;
+  /** Rows that an open transaction has sent; negative when it ends. */
+  countOpen(rows: number, bytes: number): void;
 }
 
 export interface CopyTable {

@@ -62,7 +62,10 @@ class CopyUnit implements Unit {
   readonly #world: World;
   readonly #config: SubtaskConfig;
   readonly #options: CopyUnitOptions;
-  readonly #meter = new RateMeter();
+  readonly #committedMeter = new RateMeter();
+  /** Includes open transactions: a chunk can take longer than the meter's window. */
+  readonly #sentMeter = new RateMeter();
+  readonly #open = { rows: 0, bytes: 0 };
   readonly #kill = new AbortController();
   readonly #tables: CopyTable[] = [];
   readonly #statements = new PreparedStatements();
@@ -120,11 +123,13 @@ class CopyUnit implements Unit {
     const isFinished = this.#tables.every(({ state }) => state.kind === "finished");
     const totalRows = isFinished ? knownRows : openTotal(knownRows, rows);
     const totalBytes = this.#tables.reduce((sum, table) => sum + totalOf(table, "bytes"), 0);
-    const rates = this.#meter.rates(this.#world.clock.monotonicMs(), rows, bytes);
+    const nowMs = this.#world.clock.monotonicMs();
+    const [sentRows, sentBytes] = [rows + this.#open.rows, bytes + this.#open.bytes];
+    const rates = this.#sentMeter.rates(nowMs, sentRows, sentBytes);
     // Past the server's estimate, and while indexes are built, nothing says how much work is left.
-    const isMeasurable = knownRows > rows || isFinished;
-    const eta = this.#hasStarted && isMeasurable ? etaSeconds(totalRows - rows, rates.rowsPerSecond) : null;
-    const progress = { ...rates, etaSeconds: eta, blocker: this.#blocker(rates.rowsPerSecond) };
+    const isMeasurable = knownRows > sentRows || isFinished;
+    const eta = this.#hasStarted && isMeasurable ? etaSeconds(totalRows - sentRows, rates.rowsPerSecond) : null;
+    const progress = { ...rates, etaSeconds: eta, blocker: this.#blocker(this.#committedMeter.rates(nowMs, rows, bytes).rowsPerSecond) };
     if (!this.#hasStarted) {
       return {
         kind: "Dump",
@@ -142,6 +147,7 @@ class CopyUnit implements Unit {
     const load: LoadStatus = {
       ...progress,
       finishedBytes: bytes,
+      sentBytes,
       totalBytes,
       finishedRows: rows,
       totalRows,
@@ -210,6 +216,11 @@ class CopyUnit implements Unit {
         table.rows += rows;
         table.bytes += bytes;
         this.#note();
+      },
+      countOpen: (rows, bytes) => {
+        this.#open.rows += rows;
+        this.#open.bytes += bytes;
+        if (rows > 0 && this.#sentMeter.isDue(this.#world.clock.monotonicMs())) this.#note();
       },
     };
     /** Every table that was there at this position is known. */
@@ -300,21 +311,21 @@ class CopyUnit implements Unit {
       fresh.map(({ schema, table }) => store.registerTable(schema, table)),
     );
     if (fresh.length > 0) known = await store.tables(signal);
+    // The task may have been started again with fewer tables. Their progress stays, in case they return.
+    known = known.filter(({ schema, table }) => schema !== "" && isAsked(schema, table));
     // Reported before any row is written, including for tables started by an earlier worker.
     const routes = new Map(
-      known
-        .filter(({ schema }) => schema !== "")
-        .map(({ schema, table }) => {
-          const to = run.router.route(schema, table);
-          return [targetName(to), to];
-        }),
+      known.map(({ schema, table }) => {
+        const to = run.router.route(schema, table);
+        return [targetName(to), to];
+      }),
     );
     await saveAll(
       target,
       [...routes.values()].map((to) => store.registerTarget(to.schema, to.table)),
     );
     for (const row of known) {
-      if (row.schema === "" || this.#tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
+      if (this.#tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
       const facts = listed.find(({ schema, table }) => schema === row.schema && table === row.table);
       this.#tables.push({
         schema: row.schema,
@@ -379,7 +390,9 @@ class CopyUnit implements Unit {
   }
 
   #note(): void {
-    this.#meter.note(this.#world.clock.monotonicMs(), this.#sum("rows"), this.#sum("bytes"));
+    const [nowMs, rows, bytes] = [this.#world.clock.monotonicMs(), this.#sum("rows"), this.#sum("bytes")];
+    this.#committedMeter.note(nowMs, rows, bytes);
+    this.#sentMeter.note(nowMs, rows + this.#open.rows, bytes + this.#open.bytes);
   }
 
   #wakeAll(): void {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { emptyTableFilter, type LoaderConfig, type SubtaskConfig } from "../config/subtask-config.ts";
+import type { UnitStatus } from "../unit.ts";
 import { type CopyUnitOptions, createCopyUnit } from "./copy-unit.ts";
 import { createDumpUnit } from "./dump-unit.ts";
 import { createLoadUnit } from "./load-unit.ts";
@@ -142,4 +143,62 @@ test("a table without a primary key, and a load, stop at a duplicate", async () 
   };
   await load("a");
   await expect(load("b")).rejects.toMatchObject(collision("1501' for key 'name'"));
+});
+
+/** A world that shows `see` everything that is sent to a server. */
+function watching(see: (sent: string) => void): typeof world {
+  const connect: typeof world.network.connect = async (...args) => {
+    const socket = await world.network.connect(...args);
+    const write = socket.write.bind(socket);
+    return Object.assign(socket, {
+      write: (bytes: Uint8Array) => {
+        see(Buffer.from(bytes).toString("latin1"));
+        return write(bytes);
+      },
+    });
+  };
+  return { ...world, network: { ...world.network, connect } };
+}
+
+test("a table of its own costs one question about other writers per chunk", async () => {
+  let questions = 0;
+  await copy(
+    shard("a"),
+    {},
+    watching((sent) => (questions += Number(sent.includes("SELECT id FROM `dm_meta`.`t_copy_target`")))),
+  );
+  expect(questions).toBeGreaterThan(1);
+  expect(await target.sql("SELECT COUNT(*) n FROM dm_meta.t_copy_chunk")).toEqual([{ n: String(questions) }]);
+});
+
+test("a merged table that cannot roll back loses no row to a collision", async () => {
+  await source.sql("INSERT b.t VALUES (1, 'other', 0)");
+  await target.sql(
+    "CREATE DATABASE merged; CREATE TABLE merged.t (id INT PRIMARY KEY, name VARCHAR(20) CHARSET latin1, v FLOAT) ENGINE MyISAM",
+  );
+  await copy(shard("a"));
+  await expect(copy(shard("b"))).rejects.toMatchObject({ code: 36144 });
+  expect(await target.sql("SELECT name FROM merged.t WHERE id = 1")).toEqual([{ name: "é1" }]);
+});
+
+test("the rate and the end time count a chunk that is still being written", async () => {
+  await source.sql("ANALYZE TABLE a.t");
+  const config = shard("a");
+  let beforeCommit: UnitStatus | undefined;
+  const seen = watching((sent) => {
+    if (sent.includes("INSERT INTO `dm_meta`.`t_copy_chunk`")) beforeCommit ??= unit.status();
+  });
+  await using unit = createCopyUnit(seen, { ...config, dumper: { ...config.dumper, threads: 1 } }, { worker: "w1" });
+  await unit.run(never);
+  const positive = expect.toSatisfy((value: number) => value > 0) as number;
+  expect(beforeCommit).toMatchObject({ load: { finishedRows: 0, sentBytes: positive, rowsPerSecond: positive, etaSeconds: positive } });
+});
+
+test("a table that stopped the copy is left out once the task excludes it", async () => {
+  await source.sql("CREATE TABLE a.refused (id INT PRIMARY KEY, v INT) SELECT 1 id, 2 v");
+  await target.sql("CREATE OR REPLACE DATABASE a; CREATE TABLE a.refused (id INT PRIMARY KEY)");
+  await expect(copy(shard("a"))).rejects.toThrow("refused");
+  await copy(shard("a", {}, { blockAllowList: { ...emptyTableFilter, doDbs: ["a"], ignoreTables: [{ schema: "a", table: "refused" }] } }));
+  expect(await merged()).toEqual(await source.sql("SELECT * FROM a.t ORDER BY id"));
+  expect(await target.sql("SELECT * FROM a.refused")).toEqual([]);
 });

@@ -120,7 +120,8 @@ export class Supervisor {
 
 /** Changes whenever the unit makes progress; null while it has nothing to write. */
 function markOf(status: UnitStatus): string | number | null {
-  if (status.kind !== "Sync") return status.kind === "Load" ? status.load.finishedBytes : status.dump.finishedBytes;
+  if (status.kind !== "Sync")
+    return status.kind === "Load" ? (status.load.sentBytes ?? status.load.finishedBytes) : status.dump.finishedBytes;
   const { lagMs, syncerBinlog, addedTables } = status.sync;
   return lagMs >= behindMsMin ? syncerBinlog : (addedTables?.reduce((sum, { finishedRows }) => sum + finishedRows, 0) ?? null);
 }

@@ -17,20 +17,25 @@ export interface Rates {
 export class RateMeter {
   #samples: Sample[] = [];
 
+  /** Whether `note` would keep a sample now. */
+  isDue(atMs: number): boolean {
+    const last = this.#samples.at(-1);
+    return last === undefined || atMs - last.atMs >= sampleGapMs;
+  }
+
   /** Totals as they are at `atMs`. */
   note(atMs: number, rows: number, bytes: number): void {
-    const last = this.#samples.at(-1);
-    if (last !== undefined && atMs - last.atMs < sampleGapMs) return;
+    if (!this.isDue(atMs)) return;
     this.#samples.push({ atMs, rows, bytes });
     while (this.#samples.length > 2 && atMs - (this.#samples[1] as Sample).atMs > windowMs) this.#samples.shift();
   }
 
-  /** Over the window that ends now. */
+  /** Over the window that ends now. Totals that fell, as after a rollback, give 0. */
   rates(atMs: number, rows: number, bytes: number): Rates {
     const first = this.#samples[0];
     if (first === undefined || atMs <= first.atMs) return { rowsPerSecond: 0, bytesPerSecond: 0 };
     const seconds = (atMs - first.atMs) / 1000;
-    return { rowsPerSecond: (rows - first.rows) / seconds, bytesPerSecond: (bytes - first.bytes) / seconds };
+    return { rowsPerSecond: Math.max(0, rows - first.rows) / seconds, bytesPerSecond: Math.max(0, bytes - first.bytes) / seconds };
   }
 }
 
