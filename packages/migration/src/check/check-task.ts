@@ -419,7 +419,7 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
           for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {
             if (own.definition === null) problems.push(...fail(`structure of ${quoteTable(own.schema, own.table)}: ${own.problem}`));
             else {
-              problems.push(...tableProblems(own.definition, charsets));
+              problems.push(...tableProblems(own.definition, charsets, target.isTiDB));
               const there = existing[index]?.definition ?? null;
               const risks = [
                 ...valueRisks(own.definition, there, target.isTiDB, source.connection.flavor !== target.flavor),

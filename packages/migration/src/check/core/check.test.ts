@@ -101,6 +101,9 @@ describe("structures", () => {
     const gb = table("CREATE TABLE t (a varchar(9) NOT NULL PRIMARY KEY) DEFAULT CHARSET=gb18030");
     expect(tableProblems(gb, new Set(["utf8mb4"]))[0]?.short_error).toContain("gb18030");
     expect(tableProblems(gb, new Set(["gb18030"]))).toEqual([]);
+    const child = table("CREATE TABLE child (id int PRIMARY KEY, CONSTRAINT up FOREIGN KEY (id) REFERENCES parent (id))");
+    expect(tableProblems(child, new Set())).toEqual([]);
+    expect(tableProblems(child, new Set(), true)[0]?.short_error).toContain("Foreign Key up");
   });
 
   test("what is in the target already is compared", () => {

@@ -20,7 +20,7 @@ function isRowKey(table: TableDefinition, index: IndexDefinition): boolean {
 }
 
 /** Problems of a single table. `charsets` lists those that the target supports. */
-export function tableProblems(table: TableDefinition, charsets: ReadonlySet<string>): CheckProblem[] {
+export function tableProblems(table: TableDefinition, charsets: ReadonlySet<string>, isTiDB = false): CheckProblem[] {
   const problems: CheckProblem[] = [];
   const isKnown = (charset: string) => charsets.has(charset) || (charset === "utf8mb3" && charsets.has("utf8"));
   for (const charset of new Set(table.columns.map(({ type }) => type.charset ?? ""))) {
@@ -34,7 +34,7 @@ export function tableProblems(table: TableDefinition, charsets: ReadonlySet<stri
   if (!hasRowKey(table)) {
     problems.push({ severity: "warn", short_error: `table ${quoted(table)} primary/unique key does not exist` });
   }
-  for (const key of table.foreignKeys) {
+  for (const key of isTiDB ? table.foreignKeys : []) {
     problems.push({
       severity: "warn",
       short_error: `table ${quoted(table)} Foreign Key ${key.name} is parsed but may be ignored by the target`,
