@@ -66,6 +66,11 @@ test("a migration from an empty cluster to its removal, in a browser", async () 
   await confirm("Resume");
   await see("Rows per second");
 
+  await to.query("CREATE INDEX extra ON orders (id)");
+  await from.query("ALTER TABLE orders ADD size INT");
+  await see(/Warning 26107: .*index extra is only in the target/);
+  await look("warning");
+
   await go("Members");
   await see("leader");
   await look("members");

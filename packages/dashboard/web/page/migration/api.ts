@@ -10,19 +10,20 @@ export interface Blocker {
   readonly nextStep: string;
 }
 
+interface Problem {
+  readonly ErrCode: number;
+  readonly Message: string;
+  readonly RawCause: string;
+  readonly Workaround: string;
+}
+
 export interface Subtask {
   readonly name: string;
   readonly stage: string;
   readonly unit: string;
   readonly unresolvedDDLLockID: string;
-  readonly result: {
-    readonly errors: readonly {
-      readonly ErrCode: number;
-      readonly Message: string;
-      readonly RawCause: string;
-      readonly Workaround: string;
-    }[];
-  } | null;
+  readonly result: { readonly errors: readonly Problem[] } | null;
+  readonly warnings?: { readonly total: number; readonly first: readonly Problem[] } | null;
   readonly dump?: { readonly progress: string };
   readonly load?: { readonly progress: string };
   readonly sync?: { readonly syncerBinlog: string; readonly conflictMsg: string; readonly blockingDDLs: readonly string[] };

@@ -8,6 +8,7 @@ import { newTask } from "./new-task.ts";
 import { addSourceButton } from "./sources.ts";
 
 const phases: Readonly<Record<string, string>> = { Dump: "Reading", Load: "Copying", Sync: "Replicating" };
+const warningsShownMax = 5;
 
 export function tasksView({ sources, locks }: Overview): Content {
   if (sources.length === 0) return [text("To begin, add the server that you want to migrate from."), addSourceButton];
@@ -36,7 +37,7 @@ function taskCard(name: string, sources: readonly Source[], hasLock: boolean): C
     row(
       actions(
         name,
-        parts.map(({ subtask }) => subtask?.stage),
+        parts.map(({ subtask }) => subtask),
       ),
       parts.some(({ subtask }) => subtask?.unit === "Sync") && button("Cutover", () => void openCutover(name)),
     ),
@@ -49,13 +50,14 @@ function taskCard(name: string, sources: readonly Source[], hasLock: boolean): C
         subtask && progress(subtask),
         source.blockers.map(({ what, nextStep }) => notice("bad", what, nextStep)),
         subtask && problems(subtask),
+        subtask && differences(subtask),
       ),
     ),
     lags.length > 0 && graph("Lag", lags),
   );
 }
 
-function actions(name: string, stages: readonly (string | undefined)[]): Content {
+function actions(name: string, subtasks: readonly (Subtask | undefined)[]): Content {
   const [subject, path] = [`task ${name}`, taskPath(name)];
   const pausing = text("The task stops writing and keeps its place. The source must keep its binlog until you resume.");
   const removal = list([
@@ -63,7 +65,9 @@ function actions(name: string, stages: readonly (string | undefined)[]): Content
     `The cluster forgets its configuration. To save that first: dmctl config task ${shellWord(name)}`,
     "The target keeps its tables and the checkpoint, so dmctl start-task can continue from here.",
   ]);
-  const isResting = stages.includes("Paused") || stages.includes("Stopped");
+  const stages = subtasks.map((subtask) => subtask?.stage);
+  // A stopped subtask with a blocker belongs to a cutover, which alone may start it.
+  const isResting = stages.includes("Paused") || subtasks.some((each) => each?.stage === "Stopped" && !each.detail?.blockers.length);
   return [
     stages.includes("Running") && planned("Pause", subject, pausing, () => api("POST", `${path}/stop`)),
     isResting && planned("Resume", subject, text("The task continues from its checkpoint."), () => api("POST", `${path}/start`)),
@@ -87,7 +91,7 @@ function progress({ stage, unit, dump, load, sync, validation, detail }: Subtask
   const rows = open.map((each) => [each.source, each.target, each.state, `${count(each.finishedRows)} of about ${count(each.totalRows)}`]);
   return [
     facts({
-      Phase: phases[unit] ?? unit,
+      Phase: stage !== "Stopped" && stage !== "Finished" && (phases[unit] ?? unit),
       Done: percent ?? false,
       Lag: isRunning && sync !== undefined && duration(Number(detail.lagMs) / 1000),
       "Rows per second": isRunning && count(detail.rowsPerSecond),
@@ -105,4 +109,15 @@ function problems({ result, detail }: Subtask): Content {
   return result.errors.map(({ ErrCode, Message, RawCause, Workaround }) =>
     notice("bad", `Error ${ErrCode}: ${Message}${RawCause && `: ${RawCause}`}`, Workaround || "Fix the cause, then resume the task."),
   );
+}
+
+function differences({ name, warnings, validation }: Subtask): Content {
+  const shown = warnings?.first.slice(0, warningsShownMax) ?? [];
+  const more = (warnings?.total ?? 0) - shown.length;
+  const rows = Number(/\d+/.exec(validation?.errorRowsStatus ?? "")?.[0] ?? 0);
+  return [
+    rows > 0 && notice("bad", `Rows that validation found to differ: ${count(rows)}`, `dmctl validation repair ${shellWord(name)}`),
+    shown.map(({ ErrCode, Message, Workaround }) => notice("warn", `Warning ${ErrCode}: ${Message}`, Workaround)),
+    more > 0 && notice("warn", `Further warnings: ${count(more)}`, `dmctl query-status ${shellWord(name)} --why`),
+  ];
 }

@@ -10,7 +10,8 @@ export async function loadHealth(): Promise<Content> {
   const total = healthy.count + slow.count + short.count + stuck.count;
   const state =
     stuck.count > 0 ? badge("bad", "Unavailable keys") : healthy.count < total ? badge("warn", "Degraded") : badge("good", "Healthy");
-  const named = ({ count: all, examples }: typeof short) => `${examples.join(", ")}${all > examples.length ? " and more" : ""}`;
+  const named = ({ count: all, examples }: typeof short) =>
+    `${all === 1 ? "region" : "regions"} ${examples.join(", ")}${all > examples.length ? " and more" : ""}`;
   return card(
     "Regions",
     total === 0 ? badge("warn", "No reports yet") : state,
@@ -22,7 +23,7 @@ export async function loadHealth(): Promise<Content> {
     }),
     tag("progress", { max: total, value: healthy.count, "aria-label": "Healthy regions" }),
     stuck.count > 0 &&
-      notice("bad", `No reads or writes in region ${named(stuck)}.`, "Bring their stores back. If those are gone for good, see Recovery."),
-    short.count > 0 && notice("warn", `Replicas are missing in region ${named(short)}.`, `pd-ctl region ${short.examples[0]} --why`),
+      notice("bad", `No reads or writes in ${named(stuck)}.`, "Bring their stores back. If those are gone for good, see Recovery."),
+    short.count > 0 && notice("warn", `Replicas are missing in ${named(short)}.`, `pd-ctl region ${short.examples[0]} --why`),
   );
 }

@@ -41,15 +41,13 @@ function places(stores: readonly Store[], [key, ...inner]: readonly string[], dr
 
 function tile({ store, status }: Store): Content {
   const tone = store.state_name === "Up" ? "good" : store.state_name === "Offline" ? "warn" : "bad";
+  // A new leader knows nothing of the disk of a store that has not reported to it.
+  const space = status.capacity === "0B" ? "" : ` · ${status.available} of ${status.capacity} free`;
   return tag(
     "div",
     { class: `box stack store ${tone}` },
     row(tag("h3", {}, `Store ${store.id}`), badge(tone, store.state_name)),
     text(store.address),
-    tag(
-      "small",
-      {},
-      `Regions ${count(status.region_count)} · leaders ${count(status.leader_count)} · ${status.available} of ${status.capacity} free`,
-    ),
+    tag("small", {}, `Regions ${count(status.region_count)} · leaders ${count(status.leader_count)}${space}`),
   );
 }
