@@ -22,4 +22,6 @@ test("the exit code is 0 only if tables were compared and are equal", async () =
   await target.sql("DELETE FROM `ü`.t");
   expect(await run("ü")).toEqual([1, "`ü`.`t`: different", `  ä'="1": missing in the target`, "Different: 1 of 1 tables."]);
   await expect(run("typo")).rejects.toMatchObject({ code: 43102 });
+  await target.sql("SET PASSWORD = PASSWORD('other')");
+  await expect(run("ü")).rejects.toMatchObject({ code: 43114, detail: `cannot connect to the target at ${target.host}:${target.port}` });
 });

@@ -43,18 +43,19 @@ export async function logEnd(server: Server, signal: AbortSignal, withGtids = fa
   return { file: status["File"] ?? "", offset: Number(status["Position"]), gtids: "", owner };
 }
 
-/** Whether the server logs the changes of all schemas, and this account may read them. */
-export async function hasCompleteLog(world: World, server: Server, signal: AbortSignal): Promise<boolean> {
+/** Null if the server logs the changes of all schemas, and this account may read them. Otherwise the reason, to follow the server's name. */
+export async function whyLogIncomplete(world: World, server: Server, signal: AbortSignal): Promise<string | null> {
   try {
     using lease = await server.pool.acquire(signal);
     const status = lease.connection.isTiDB ? undefined : await logStatus(lease.connection, signal);
-    if (status?.["Binlog_Do_DB"] !== "" || status["Binlog_Ignore_DB"] !== "") return false;
+    if (status == null) return "has no binlog";
+    if (status["Binlog_Do_DB"] !== "" || status["Binlog_Ignore_DB"] !== "") return "filters its binlog";
     const start = { file: status["File"] ?? "", offset: Number(status["Position"]), gtidSet: null };
     for await (const _events of readFrom(world, server, start, signal)) break;
-    return true;
+    return null;
   } catch (error) {
-    if (error instanceof MysqlServerError || (error instanceof Error && error.cause instanceof MysqlServerError)) return false;
-    throw error;
+    if (!(error instanceof MysqlServerError || (error instanceof Error && error.cause instanceof MysqlServerError))) throw error;
+    return "does not let its account read the binlog, which needs REPLICATION SLAVE and REPLICATION CLIENT";
   }
 }
 

@@ -28,6 +28,15 @@ const shownMax = 20;
 export async function* compareServers(world: World, request: CompareRequest, signal: AbortSignal): AsyncGenerator<TableVerdict> {
   const { schemas } = request;
   await using servers = createServers(world, [request.source], request.target, 1);
+  for (const [side, { pool, endpoint }] of [
+    ["source", servers.at(0)],
+    ["target", servers.target],
+  ] as const) {
+    await pool.query("SELECT 1", signal).catch((error: unknown) => {
+      signal.throwIfAborted();
+      throw dmErrors.comparedServer([side, `${endpoint.host}:${endpoint.port}`], error);
+    });
+  }
   const pairings = await readCatalog({ servers, scopes: [scopeOfSchemas(schemas)], keysOnly: false }, new Map(), signal);
   const empty = schemas.find((schema) => !pairings.some(({ target }) => target.schema === schema));
   if (empty !== undefined) throw dmErrors.nothingToCompare([`database ${empty}`]);

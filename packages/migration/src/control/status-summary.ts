@@ -82,7 +82,7 @@ export function whyText(status: QueryStatusListMessage): string {
 function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
-  lines.push(...tableLines(subtask), ...warningLines(subtask));
+  lines.push(...tableLines(subtask), ...warningLines(subtask), ...validationLines(subtask));
   const errors = subtask.result?.errors ?? [];
   for (const error of errors) {
     const cause = error.RawCause === "" ? "" : `: ${error.RawCause}`;
@@ -96,8 +96,20 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   if (subtask.stage === "Paused") {
     if (errors.length > 0) lines.push(`    then: dmctl resume-task ${subtask.name}`);
     else lines.push("    blocked: it was paused", `    next: dmctl resume-task ${subtask.name}`);
-  } else if (errors.length === 0 && blockers.length === 0) lines.push("    nothing blocks it");
+  } else if (errors.length === 0 && blockers.length === 0) lines.push(...unblockedLines(subtask));
   return lines;
+}
+
+function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
+  if (stage === "Stopped") return ["    blocked: it was stopped", `    next: dmctl resume-task ${name}`];
+  if (stage === "Finished" && unit === "Sync")
+    return ["    it has reached its --until", "    next: to continue, dmctl update-task <task-file> --until <later end, or none>"];
+  return ["    nothing blocks it"];
+}
+
+function validationLines({ name, validation }: SubTaskStatusMessage): string[] {
+  const count = Number(/\d+/.exec(validation?.errorRowsStatus ?? "")?.[0] ?? 0);
+  return count === 0 ? [] : [`    rows that validation found to differ: ${count}`, `    next: dmctl validation repair ${name}`];
 }
 
 function warningLines({ warnings = { total: 0, first: [] }, detail }: SubTaskStatusMessage): string[] {
@@ -128,7 +140,8 @@ function progressText(subtask: SubTaskStatusMessage): string {
   const parts: string[] = [];
   const progress = subtask.load?.["progress"] ?? subtask.dump?.["progress"];
   if (typeof progress === "string" && progress !== "") parts.push(progress.trim());
-  if (detail !== null && detail !== undefined) {
+  // A subtask that has ended still reports its last rates.
+  if (detail !== null && detail !== undefined && subtask.stage !== "Stopped" && subtask.stage !== "Finished") {
     if (subtask.unit === "Sync") parts.push(`lag ${String(detail.lagMs)} ms`);
     if (detail.rowsPerSecond > 0) parts.push(`${Math.round(detail.rowsPerSecond)} rows/s`);
     if (detail.bytesPerSecond > 0) parts.push(`${(detail.bytesPerSecond / 1e6).toFixed(1)} MB/s`);

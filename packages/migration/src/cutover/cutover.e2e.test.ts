@@ -15,6 +15,7 @@ test("validation reports damaged rows with both versions, and a repair resolves 
   await source.sql("UPDATE shop.item SET stock = 1; INSERT INTO shop.log VALUES (1, 'x')");
   await shows("validation status t", "new/ignored/resolved: 2/0/0");
   await target.sql("DROP TRIGGER store.harm");
+  expect(await dmctl("query-status t --why")).toContain("rows that validation found to differ: 2");
   expect(await dmctl("validation show-error t")).toMatch(/srcData.*"a\\".*\n.*\n.*dstData.*"A\\".*\n.*Column data not matched/);
   expect(await dmctl("validation repair t --apply other")).toContain("code=43103");
   expect(await repair()).toContain("Wrote 2 rows");
@@ -58,6 +59,7 @@ test("a failed hook leaves the source read-only until the cutover is aborted", a
   expect(await dmctl("cutover t", "exit 3")).toContain("the hook failed with exit code 3");
   expect(await readOnly()).toEqual([true, false]);
   expect(await dmctl("resume-task t")).toContain("in the middle of a cutover");
+  expect(await dmctl("query-status t --why")).toMatch(/Stopped, Sync\n.*blocked: task t is in the middle of a cutover.*may be read-only/s);
   expect(await dmctl("cutover t --abort")).toContain("Verdict: aborted");
   expect(await readOnly()).toEqual([false, false]);
 });
@@ -67,11 +69,24 @@ test("over and back, neither direction repeats the other's changes", async () =>
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
   await target.sql("INSERT INTO store.log VALUES (2, 'new'); ALTER TABLE store.item ADD size INT; UPDATE store.item SET size = id");
   expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
-  expect(await dmctl("cutover t --back", "true")).toContain("Verdict: equal");
+  expect(await dmctl("query-status t --why")).toMatch(/this direction rests\n.*`dmctl cutover t --back`/);
+  expect(await dmctl("cutover t-back", "true")).toContain("is the way back of task t: use `cutover t --back`");
+  expect(await dmctl("cutover t --back", "true")).toMatch(new RegExp(`New side: ${source.host}:${source.port}.*Verdict: equal`, "s"));
+  expect(await dmctl("query-status t-back --why")).toMatch(/this direction rests\n.*`dmctl cutover t`/);
   expect(await readOnly()).toEqual([false, true]);
   await source.sql("INSERT INTO shop.log VALUES (3, 'old'); UPDATE shop.item SET size = 9");
   await untilEqual();
   expect(await source.sql("SELECT n FROM shop.log WHERE n > 1 ORDER BY n")).toEqual([{ n: "2" }, { n: "3" }]);
+});
+
+test("the task file still updates a task that was cut back, and no table is added without its rows unasked", async () => {
+  const { source, updateTask, untilEqual } = migration;
+  expect(await updateTask()).toMatchObject({ result: true, sources: [{ result: true, msg: "" }] });
+  await source.sql("CREATE DATABASE crm; CREATE TABLE crm.lead (id INT PRIMARY KEY); INSERT INTO shop.log VALUES (1, 'updated')");
+  await untilEqual();
+  const withCrm = (text: string) => text.replace("[shop]", "[shop, crm]");
+  expect((await updateTask(withCrm))["msg"]).toMatch(/code=43113.*`crm`.`lead`/);
+  expect(await updateTask(withCrm, { noHistory: true, dryRun: true })).toMatchObject({ result: true });
 });
 
 test("writes on either side during the hook are not lost silently", async () => {

@@ -2,6 +2,8 @@
 import type { Pairing, TablePlace } from "../compare/catalog.ts";
 import type { Server, Servers } from "../compare/servers.ts";
 import { textOf } from "../target/core/meta-tables.ts";
+import { hiddenKinds } from "./core/privileges.ts";
+import type { OldAccount } from "./old-accounts.ts";
 
 const kinds = [
   ["views", "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'VIEW'"],
@@ -12,7 +14,12 @@ const kinds = [
 
 const shownMax = 10;
 
-export async function describeLeftBehind(servers: Servers, pairings: readonly Pairing[], signal: AbortSignal): Promise<string[]> {
+export async function describeLeftBehind(
+  servers: Servers,
+  pairings: readonly Pairing[],
+  accounts: readonly OldAccount[],
+  signal: AbortSignal,
+): Promise<string[]> {
   const tables = pairings.flatMap(({ sources, target }) => [...sources, target]);
   const lines: string[] = [];
   for (const [kind, sql] of kinds) {
@@ -21,6 +28,10 @@ export async function describeLeftBehind(servers: Servers, pairings: readonly Pa
     const missing = [...own].filter((name) => !there.includes(name)).toSorted();
     const shown = missing.slice(0, shownMax).join(", ") + (missing.length > shownMax ? ", …" : "");
     if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown}.`);
+  }
+  for (const account of accounts) {
+    const hidden = hiddenKinds(account, account.schemas).join(", ");
+    if (hidden !== "") lines.push(`Warning: the account of source ${account.sourceId} may not see all ${hidden}. Check them yourself.`);
   }
   return lines;
 }

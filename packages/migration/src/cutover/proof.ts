@@ -2,7 +2,7 @@
  * Shows that both sides are equal. All rows are compared while the application still writes. Once the source is read-only, only the
  * rows that any server's log has named since then are left.
  */
-import { hasCompleteLog, logEnd } from "../compare/change-log.ts";
+import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import type { LiveComparison } from "../compare/live-comparison.ts";
 import { describeDifferences, drain, openTaskComparison, settle } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
@@ -21,8 +21,8 @@ const loggedEngine = /^(?:innodb|myisam|aria|rocksdb)$/i;
 export async function beginProof(run: RunContext, signal: AbortSignal): Promise<Proof> {
   const { master, servers, task, request, say } = run;
   const starts = await drain(task, servers, signal);
-  const logs = await Promise.all([...servers.sources, servers.target].map((server) => hasCompleteLog(master.world, server, signal)));
-  if (logs.at(-1) === true) starts.push(await logEnd(servers.target, signal));
+  const gaps = await Promise.all([...servers.sources, servers.target].map((server) => whyLogIncomplete(master.world, server, signal)));
+  if (gaps.at(-1) === null) starts.push(await logEnd(servers.target, signal));
   const live = await openTaskComparison(task, servers, starts, signal);
   run.count(() => live.rowsCompared);
   checkCoverage(run, live);
@@ -30,9 +30,11 @@ export async function beginProof(run: RunContext, signal: AbortSignal): Promise<
     if (isSkipped) say(`Warning: ${id} is not compared: ${reason}.`);
     if (table !== null && table.targetOnly.length > 0) say(`Warning: only the new side has ${table.targetOnly.join(", ")} in ${id}.`);
   }
-  const isBlind = logs.includes(false);
-  if (isBlind && request.compare === "changes") say("Warning: a server has no complete binlog, so direct writes to it will go unnoticed.");
-  if (isBlind && request.compare === "") say("A server has no complete binlog, so all rows are compared again once writes have stopped.");
+  const names = [...task.subtasks.map(({ sourceId }) => `source ${sourceId}`), "the new side"];
+  const blindness = gaps.flatMap((gap, at) => (gap === null ? [] : [`${names[at]} ${gap}`])).join("; ");
+  const isBlind = blindness !== "";
+  if (isBlind && request.compare === "changes") say(`Warning: direct writes may go unnoticed: ${blindness}.`);
+  if (isBlind && request.compare === "") say(`All rows are compared again once writes have stopped: ${blindness}.`);
   return { live, repeatsAll: request.compare === "all" || (isBlind && request.compare === "") };
 }
 

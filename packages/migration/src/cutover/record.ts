@@ -4,6 +4,7 @@ import type { LogMark } from "../compare/change-log.ts";
 import { dmErrors } from "../errors.ts";
 import { keys } from "../wire/keys.ts";
 import type { StoredPhase } from "./core/messages.ts";
+import { backSuffix } from "./core/reverse-task.ts";
 
 export interface CutoverRecord {
   readonly phase: StoredPhase;
@@ -51,6 +52,15 @@ export async function openRecord(store: Metastore, task: string): Promise<Record
       revision = record === null ? 0 : result.revision;
     },
   };
+}
+
+/** The cutover whose way back this task is; null for any other task. */
+export async function ownerOfWayBack(store: Metastore, name: string): Promise<{ task: string; record: CutoverRecord } | null> {
+  if (!name.endsWith(backSuffix)) return null;
+  const task = name.slice(0, -backSuffix.length);
+  const { value: record } = await openRecord(store, task);
+  if (record === null) return null;
+  return record.back || (record.wayBack ?? record.previous?.wayBack ?? null) !== null ? { task, record } : null;
 }
 
 export function describeRecord(record: CutoverRecord | null): string {

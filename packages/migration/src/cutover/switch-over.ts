@@ -6,8 +6,10 @@
  */
 import { formatDuration } from "@skein/base";
 import { logEnd } from "../compare/change-log.ts";
+import type { DbConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { describeLeftBehind } from "./left-behind.ts";
+import { type OldAccount, readOldAccounts } from "./old-accounts.ts";
 import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
 import { countPrepared, isReadOnly, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
@@ -51,6 +53,8 @@ const isUndoable = (record: CutoverRecord | null) => record?.phase === "freezing
 
 async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly proof: Proof; readonly hasWayBack: boolean }> {
   const { servers, task, request, say } = run;
+  const address = ({ host, port }: DbConfig) => `${host}:${port}`;
+  say(`Old side: ${task.subtasks.map(({ from }) => address(from)).join(", ")}. New side: ${address(task.subtasks[0].to)}.`);
   const proof = await beginProof(run, signal);
   const { pairings } = proof.live;
   for (const [at, { sourceId, from, to }] of task.subtasks.entries()) {
@@ -63,8 +67,9 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
     if (unfreezes(run)) await setReadOnly(servers.target, "of the new side", "unchanged", signal);
     else say("Warning: the new side is read-only. Your hook must make it writable.");
   }
-  for (const line of await describeLeftBehind(servers, pairings, signal)) say(line);
-  return { proof, hasWayBack: await checkWayBack(run, pairings, signal) };
+  const accounts = await readOldAccounts(task, pairings, signal);
+  for (const line of await describeLeftBehind(servers, pairings, accounts, signal)) say(line);
+  return { proof, hasWayBack: await checkWayBack(run, pairings, accounts[0] as OldAccount, signal) };
 }
 
 /** Only what an earlier cutover made read-only is made writable. */

@@ -5,7 +5,7 @@
 import { MysqlServerError, quoteTable } from "@skein/mysql";
 import { checkRowImages } from "../check/row-image-check.ts";
 import { listTables, type Pairing } from "../compare/catalog.ts";
-import { hasCompleteLog, logEnd } from "../compare/change-log.ts";
+import { logEnd, whyLogIncomplete } from "../compare/change-log.ts";
 import { nameOf } from "../compare/core/compared-table.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
@@ -15,11 +15,18 @@ import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
+import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
 import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import type { OldAccount } from "./old-accounts.ts";
 import type { RunContext } from "./run-context.ts";
 
 /** Whether one is wanted. Throws 43106 if it is wanted but would not work. Changes nothing. */
-export async function checkWayBack(run: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<boolean> {
+export async function checkWayBack(
+  run: RunContext,
+  pairings: readonly Pairing[],
+  account: OldAccount,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { request, task, record, say } = run;
   const isUsual = task.subtasks[0].reverse === true || (record.value?.previous ?? record.value)?.wayBack != null;
   const irreversible = whyIrreversible(task.subtasks.length, pairings);
@@ -27,9 +34,17 @@ export async function checkWayBack(run: RunContext, pairings: readonly Pairing[]
     say(`Warning: there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
     return false;
   }
-  const why =
-    irreversible ?? whyNameTaken(run) ?? (await whyNotReadable(run, pairings, signal)) ?? (await whyNotWritable(run, pairings, signal));
-  if (why !== null) throw dmErrors.noWayBack([why]);
+  if (irreversible !== null) throw dmErrors.noWayBack([irreversible]);
+  const lacking = lackingForWayBack(account, task.subtasks[0].metaSchema, account.schemas);
+  const reasons = [
+    whyNameTaken(run),
+    await whyNotReadable(run, pairings, signal),
+    await whyNotWritable(run, pairings, signal),
+    lacking.length === 0 ? null : `the old side's account needs ${lacking.join(" and ")}`,
+  ].filter((reason) => reason !== null);
+  if (reasons.length > 0) throw dmErrors.noWayBack([reasons.join("; ")]);
+  const forChanges = lackingForSchemaChanges(account, account.schemas).join(" and ");
+  if (forChanges !== "") say(`Warning: a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;
 }
@@ -120,8 +135,8 @@ async function whyNotReadable(
   pairings: readonly Pairing[],
   signal: AbortSignal,
 ): Promise<string | null> {
-  if (!(await hasCompleteLog(master.world, servers.target, signal)))
-    return "the new side has no unfiltered binlog, or its account lacks REPLICATION SLAVE and REPLICATION CLIENT";
+  const gap = await whyLogIncomplete(master.world, servers.target, signal);
+  if (gap !== null) return `the new side ${gap}`;
   const { rows } = await servers.target.pool.query("SELECT @@GLOBAL.binlog_format", signal);
   if (rows[0]?.[0] !== "ROW") return "the new side needs binlog_format = ROW";
   using lease = await servers.target.pool.acquire(signal);

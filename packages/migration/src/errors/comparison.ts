@@ -16,8 +16,8 @@ export const comparisonErrors = {
   ),
   repairPlanChanged: validator(
     43103,
-    () => "the rows have changed since the plan was made, so it was not applied",
-    "Please run `validation repair` without `--apply` for a new plan.",
+    () => "the plan does not match the rows as they are now, so it was not applied",
+    "Please add `--all-rows` if the plan was made with it, or run `validation repair` without `--apply` for a new plan.",
   ),
   rowsDiffer: validator(
     43104,
@@ -51,6 +51,16 @@ export const comparisonErrors = {
     (tables: string, since: string) =>
       `the switch is complete, but the old side was written after the last comparison: ${tables}, after ${since}`,
     "These changes are missing on the new side. Please stop the writer, read them from the binlog, and apply them by hand.",
+  ),
+  noHistoryAfterCutover: validator(
+    43113,
+    (tables: string) => `a task that was cut back cannot copy the rows of added tables: ${tables}`,
+    "Please migrate them with another task, or load them yourself and add `--no-history`.",
+  ),
+  comparedServer: validator(
+    43114,
+    (side: string, address: string) => `cannot connect to the ${side} at ${address}`,
+    "Please check its address, account and password.",
   ),
   pendingSize: validator(43112, (text: string) => `invalid max-pending-row-size '${text}'`, "Please write a size such as 500m."),
 } as const;

@@ -224,6 +224,7 @@ export const configErrors = {
     taskFile("shard-mode"),
   ),
   secretKeyPath: config(20067, (problem: string) => `invalid secret key path: ${problem}`, masterFile("secret-key-path")),
+  // Never thrown, since `import-into` runs as the usual copy and has neither limit. Both remain part of the exported table.
   importIntoShard: config(20068, () => "import-mode `import-into` takes neither `shard-mode` nor several sources", taskFile("import-mode")),
   importIntoDir: config(20069, () => "import-mode `import-into` needs a shared `dir`", taskFile("dir")),
   foreignKeyConflict: config(

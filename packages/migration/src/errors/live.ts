@@ -27,7 +27,7 @@ export const liveErrors = {
   untilInvalid: master(
     38154,
     (text: string, problem: string) => `cannot use --until ${text}: ${problem}`,
-    "Please give a GTID set, a position such as mysql-bin.000007:1234, or a time such as 2026-01-31T18:00:00Z.",
+    "Please give a GTID set (with `enable-gtid`), a position such as mysql-bin.000007:1234, or a time such as 2026-01-31T18:00:00Z.",
   ),
   untilPassed: syncUnit(
     38155,

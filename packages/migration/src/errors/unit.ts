@@ -81,6 +81,7 @@ export const unitErrors = {
     (why: string) => `relay log purge is forbidden temporarily, because ${why}`,
     "Please try again later.",
   ),
+  // Never thrown, since the relay follows another server in a new subfolder. It remains part of the exported table.
   relayFakeRotate: relayUnit(
     30044,
     () => "received a fake rotate event with a different server_id",

@@ -15,6 +15,8 @@ export interface Update {
   readonly after: SubtaskConfig;
   readonly wantsHistory: boolean;
   readonly isStopped: boolean;
+  /** The task file asks for a copy, but a cutover back has left the task without one. */
+  readonly wasRestarted?: boolean;
 }
 
 export interface UpdatePlan {
@@ -61,7 +63,7 @@ export async function planUpdate(world: World, update: Update, signal: AbortSign
   return { lines: [...lines, ...tables.slice(0, tableLinesMax), ...more], copiesHistory };
 }
 
-async function planTables(servers: Servers, { before, after, wantsHistory, isStopped }: Update): Promise<UpdatePlan> {
+async function planTables(servers: Servers, { before, after, wantsHistory, isStopped, wasRestarted }: Update): Promise<UpdatePlan> {
   const saved = await loadScopes(servers.target, before, servers.signal);
   if (after.until !== undefined && superseded(saved, before).length > 0) throw dmErrors.tablesBeingAdded(["--until"]);
   if (scopeText(before) === scopeText(after)) return { lines: [], copiesHistory: false };
@@ -75,6 +77,8 @@ async function planTables(servers: Servers, { before, after, wantsHistory, isSto
 
   const split = splitTables([...saved, before], after);
   const added = copiesHistory ? await surveyAdded(servers, split) : await tablesOf(servers, split.added);
+  if (wasRestarted === true && wantsHistory && added.length > 0)
+    throw dmErrors.noHistoryAfterCutover([added.map(({ from }) => from).join(", ")]);
   const places = new Map((await tablesOf(servers, selectionOf(after))).map(({ from, to }) => [from, to]));
   const removed = (await tablesOf(servers, selectionOf(before))).filter(({ from, to }) => places.get(from) !== to);
   const lines = [

@@ -4,6 +4,7 @@ import type { Message } from "@skein/rpc";
 import type { AdmittedTask } from "../config/admit-task.ts";
 import { subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { openRecord } from "../cutover/record.ts";
 import { asCodedError } from "../errors.ts";
 import { workerOf } from "../master/core/scheduler.ts";
 import type { Leader } from "../master/leader.ts";
@@ -30,20 +31,26 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
   const { context, leader, signal } = leading;
   const task = admitted.task.name;
   const present = (source: string) => subtasksOf(leader.state, task, [source], (each) => context.cipher.decrypt(each))[0] as SubtaskConfig;
+  // A cutover back restarts the task in incremental mode, whatever its file says.
+  const wasCutOver = (await openRecord(context.store, task)).value !== null;
   const wanted = chosen(admitted.ready, list(request, "sources")).subtasks.map((each) => ({
     ...each,
     until: present(each.sourceId).until,
   }));
   const plans = await Promise.all(
-    withUntil(wanted, text(request, "until")).map(async (after) => {
-      const source = after.sourceId;
+    withUntil(wanted, text(request, "until")).map(async (asked) => {
+      const source = asked.sourceId;
+      const before = present(source);
+      const wasRestarted = wasCutOver && before.mode === "incremental" && asked.mode !== "incremental";
+      const start = wasRestarted ? { mode: before.mode, meta: before.meta } : {};
+      const after = { ...asked, ...start };
       const isStopped = leader.state.stages.get(source)?.get(task) === "Stopped";
-      const update = { before: present(source), after, isStopped, wantsHistory: request["noHistory"] !== true };
+      const update = { before, after, isStopped, wasRestarted, wantsHistory: request["noHistory"] !== true };
       const stored = admitted.stored.find(({ sourceId }) => sourceId === source) as SubtaskConfig;
       return {
         source,
         task,
-        toml: subtaskToToml({ ...stored, until: after.until }),
+        toml: subtaskToToml({ ...stored, ...start, until: after.until }),
         ...update,
         ...(await planUpdate(context.world, update, signal)),
       };

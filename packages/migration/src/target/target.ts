@@ -131,7 +131,7 @@ export async function removeMeta(
       await connection.execute(`DROP TABLE IF EXISTS ${metaTable(task.metaSchema, task.name, suffix)}`, signal);
     }
   } catch (error) {
-    throw codedTargetError(error, `DROP TABLE … of task ${task.name}`);
+    throw codedTargetError(error, "DROP TABLE of the checkpoints");
   }
 }
 

@@ -66,7 +66,7 @@ export interface SubTaskStatusMessage {
   readonly dump?: Readonly<Record<string, unknown>>;
   readonly load?: Readonly<Record<string, unknown>>;
   readonly sync?: Readonly<Record<string, unknown>>;
-  readonly validation?: { readonly stage: Stage } | null;
+  readonly validation?: { readonly stage: Stage; readonly errorRowsStatus?: string } | null;
   readonly warnings?: { readonly total: number; readonly first: readonly ProcessErrorMessage[] };
   readonly detail?: {
     readonly lagMs: number | string;

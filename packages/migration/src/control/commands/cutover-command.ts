@@ -88,6 +88,7 @@ async function follow(context: CommandContext, request: CutoverRequest): Promise
 }
 
 function aftermath({ op }: CutoverRequest, { phase }: CutoverProgress): string {
+  if (phase === "finishing") return " The application belongs on the new side, but the cutover is unfinished. Run the command again.";
   if (phase !== "none" && phase !== "done") return " The cutover is unfinished, and the old side may be read-only. See --status.";
   return op === "switch" ? " The application has not been switched." : "";
 }

@@ -16,6 +16,8 @@ const shop = `CREATE DATABASE shop CHARSET utf8mb4; USE shop;
   INSERT INTO item (id, name, stock, doc) VALUES (1, 'a', 0, JSON_OBJECT('p', 1.5)), (2, 'b', 0, NULL), (3, 'c', 0, NULL);
   INSERT INTO tag VALUES ('é', '2024-01-01', 3); INSERT INTO log VALUES (1, 'x'), (1, 'x')`;
 
+type Account = Pick<DatabaseServer, "host" | "port" | "user" | "password">;
+
 export type Migration = Awaited<ReturnType<typeof startMigration>>;
 
 export async function startMigration(startServer = startMariadb, enableGtid = false) {
@@ -29,11 +31,9 @@ export async function startMigration(startServer = startMariadb, enableGtid = fa
   const target = starting.use(await startServer(world));
   await source.sql(shop);
   await cluster.freeWorkers(master, 2);
-  const address = ({ host, port, user, password }: DatabaseServer) => JSON.stringify({ host, port, user, password });
-  await ask(master, "OperateSource", {
-    op: "StartSource",
-    config: [`{source-id: s, enable-gtid: ${enableGtid}, from: ${address(source)}}`],
-  });
+  const address = ({ host, port, user, password }: Account) => JSON.stringify({ host, port, user, password });
+  const sourceFile = (server: Account) => `{source-id: s, enable-gtid: ${enableGtid}, from: ${address(server)}}`;
+  await ask(master, "OperateSource", { op: "StartSource", config: [sourceFile(source)] });
   const task = `{name: t, task-mode: all, reverse: true, target-database: ${address(target)},
     mysql-instances: [{source-id: s, block-allow-list: b, route-rules: [r], validator-config-name: v}],
     block-allow-list: {b: {do-dbs: [shop]}}, routes: {r: {schema-pattern: shop, target-schema: store}},
@@ -63,6 +63,13 @@ export async function startMigration(startServer = startMariadb, enableGtid = fa
     workers,
     dmctl,
     shows,
+    /** With the task's own file, changed by `edit`. */
+    updateTask: (edit = (text: string) => text, options = {}) => ask(master, "UpdateTask", { task: edit(task), inPlace: true, ...options }),
+    readSourceAs: (user: string) =>
+      ask(master, "OperateSource", {
+        op: "UpdateSource",
+        config: [sourceFile({ host: source.host, port: source.port, user, password: "" })],
+      }),
     untilEqual: () =>
       eventually("both sides are equal", async () => {
         for (const name of ["item", "tag", "log"])

@@ -1,7 +1,7 @@
 /** `cutover`. The hook is dmctl's business: no server ever receives or runs it. */
 import { type CutoverProgress, type CutoverRequest, noProgress, requestDefaults } from "../../cutover/core/messages.ts";
 import { CutoverRun, operations } from "../../cutover/cutover-run.ts";
-import { type CutoverRecord, describeRecord, openRecord } from "../../cutover/record.ts";
+import { type CutoverRecord, describeRecord, openRecord, ownerOfWayBack } from "../../cutover/record.ts";
 import { dmErrors } from "../../errors.ts";
 import { sourcesOfTask } from "../core/scheduler.ts";
 import { answering } from "../request.ts";
@@ -18,6 +18,11 @@ export function cutoverCommands(master: ServiceContext, questions: WorkerQuestio
     const leader = await master.leader();
     const { value: record } = await openRecord(master.store, task);
     if (record === null && sourcesOfTask(leader.state, task).length === 0) throw dmErrors.subtasksMissing([task]);
+    const owner = record === null ? await ownerOfWayBack(master.store, task) : null;
+    if (owner !== null) {
+      const command = `cutover ${owner.task}${owner.record.back === (owner.record.phase === "done") ? "" : " --back"}`;
+      throw dmErrors.cutoverState([task, `is the way back of task ${owner.task}: use \`${command}\``]);
+    }
     const runs = op === "dry-run" ? dryRuns : realRuns;
     const last = runs.get(task);
     if (op === "status") return last?.progress.running === true ? last.progress : storedProgress(task, record);

@@ -1,5 +1,7 @@
 /** `query-status`. */
 import type { Message } from "@skein/rpc";
+import { explainStops } from "../../cutover/explain-stops.ts";
+import type { QueryStatusListMessage } from "../../wire/messages.ts";
 import { relayWorkersOf, sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
 import { answering, list, text } from "../request.ts";
@@ -12,7 +14,8 @@ export function queryStatusCommands(context: ServiceContext, questions: WorkerQu
     QueryStatus: answering(
       async (request, signal) => {
         const leader = await context.leader();
-        return queryStatus(context, questions, leader, request, signal);
+        const status = await queryStatus(context, questions, leader, request, signal);
+        return { ...(await explainStops(context.store, status as unknown as QueryStatusListMessage)) };
       },
       { sources: [] },
     ),
