@@ -124,6 +124,12 @@ export const commonErrors = {
       `only the current rows of ${table} are migrated: its history, the start of its rows' periods and its AUTO partitions can differ in the target`,
     "If you need the history, please copy it yourself, for example with `mariadb-dump --dump-history`.",
   ),
+  unpaddedCascade: check(
+    26110,
+    (column: string) =>
+      `cascades miss rows whose ${column} differs from the parent's key by trailing spaces, which the target's collation counts`,
+    "No action is needed if the keys never end in spaces. Otherwise please create both tables in the target with utf8mb4_unicode_520_ci.",
+  ),
 
   metastoreTxn: ha(
     42501,

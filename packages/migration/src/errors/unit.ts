@@ -240,6 +240,12 @@ export const unitErrors = {
     "Please set `binlog_row_image = FULL` in the source, and use `validation repair` to find and mend such rows.",
     { level: "medium", scope: "upstream" },
   ),
+  toolValues: syncUnit(
+    36147,
+    (table: string, problem: string) => `existing rows of ${table} may differ after an online schema change: ${problem}`,
+    "Please use `validation repair` to find and mend such rows. With `online-ddl: false` the tool's own rows are replicated.",
+    { level: "medium", scope: "upstream" },
+  ),
   rowImageLacking: syncUnit(
     36107,
     (table: string, problem: string) => `the binlog has too few columns for a change of ${table}: ${problem}`,

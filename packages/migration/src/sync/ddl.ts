@@ -17,6 +17,7 @@ import {
   splitStatement,
   sqlModeNames,
   statementTables,
+  type TableDefinition,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
@@ -38,7 +39,7 @@ import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
-import { refuseOwnValues } from "./refused-alters.ts";
+import { refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
@@ -354,6 +355,10 @@ export class DdlHandler {
     await refuseOwnValues(this.#options, outline, names[0], signal);
     const before = await this.#readBack.before(names, signal);
     const tracked = [...before.values()][0]?.tracked;
+    if (outline.what === "alter table" && mayConvertTimes(event, tracked)) {
+      const [alter] = this.#parseEvent(event, sqlMode);
+      await refuseShiftedTimes({ router, target, zones: this.#zones }, alter, tracked, event, signal);
+    }
     const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
     const [place] = names;
@@ -402,7 +407,7 @@ export class DdlHandler {
       );
     }
     await checkSurvivors?.();
-    if (place !== undefined && numbersRows(outline, tracked)) {
+    if (place !== undefined && numbersRows(outline, tracked, null)) {
       const to = route(place.schema, place.name);
       const definition = await tables.targetDefinition(to.schema, to.name, signal);
       if (definition !== null)
@@ -418,6 +423,12 @@ export class DdlHandler {
     log.info("DDL is applied", { sql, outcome });
     return { ...nothingDone, changes, executed: 1 };
   }
+}
+
+/** Spares other statements the parser, which knows less than the server. */
+function mayConvertTimes({ sql, timeZone }: QueryEvent, table: TableDefinition | undefined): boolean {
+  if (timeZone === null || !/\b(?:MODIFY|CHANGE)\b/i.test(sql)) return false;
+  return /\bTIMESTAMP\b/i.test(sql) || table?.columns.some(({ type }) => type.name === "timestamp") === true;
 }
 
 function refuseRewrite(sql: string, problem: string | null): void {

@@ -1,7 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { catchUp, check, dumpAndLoad, type History, prepare, reportedDifferences } from "./testing/history.ts";
+import { catchUp, check, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { expectSameStructures, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -65,7 +65,42 @@ const betweenFamilies: Record<string, History> = {
   },
 };
 
+const conversion = (from: string, value: string, to: string): History => ({
+  copied: `CREATE TABLE t (v ${from}); INSERT INTO t VALUES (${value})`,
+  logged: `SET sql_mode = ''; ALTER TABLE t MODIFY v ${to}`,
+});
+
+test.each([
+  ["INT", "1600000000", "DATETIME"],
+  ["TEXT", "'02.01.2020'", "DATE"],
+  ["TEXT", "'2020-01-02 23:59:59.9'", "DATE"],
+  ["TEXT", "REPEAT('é', 200)", "TINYTEXT"],
+  ["BLOB", "'1.5'", "INT"],
+])("%s %s becomes another %s in each family", (from, value, to) =>
+  check(mysql8, mariadb10, { ...conversion(from, value, to), stopsWith: 36061 }),
+);
+
+test("dates in their usual forms are converted between families", () =>
+  check(mariadb10, mysql9, conversion("TEXT", "'2020-01-02'), ('2020-01-02T03:04:05.6'), ('20200102'), (''", "DATETIME")));
+
+test("a cascade over a key that loses its padding is reported", async () => {
+  const key = "k VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci";
+  const logged = `CREATE TABLE p (${key} PRIMARY KEY); CREATE TABLE c (${key}, FOREIGN KEY (k) REFERENCES p (k) ON DELETE CASCADE)`;
+  expect(await warningsOf(await prepare(mariadb11, mysql9, { copied: oneRow, logged }))).toMatchObject([{ code: 26110 }]);
+});
+
 const fromMariadb: Record<string, History> = {
+  "rows are numbered in the order of a UUID key": {
+    copied: `CREATE TABLE t (u UUID PRIMARY KEY);
+      INSERT INTO t VALUES ('00000002-0000-1000-8000-000000000001'), ('00000001-0000-1000-8000-000000000002')`,
+    logged: "ALTER TABLE t ADD n INT AUTO_INCREMENT UNIQUE",
+    stopsWith: 36061,
+  },
+  "rows are numbered in the order of a collation that MySQL lacks": {
+    copied: String.raw`CREATE TABLE t (s VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci PRIMARY KEY); INSERT INTO t VALUES ('a'), ('a\tb')`,
+    logged: "ALTER TABLE t ADD n INT AUTO_INCREMENT UNIQUE",
+    stopsWith: 36061,
+  },
   "SET STATEMENT applies to a translated ALTER": {
     copied: oneRow,
     logged: "SET STATEMENT time_zone = '+08:00' FOR ALTER TABLE t ADD at TIMESTAMP NULL DEFAULT '2020-01-01 10:00:00'",
@@ -120,6 +155,23 @@ const fromMariadb: Record<string, History> = {
 };
 
 const fromMysql: Record<string, History> = {
+  "CONVERT TO leaves JSON documents alone": {
+    copied: `CREATE TABLE t (j JSON, a TEXT, b CHAR(2), c CHAR(2)) CHARSET latin1; INSERT INTO t VALUES ('["😀"]', 'é', 'é', 'é')`,
+    logged: "SET sql_mode = ''; ALTER TABLE t CONVERT TO CHARACTER SET utf8mb3, RENAME COLUMN b TO d, MODIFY c CHAR(3)",
+  },
+  "the JSON arrows": {
+    copied: oneRow,
+    logged: `CREATE TABLE u (j JSON, a CHAR(9) AS (j->>'$.a') STORED, b CHAR(9) AS (\`j\` -> '$.a') STORED, c CHAR(9) DEFAULT ('j->'));
+      INSERT INTO u (j) VALUES ('{"a": "x"}')`,
+  },
+  "strings of two charsets in a default": {
+    copied: "CREATE TABLE t (id BINARY(16) DEFAULT (UNHEX(REPLACE(UUID(), '-', ''))), a INT, KEY (a)); INSERT INTO t (a) VALUES (1)",
+    logged: "ALTER TABLE t ADD b INT",
+  },
+  "a hint that MariaDB cannot follow": {
+    copied: `${oneRow}; ALTER TABLE t ADD g INT AS (a + 1), ADD KEY (g)`,
+    logged: "ALTER TABLE t ADD n INT DEFAULT 3 AFTER id, ALGORITHM=INSTANT",
+  },
   "an invalid ENUM value next to a JSON column": {
     copied: "CREATE TABLE t (e ENUM('a'), j JSON); INSERT IGNORE INTO t VALUES ('z', '1')",
     logged: "DO 0",

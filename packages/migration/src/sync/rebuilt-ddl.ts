@@ -30,20 +30,22 @@ import {
   withRenameApart,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import type { OnlineDdlAction } from "../filter/core/online-ddl.ts";
+import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { alterForMariadb } from "./core/alter-for-mariadb.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { toolDifference } from "./core/tool-difference.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
 import { onlineStatement } from "./online-store.ts";
-import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues } from "./refused-alters.ts";
+import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
@@ -122,7 +124,8 @@ export class RebuiltDdl {
         await this.#options.saveOnline(online.record, online.kind === "forget");
         return nothingDone;
       case "execute": {
-        await this.#checkToolValues(online.ddls, { schema: online.realSchema, name: online.realTable }, event, signal);
+        await this.#checkToolValues(online.record, { schema: online.realSchema, name: online.realTable }, event, signal);
+        const copying = await this.#options.zones.ofTool(event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
           for (const saved of this.#parse(ddl)) {
@@ -131,7 +134,7 @@ export class RebuiltDdl {
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },
             );
-            for (const single of this.#split(real, event)) outcomes.push(await this.#real(single, event, signal));
+            for (const single of this.#split(real, event)) outcomes.push(await this.#real(single, copying, signal));
           }
         }
         // Deleted together with the checkpoint, since an earlier restart still needs the record.
@@ -143,16 +146,29 @@ export class RebuiltDdl {
     }
   }
 
-  /** The rows that a tool copies are not replicated, so the target fills a new column by itself. */
-  async #checkToolValues(ddls: readonly string[], table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
-    const { flavor, tables, log } = this.#options;
+  /** The rows that a tool copies are not replicated, so the target works out their values by itself. */
+  async #checkToolValues({ ddls, ghostTable }: OnlineDdlRecord, table: PlaceName, event: QueryEvent, signal: AbortSignal): Promise<void> {
+    const { flavor, tables, definitions, router, target, beforeExecute } = this.#options;
     if (!tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
     for (const sql of ddls) {
       const outline = outlineStatement(sql, { flavor });
       if (outline !== null) await refuseOwnValues(this.#options, outline, table, signal);
-      if (/\bADD COLUMN\b.*\b(?:DEFAULT \(?(?:CUR|NOW|UTC_)|AUTO_INCREMENT\b)/is.test(sql))
-        log.warn("existing rows may get other times or ids than the online schema change gave them", { sql: sql.slice(0, 500) });
     }
+    const changes = ddls.flatMap((sql) => this.#parse(sql)).flatMap((one) => (one.kind === "alterTable" ? one.changes : []));
+    const difference = toolDifference(changes, ghostTable);
+    if (difference === null) return;
+    await beforeExecute();
+    const to = router.route(table.schema, table.name);
+    const { rows } = await target.query(`SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} LIMIT 1`, signal);
+    if (rows.length === 0) return;
+    if (difference.isCertain) {
+      throw dmErrors.ddlJob(
+        [event.sql.slice(0, 500)],
+        new Error(`${difference.problem}; change the table in the target by hand, and use \`binlog skip\``),
+      );
+    }
+    const name = quoteTable(table.schema, table.name);
+    definitions.warnOfRows(`${name} ${difference.problem}`, () => dmErrors.toolValues([name, difference.problem]));
   }
 
   #online(statement: DdlStatement): OnlineDdlAction {
@@ -284,8 +300,9 @@ export class RebuiltDdl {
       await refuseDifferentValues(this.#options, statement, place, event, signal);
       refuseKeyPartitions(statement, before, event);
     }
+    await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
-    const adapted = await this.#adapted(routed, before, signal);
+    const adapted = await this.#adapted(this.#dialect === flavor ? routed : withoutHints(routed), before, signal);
     const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
@@ -351,7 +368,8 @@ export class RebuiltDdl {
     if (target === null) return routed;
     const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
     const explicit = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
-    return flavor === "mariadb" && this.#dialect === "mysql" ? alterForMysql(explicit, table) : explicit;
+    if (flavor === this.#dialect || this.#dialect === "tidb") return explicit;
+    return (this.#dialect === "mysql" ? alterForMysql : alterForMariadb)(explicit, table);
   }
 
   /** Gives the tracker the schema's default charset. Returns true if the target's schema has a different one. */
@@ -371,10 +389,10 @@ export class RebuiltDdl {
     place: PlaceName | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const { router, tables, target, source } = this.#options;
+    const { router, tables, target, source, flavor } = this.#options;
     if (statement.kind !== "alterTable" || place === undefined) return;
     const saysAutoIncrement = statement.changes.some((change) => change.kind === "addColumn" && change.column.autoIncrement === true);
-    if (!numbersRows({ what: "alter table", saysAutoIncrement }, before)) return;
+    if (!numbersRows({ what: "alter table", saysAutoIncrement }, before, this.#dialect === flavor ? null : this.#dialect)) return;
     const to = router.route(place.schema, place.name);
     const definition = await tables.targetDefinition(to.schema, to.table, signal);
     if (definition !== null) await checkNumbers(await source(), target, { source: place, before, target: definition }, signal);
@@ -449,4 +467,11 @@ function setsCharset(statement: DdlStatement): boolean {
 function withWrittenFloat(column: ColumnDefinition, written: ColumnSpec | undefined): ColumnDefinition {
   const isRounded = column.type.name === "float" && written?.name === column.name && /^'?[-+.\d]/.test(written.defaultSql ?? "");
   return isRounded && written.defaultSql !== undefined ? { ...column, defaultSql: written.defaultSql } : column;
+}
+
+/** Each family has its own rules for what it can change instantly or without locks, and refuses a hint that it cannot follow. */
+function withoutHints(statement: DdlStatement): DdlStatement {
+  if (statement.kind !== "alterTable" && statement.kind !== "createIndex" && statement.kind !== "dropIndex") return statement;
+  const { algorithm: _algorithm, lock: _lock, ...rest } = statement;
+  return rest;
 }

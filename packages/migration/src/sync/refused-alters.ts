@@ -1,10 +1,11 @@
 /** Stops the task at an ALTER that would leave different rows in the target. */
-import { type AlterTable, type QueryEvent, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
+import { type AlterTable, type DdlStatement, type QueryEvent, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
 import { familyDifference } from "./core/family-differences.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { TimeZones } from "./time-zones.ts";
 
 /** Refuses a new column whose values each server generates for itself, unless the table is empty. */
 export async function refuseOwnValues(
@@ -49,6 +50,34 @@ export async function refuseDifferentValues(
     throw dmErrors.ddlJob(
       [event.sql.slice(0, 500)],
       new Error(`${difference.problem}; change the column in the target by hand, and use \`binlog skip\``),
+    );
+  }
+}
+
+/** A conversion to or from TIMESTAMP gives each row the offset of its own date, which a target without the zone's rules cannot. */
+export async function refuseShiftedTimes(
+  { router, target, zones }: Pick<DdlHandlerOptions, "router" | "target"> & { readonly zones: TimeZones },
+  statement: DdlStatement | undefined,
+  before: TableDefinition | undefined,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (statement?.kind !== "alterTable" || before === undefined || (await zones.isExact(event, signal))) return;
+  const to = router.route(before.schema, before.name);
+  for (const change of statement.changes) {
+    if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;
+    const name = change.kind === "changeColumn" ? change.from : change.column.name;
+    const old = before.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+    if (old === undefined || (old.type.name === "timestamp") === (change.column.type.name === "timestamp")) continue;
+    const seconds = `NULLIF(UNIX_TIMESTAMP(CAST(${nameLiteral(old.name)} AS DATETIME)), 0)`;
+    const { rows } = await target.query(`SELECT MIN(${seconds}), MAX(${seconds}) FROM ${bytesOf(quoteTable(to.schema, to.table))}`, signal);
+    const [first, last] = rows[0] ?? [];
+    if (first == null || (await zones.keepsOffset(event, { firstSeconds: Number(first), lastSeconds: Number(last) }, signal))) continue;
+    throw dmErrors.ddlJob(
+      [event.sql.slice(0, 500)],
+      new Error(
+        `the target lacks the rules of the source's time zone ${event.timeZone}, so some values of ${old.name} would shift; give it that zone and resume, or change the column there by hand and use \`binlog skip\``,
+      ),
     );
   }
 }

@@ -2,7 +2,19 @@
  * ALTER TABLE … ADD id AUTO_INCREMENT numbers the rows of a table without a key in the order in which they lie, and that need not be
  * the source's: there a row that was changed stayed in its place. Later changes would find other rows by their numbers.
  */
-import { type Connection, MysqlServerError, quoteIdentifier, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type ColumnType,
+  type Connection,
+  type DdlDialect,
+  MysqlServerError,
+  mapCollation,
+  quoteIdentifier,
+  quoteTable,
+  type StatementOutline,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
@@ -11,8 +23,28 @@ import type { PlaceName } from "./core/written-statement.ts";
 export function numbersRows(
   { what, saysAutoIncrement }: Pick<StatementOutline, "what" | "saysAutoIncrement">,
   before: TableDefinition | undefined,
+  otherFamily: DdlDialect | null,
 ): boolean {
-  return what === "alter table" && saysAutoIncrement && before !== undefined && lacksOrder(before);
+  if (what !== "alter table" || !saysAutoIncrement || before === undefined) return false;
+  return lacksOrder(before) || (otherFamily !== null && sortsDifferently(before, otherFamily));
+}
+
+/** The other family has only a similar collation or type for a key, or hashes it into other partitions. */
+function sortsDifferently({ indexes, columns, partitioning = "" }: TableDefinition, dialect: DdlDialect): boolean {
+  const keys = indexes.filter(({ kind }) => kind === "primary" || kind === "unique");
+  const parts = new Set(
+    (keys.find(({ kind }) => kind === "primary")?.parts ?? keys.flatMap((key) => key.parts)).map(({ column }) => column),
+  );
+  const isSimilar = (type: ColumnType) =>
+    (dialect !== "mariadb" && mayBeBinaryText(type)) ||
+    (typeof type.collation === "string" && mapCollation(type.collation, dialect).note !== undefined);
+  return /\bKEY\b/i.test(partitioning) || columns.some(({ name, type }) => parts.has(name) && isSimilar(type));
+}
+
+/** MariaDB's UUID and INET types, or the text that stands for them in a structure that was read from the target. */
+function mayBeBinaryText({ name, length }: ColumnType): boolean {
+  const isStandIn = Object.values(typeFacts).some(({ textForm }) => textForm?.name === name && textForm.length === length);
+  return isStandIn || typeFacts[name].textForm !== undefined;
 }
 
 /** Whether two servers may store the table's rows in different orders. */
@@ -51,7 +83,9 @@ export async function checkNumbers(
   const id = quoteIdentifier(number.name);
   const [highest, count] = (await target.query(bytesOf(`SELECT MAX(${id}), COUNT(*) FROM ${place}`), signal)).rows[0] ?? [];
   if (highest == null || Number(count) < 2) return;
-  const values = columns.filter((column) => column !== number).map((column) => `COALESCE(HEX(${quoteIdentifier(column.name)}),'-')`);
+  const comparable = ({ name, type }: ColumnDefinition) =>
+    mayBeBinaryText(type) ? `CONCAT(${quoteIdentifier(name)})` : quoteIdentifier(name);
+  const values = columns.filter((column) => column !== number).map((column) => `COALESCE(HEX(${comparable(column)}),'-')`);
   if (values.length === 0) return;
   // Rows that came later have higher numbers.
   const rowsOf = (of: string) => `SELECT ${id}, CRC32(CONCAT_WS(',',${values.join(",")})) FROM ${of} WHERE ${id} <= ${BigInt(highest)}`;
@@ -66,7 +100,7 @@ export async function checkNumbers(
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} ${hadKey ? "are not stored in key order" : "had no key"}, and may be numbered differently from the source; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} ${hadKey ? "may be stored in another order in the target" : "had no key"}, and so may be numbered differently; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }

@@ -30,7 +30,14 @@ import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
-import { firstStructure, lacksCharset, withFoundCharsets, withLoggedCharsets, withSourceCharsets } from "./core/first-structure.ts";
+import {
+  firstStructure,
+  lacksCharset,
+  withFoundCharsets,
+  withLoggedCharsets,
+  withSourceCharsets,
+  withSourceJson,
+} from "./core/first-structure.ts";
 import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
@@ -184,8 +191,9 @@ export class Tables {
 
   /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
   async #guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const [target, present] = [await this.#likeTarget(schema, table, signal), await this.#fromSource(schema, table, signal)];
-    if (target === null || present === null) return null;
+    const [there, present] = [await this.#likeTarget(schema, table, signal), await this.#fromSource(schema, table, signal)];
+    if (there === null || present === null) return null;
+    const target = withSourceJson(there, present);
     if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
       return target;
     const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);

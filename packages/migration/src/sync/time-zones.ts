@@ -11,10 +11,18 @@ export interface TimeZonesOptions {
   readonly timezone: string;
 }
 
+interface Period {
+  readonly firstSeconds: number;
+  readonly lastSeconds: number;
+}
+
+const daySeconds = 86_400;
+
 export class TimeZones {
   readonly #options: TimeZonesOptions;
   /** Caches whether the target knows each zone name. */
   readonly #known = new Map<string, boolean>();
+  #sharesSystemRules: boolean | null = null;
 
   constructor(options: TimeZonesOptions) {
     this.#options = options;
@@ -25,11 +33,10 @@ export class TimeZones {
    * has no time zone tables.
    */
   async of({ timeZone, timestamp }: QueryEvent, signal: AbortSignal): Promise<string> {
-    // SYSTEM is the source's machine, which only the source itself knows.
-    const zone = timeZone === "SYSTEM" ? await this.#offsetOfSource(timestamp, signal) : (timeZone ?? this.#options.timezone);
+    const zone = timeZone === "SYSTEM" ? await this.#systemZone(timestamp, signal) : (timeZone ?? this.#options.timezone);
     // Only text that can be nothing but a zone is put into a statement.
     if (!/^[A-Za-z0-9_+:/-]{1,64}$/.test(zone)) return "+00:00";
-    if (/^[+-]/.test(zone)) return zone;
+    if (/^[+-]|^SYSTEM$/.test(zone)) return zone;
     let isKnown = this.#known.get(zone);
     if (isKnown === undefined) {
       const { rows } = await this.#options.target.query(`SELECT CONVERT_TZ('2000-01-01 00:00:00', '+00:00', ${textLiteral(zone)})`, signal);
@@ -39,14 +46,51 @@ export class TimeZones {
     return isKnown ? zone : (zoneOffset(zone, timestamp) ?? zone);
   }
 
-  async #offsetOfSource(timestamp: number, signal: AbortSignal): Promise<string> {
+  /** A tool's swap is logged without a zone, but the tool copied the rows in the source's default one. */
+  async ofTool(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
+    if (event.timeZone !== null || this.#options.timezone !== "") return event;
+    const { rows } = await (await this.#options.source()).query("SELECT @@global.time_zone", signal);
+    return { ...event, timeZone: rows[0]?.[0] ?? null };
+  }
+
+  /** False if an offset stands in for a zone, whose offset may change over the years. */
+  async isExact(event: QueryEvent, signal: AbortSignal): Promise<boolean> {
+    return event.timeZone === null || event.timeZone === (await this.of(event, signal));
+  }
+
+  /** Whether the statement's zone has the same offset throughout this period as at the statement's time. */
+  async keepsOffset({ timeZone, timestamp }: QueryEvent, { firstSeconds, lastSeconds }: Period, signal: AbortSignal): Promise<boolean> {
+    // The period may be in local time, which is less than a day away from UTC.
+    const moments = momentsOf(firstSeconds - daySeconds, Math.min(lastSeconds + daySeconds, 2 ** 32), 14 * daySeconds);
+    return !varies(await offsets(await this.#options.source(), timeZone ?? "+00:00", [timestamp, ...moments], signal));
+  }
+
+  /** SYSTEM is the source's machine. The name can stay only if the target's machine has the same rules. */
+  async #systemZone(timestamp: number, signal: AbortSignal): Promise<string> {
     const source = await this.#options.source();
-    const { rows } = await source.query(
-      `SELECT TIMESTAMPDIFF(MINUTE, FROM_UNIXTIME(${timestamp}), CONVERT_TZ(FROM_UNIXTIME(${timestamp}), '+00:00', 'SYSTEM'))`,
-      signal,
-    );
-    const minutes = Number(rows[0]?.[0] ?? 0);
+    if (this.#sharesSystemRules === null) {
+      const moments = momentsOf(daySeconds, 2 ** 31 - daySeconds, 120 * daySeconds);
+      const own = await offsets(source, "SYSTEM", moments, signal);
+      this.#sharesSystemRules = varies(own) && own === (await offsets(this.#options.target, "SYSTEM", moments, signal));
+    }
+    if (this.#sharesSystemRules) return "SYSTEM";
+    const minutes = Number(await offsets(source, "SYSTEM", [timestamp], signal));
     const two = (value: number) => String(value).padStart(2, "0");
     return `${minutes < 0 ? "-" : "+"}${two(Math.floor(Math.abs(minutes) / 60))}:${two(Math.abs(minutes) % 60)}`;
   }
+}
+
+const varies = (minutes: string): boolean => new Set(minutes.split(",")).size > 1;
+
+function momentsOf(firstSeconds: number, lastSeconds: number, stepSeconds: number): number[] {
+  const length = Math.ceil((lastSeconds - firstSeconds) / stepSeconds) + 1;
+  return Array.from({ length }, (_, step) => Math.min(firstSeconds + step * stepSeconds, lastSeconds));
+}
+
+/** The zone's minutes ahead of UTC at each moment, joined by commas. The server's session is in UTC. */
+async function offsets(server: Pick<Connection, "query">, zone: string, moments: readonly number[], signal: AbortSignal): Promise<string> {
+  const each = moments.map(
+    (seconds) => `TIMESTAMPDIFF(MINUTE, FROM_UNIXTIME(${seconds}), CONVERT_TZ(FROM_UNIXTIME(${seconds}), '+00:00', ${textLiteral(zone)}))`,
+  );
+  return (await server.query(`SELECT CONCAT_WS(',', ${each.join()}) AS offsets`, signal)).rows[0]?.[0] ?? "";
 }

@@ -35,10 +35,13 @@ test("JSON that travels as text is at risk only if the target parses it", () => 
   expect(jsonRisks(table("JSON"), table("LONGTEXT"))).toEqual([]);
 });
 
-test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'"])("%s is a risk only between families", (sql) => {
-  const column = `g INT AS (${sql})`;
-  expect([codes(column), codes(column, false, true)]).toEqual([[], [26106]]);
-});
+test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'", "locate('ss',`a`)"])(
+  "%s is a risk only between families",
+  (sql) => {
+    const column = `g INT AS (${sql})`;
+    expect([codes(column), codes(column, false, true)]).toEqual([[], [26106]]);
+  },
+);
 
 test("a generated time with fewer fractional digits than its input differs between the families", () => {
   expect(codes("t6 DATETIME(6), g DATETIME AS (`t6`)", false, true)).toEqual([26106]);

@@ -30,9 +30,10 @@ export function valueRisks(
       const settings = settingsOf(column, target.columns);
       if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
     }
-    if (isOtherFamily && (dependsOnFamily(column.generated?.expression) || losesFractions(column, target.columns)))
+    if (isOtherFamily && (dependsOnFamily(column.generated?.expression) || callsUncommon(column) || losesFractions(column, target.columns)))
       risks.push(dmErrors.familyDependentColumn([name]));
     if (isOtherFamily && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
+    if (isOtherFamily && cascadesWithoutPadding(column, source, target)) risks.push(dmErrors.unpaddedCascade([name]));
     if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
     if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
   }
@@ -60,6 +61,30 @@ function dependsOnCharset({ generated }: ColumnDefinition): boolean {
     code,
   );
   return readsBytes && literals.some((text) => /[^\0-~]/.test(text));
+}
+
+/** Functions that the families compute alike, those that have a warning of their own, and keywords that may precede a bracket. */
+const commonCalls: ReadonlySet<string> = new Set(
+  `abs ceil ceiling floor mod round sign truncate char_length character_length concat concat_ws left right lower lcase upper ucase
+  ltrim rtrim trim replace reverse substr substring substring_index coalesce if ifnull isnull nullif cast convert date year quarter
+  month day dayofmonth dayofweek dayofyear weekday hour minute second extract date_add date_sub datediff to_days date_format
+  hex unhex length octet_length bit_length md5 sha sha1 sha2 crc32 ascii ord charset collation week monthname dayname
+  from_unixtime unix_timestamp json_array json_object char decimal binary and or xor not in case when then else between like div interval`.split(
+    /\s+/,
+  ),
+);
+
+/** The families differ in many corners, such as LOCATE under a Unicode collation. */
+function callsUncommon({ generated }: ColumnDefinition): boolean {
+  const code = (generated?.expression ?? "").replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "''");
+  return [...code.matchAll(/(\w+)\s*\(/g)].some(([, name = ""]) => !commonCalls.has(name.toLowerCase()));
+}
+
+/** MariaDB's newest collations ignore trailing spaces, and the nearest ones of MySQL do not. */
+function cascadesWithoutPadding({ name, type }: ColumnDefinition, source: TableDefinition, { foreignKeys }: TableDefinition): boolean {
+  const own = source.columns.find((column) => column.name === name)?.type.collation ?? "";
+  if (!/^utf8mb4_uca1400_(?!.*nopad)/.test(own) || !/_(?:uca1400|0900)_/.test(type.collation ?? "")) return false;
+  return foreignKeys.some(({ columns, onDelete, onUpdate }) => columns.includes(name) && /CASCADE|SET/.test(`${onDelete} ${onUpdate}`));
 }
 
 /** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */

@@ -124,10 +124,9 @@ export class OnlineDdl {
     return kind === "trash" && table.endsWith("_ghc") && this.#hasShadow(schema, realTable);
   }
 
-  /** The first half of a tool's swap: the real table makes room for the shadow. */
+  /** The first half of a tool's swap: the real table makes room for the shadow. Tools may add a time or underscores to the old name. */
   isToolRename(schema: string, from: string, to: string): boolean {
-    const { kind, realTable } = this.#tables.classify(to);
-    return kind === "trash" && realTable === from && this.#hasShadow(schema, from);
+    return this.#tables.classify(to).kind === "trash" && this.#hasShadow(schema, from);
   }
 
   #hasShadow(schema: string, realTable: string): boolean {

@@ -33,9 +33,8 @@ export function replicatedKeys(changes: NetChanges, isSafeOnly: boolean): Map<Ta
   return new Map([...writes].map(([plan, all]) => [plan, keysOf(plan).map((key) => movedValues(key, all))]));
 }
 
-function keysOf({ key, uniques, columns }: TablePlan): PlanColumn[][] {
-  const keys = new Set([key, ...uniques.map((unique) => unique.columns)].filter((parts) => parts !== null));
-  return [...keys].map((parts) => parts.map((part) => columns[part] as PlanColumn));
+function keysOf({ keys, columns }: TablePlan): PlanColumn[][] {
+  return keys.filter((parts) => parts !== null).map((parts) => parts.map((part) => columns[part] as PlanColumn));
 }
 
 function movedValues(key: readonly PlanColumn[], writes: readonly Write[]): KeyValues {

@@ -41,13 +41,13 @@ export function familyDifference(
     };
   }
   // MariaDB converts '12.5' to 12, MySQL to 13.
-  if (/char$|text$/.test(old.type.name) && column.type.name.endsWith("int")) {
+  if (/char$|text$|binary$|blob$/.test(old.type.name) && column.type.name.endsWith("int")) {
     return {
-      condition: `${nameLiteral(old.name)} NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
+      condition: `CONVERT(${nameLiteral(old.name)} USING utf8mb4) NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
       problem: `non-integer strings in ${old.name} would be converted differently than in the source`,
     };
   }
-  if (/^(?:datetime|timestamp)$/.test(old.type.name) && (old.type.decimals ?? 0) > 0 && column.type.name === "date") {
+  if (old.type.name.includes("time") && (old.type.decimals ?? 0) > 0 && column.type.name === "date") {
     const value = nameLiteral(old.name);
     // A TIMESTAMP's day ends at some quarter of an hour, depending on the session's time zone.
     const lastMinute = old.type.name === "timestamp" ? `MINUTE(${value}) % 15 = 14` : `EXTRACT(HOUR_MINUTE FROM ${value}) = 2359`;
@@ -82,11 +82,24 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   const isText = family === "text" || family === "bytes" || family === "members";
   const matches = (pattern: string) => `CONVERT(${value} USING utf8mb4) REGEXP ${textLiteral(pattern)}`;
   if (to.name === "year" && family === "temporal") return `${value} IS NOT NULL`;
-  if (to.name === "set" && from.name !== "set") return isText ? matches("^[0-9]+$") : `${value} IS NOT NULL`;
-  if (to.name === "time" && isText) return `NOT ${matches("^-?[0-9]+(:[0-9]+)*([.][0-9]+)?$")}`;
+  if (to.name === "year" && isText) return `NOT ${matches("^[0-9]*$")}`;
+  if (to.name === "set" && from.name !== "set") return isText ? matches("^ *[-+]?[0-9]+$") : `${value} IS NOT NULL`;
+  if (to.name === "enum" && (isFractional || from.zerofill === true)) return `${value} IS NOT NULL`;
+  if (to.name === "time" && isText) return `NOT ${matches("^-?([0-9]{1,6}|[0-7]?[0-9]{1,2}(:[0-9]+)+)([.][0-9]+)?$")}`;
   if (to.name === "time" && (isFractional || family === "integer")) return `ABS(${value}) > 8385959 OR ${value} <> FLOOR(${value})`;
-  if (newFamily === "temporal" && isText) return matches(":[0-9.]+[-+][0-9]+:[0-9]+$");
-  if (isFractional && (newFamily === "temporal" || newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
+  if (/^(?:date|datetime|timestamp)$/.test(to.name)) {
+    // Only the usual forms are read alike. The ranges of the types end at different times.
+    const year = to.name === "timestamp" ? "(19[0-9]{2}|20[0-2][0-9]|203[0-7]|0000)" : "[0-9]{4}";
+    const usual = `^(0?|${year}([0-9]{4}([0-9]{6})?|-[0-9]{1,2}-[0-9]{1,2}([ T][0-9:.]+Z?)?))$`;
+    const roundsUp = `${to.name === "date" ? "" : "^9999-12-31."}23:59:59[.][5-9]`;
+    if (isFractional || from.zerofill === true) return `${value} <> 0`;
+    const isKept = from.name === to.name && (from.decimals ?? 0) <= (to.decimals ?? 0);
+    if (isText || family === "integer" || (from.name.startsWith("date") && !isKept)) return `NOT ${matches(usual)} OR ${matches(roundsUp)}`;
+  }
+  if (from.name === "decimal" && newFamily === "bit") return `${value} < 0 OR ${value} <> FLOOR(${value})`;
+  const bytesMax = typeFacts[to.name].bytesMax ?? Infinity;
+  if (newFamily === "text" && family === "text" && bytesMax < (typeFacts[from.name].bytesMax ?? 0)) return `LENGTH(${value}) > ${bytesMax}`;
+  if (isFractional && (newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
   if (family === "float" && newFamily === "integer") return `ABS(${value}) > 9e18`;
   if (newFamily === "text" && (family === "bytes" || family === "bit") && (to.charset ?? tableCharset).startsWith("utf8"))
     return `NOT CAST(CONVERT(${value} USING utf8mb4) AS BINARY) <=> CAST(${value} AS BINARY)`;

@@ -45,13 +45,23 @@ export function firstStructure({ map, loggedSeconds, present, target }: Structur
 export function withSourceCharsets(target: TableDefinition, present: TableDefinition | null, isChanged = false): TableDefinition {
   if (present === null) return { ...target, columns: target.columns.map(withoutCharset) };
   const byName = new Map(present.columns.map((column) => [column.name.toLowerCase(), column.type]));
-  const columns = target.columns.map((column) => {
+  const columns = withSourceJson(target, present).columns.map((column) => {
     const own = byName.get(column.name.toLowerCase());
     const isText = own !== undefined && typeFacts[own.name].family === "text" && typeFacts[column.type.name].family === "text";
     if (isText && isChanged && sameName(own.charset) !== sameName(column.type.charset)) return withoutCharset(column);
     return isText ? { ...column, type: { ...column.type, charset: own.charset ?? null, collation: own.collation ?? null } } : column;
   });
   return { ...target, charset: present.charset, collation: present.collation, columns };
+}
+
+/** A MariaDB target keeps the JSON columns of a MySQL source as text with a check. */
+export function withSourceJson(target: TableDefinition, present: TableDefinition): TableDefinition {
+  const columns = target.columns.map((column) => {
+    const { check = "", ...unchecked } = column;
+    const own = present.columns.find(({ name }) => name.toLowerCase() === column.name.toLowerCase())?.type;
+    return own?.name === "json" && /^json_valid\(/i.test(check) ? { ...unchecked, type: own } : column;
+  });
+  return { ...target, columns };
 }
 
 /** Uses the target's column wherever the binlog shows that the source's had another type at the time. */

@@ -36,16 +36,13 @@ export function lacksComputedColumn({ computedColumns }: TablePlan, { beforeColu
 const lacks = (bits: Uint8Array | null, index: number) => bits !== null && ((bits[index >> 3] ?? 0) & (1 << (index & 7))) === 0;
 
 /** An update that its statement does not explain, and that writes a whole unique key, as a REPLACE does and an UPDATE rarely. */
-export function mayHideReplace(
-  { key, uniques, columns }: TablePlan,
-  { statement, omittedColumns, afterColumns, table }: RowsEvent,
-): boolean {
+export function mayHideReplace({ keys, columns }: TablePlan, { statement, omittedColumns, afterColumns, table }: RowsEvent): boolean {
   if (typeof statement !== "string" || omittedColumns !== "unchanged") return false;
   const isWritten = (part: number) => {
     const { sourceIndex } = columns[part] as PlanColumn;
     return sourceIndex < 0 || !lacks(afterColumns, sourceIndex);
   };
-  const writesKey = [key, ...uniques.map((unique) => unique.columns)].some((parts) => parts?.every(isWritten) === true);
+  const writesKey = keys.some((parts) => parts?.every(isWritten) === true);
   return writesKey && !updatesDirectly(statement, table.table);
 }
 
@@ -140,8 +137,7 @@ function patches(plan: TablePlan, before: Row, after: PartialRow): PartialChange
   if (stale !== undefined) throw lacking(plan, `the target cannot work out column ${plan.sourceColumns[stale]?.name}`);
   const changed = plan.columns.flatMap(({ sourceIndex }, part) => (isChanged(sourceIndex) ? [part] : []));
   if (changed.length === 0) return [];
-  const keys = [plan.key, ...plan.uniques.map(({ columns }) => columns)];
-  const movesKey = keys.some((parts) => parts === null || parts.some((part) => changed.includes(part)));
+  const movesKey = plan.key === null || plan.keys.some((parts) => parts === null || parts.some((part) => changed.includes(part)));
   const needsOrder = movesKey || jsonEdits !== undefined || !hasKey(plan, before);
   // Repeating an unchanged value could collide with a row that has taken it since.
   const keyIndexes = new Set(plan.key?.map((part) => (plan.columns[part] as PlanColumn).sourceIndex));

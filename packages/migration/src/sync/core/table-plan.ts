@@ -94,6 +94,8 @@ export interface TablePlan {
   readonly isStrict: boolean;
   /** The target keeps when a row began, and is to keep the source's time. */
   readonly keepsRowStart: boolean;
+  /** Numbers into `columns` of every unique key of the target, `key` included; null for one with a part that the target computes. */
+  readonly keys: readonly (readonly number[] | null)[];
   /** The target's other unique keys, plus the identifying key if its collation treats different bytes as equal. */
   readonly uniques: readonly UniqueKey[];
 }
@@ -222,6 +224,7 @@ export function planTable(
       : keyColumns === null || keepsOrder
         ? null
         : identityOf(keyColumns.map((part) => columns[part] as PlanColumn)),
+    keys: uniques.map(({ parts }) => knownParts(parts)),
     uniques: uniques.flatMap((unique) => {
       const folds = unique.parts.map((part, at) => {
         if (part === undefined) return null; // an expression, or a computed column
@@ -230,9 +233,13 @@ export function planTable(
       });
       if (unique === key && folds.every((fold) => fold !== null && fold.isExact)) return [];
       const known = folds.every((fold) => fold !== null) ? folds : null;
-      return [{ columns: unique.parts.every((part) => part !== undefined) ? unique.parts : null, fold: foldOf(known) }];
+      return [{ columns: knownParts(unique.parts), fold: foldOf(known) }];
     }),
   };
+}
+
+function knownParts(parts: readonly (number | undefined)[]): readonly number[] | null {
+  return parts.every((part) => part !== undefined) ? parts : null;
 }
 
 function isRewritable(target: TableDefinition, planned: ReadonlyMap<string, number>): boolean {

@@ -9,6 +9,7 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  mapCharset,
   mapCollation,
   type ServerFlavor,
   type TableDefinition,
@@ -111,6 +112,7 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
   const isStandIn = !isSameFamily && (hasOwnForm || standIns.has(`${name}${length ?? ""}`));
   return {
     type: `${name}${parameters === "" ? "" : `(${parameters})`}${type.unsigned ? " unsigned" : ""}`,
+    charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
     collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
     nullability: generated !== undefined ? undefined : column.nullable ? "NULL" : "NOT NULL",
     default: defaultText(column, isSameFamily),
@@ -155,11 +157,13 @@ function indexText({ kind, parts, invisible, using }: IndexDefinition, columns: 
   return `${kind} (${texts.join()})${method}${invisible ? " invisible" : ""}`;
 }
 
-/** The method and the names of the partitions. Those of system versioning come and go with each server's own history. */
+/** The method, and the partitions' names and numeric bounds. Those of system versioning come and go with each server's own history. */
 function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
-  const names = [...partitioning.matchAll(/\bPARTITION `?([^\s`]+)`? VALUES\b/g)].map(([, name]) => name);
+  const names = [...partitioning.matchAll(/\bPARTITION `?([^\s`]+)`? VALUES\b(?: LESS THAN \((-?\d+)\))?/g)].map(([, name, bound]) =>
+    bound === undefined ? name : `${name} < ${bound}`,
+  );
   return method && [method.trim(), ...names].join(" ").toLowerCase();
 }
 

@@ -50,6 +50,10 @@ const isCompressed = (attribute: string): boolean => attribute.startsWith("COMPR
 const plainDefault =
   /^(?:NULL|TRUE|FALSE|[-+]?[0-9.]+(?:e[-+]?[0-9]+)?|N?'.*|_[a-z0-9]+\s*'.*|b'.*|0x.*|x''|CURRENT_TIMESTAMP(?:\([0-6]\))?|\(.*)$/is;
 
+/** A string with the charset and the `column ->` before it, or a quoted name. */
+const stringOrName =
+  /(?:((?:`[^`]*`)+|(?<![\p{L}\d_$])[\p{L}\d_$]+)\s*(->>?)\s*)?(?:\b_(?:utf8\w*|latin1|ascii) ?)?('(?:[^'\\]|''|\\.)*')|`[^`]*`/gisu;
+
 const mysqlEngines = /^(?:innodb|myisam|memory|heap|csv|archive|blackhole|merge|mrg_myisam|federated|ndb|ndbcluster)$/i;
 const mariadbEngines = /^(?:ndb|ndbcluster)$/i;
 
@@ -278,12 +282,17 @@ class Printer {
     return text;
   }
 
-  /** MySQL prints a charset before every string. MariaDB corrupts the escapes and non-ASCII characters of such a string when it stores it. */
+  /**
+   * MySQL prints a charset before every string. MariaDB corrupts the escapes and non-ASCII characters of such a string when it stores it,
+   * and refuses to mix two charsets. It also lacks the operators `->` and `->>`.
+   */
   #expression(sql: string): string {
     if (this.#dialect !== "mariadb") return sql;
-    return sql.replaceAll(/`[^`]*`|(?:\b_(?:utf8\w*|latin1|ascii) ?)?('(?:[^'\\]|''|\\.)*')/gis, (whole, literal: string | undefined) =>
-      literal !== undefined && /[^ -~]|['\\]/.test(literal.slice(1, -1)) ? literal : whole,
-    );
+    return sql.replaceAll(stringOrName, (whole, column: string | undefined, arrow: string | undefined, literal: string | undefined) => {
+      if (literal === undefined || arrow === undefined) return literal ?? whole;
+      const extracted = `json_extract(${column},${literal})`;
+      return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
+    });
   }
 
   #default(sql: string, type: TypeSpec): string {

@@ -1,0 +1,66 @@
+/** Schema changes whose effect depends on a time zone, or on the way an online schema change copies rows. */
+import { type DatabaseServer, startMariadb } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { catchUp, check, prepare, warningsOf } from "./testing/history.ts";
+import { world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let source: DatabaseServer;
+let target: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [source, target] = await Promise.all([startMariadb(world).then(own), startMariadb(world).then(own)]);
+  // Only the source knows this zone, whose one summer lasted from April to September 2020.
+  await source.sql(`USE mysql; INSERT INTO time_zone VALUES (1, 'N'); INSERT INTO time_zone_name VALUES ('Europe/Berlin', 1);
+    INSERT INTO time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST');
+    INSERT INTO time_zone_transition VALUES (1, 1585443600, 1), (1, 1603587600, 0)`);
+});
+afterAll(() => servers.disposeAsync());
+
+const dated = (at: string) => `CREATE TABLE t (id INT PRIMARY KEY, at DATETIME); INSERT INTO t VALUES (1, '${at}')`;
+
+describe("a zone that the target does not know", () => {
+  const inWinter = "SET time_zone = 'Europe/Berlin', timestamp = 1609459200";
+  const toTimestamp = `${inWinter}; ALTER TABLE t MODIFY at TIMESTAMP NULL`;
+
+  test("values with the statement's offset are converted", () =>
+    check(source, target, { copied: dated("2020-12-01"), logged: toTimestamp }));
+
+  test("values of another season stop the task", () =>
+    check(source, target, { copied: dated("2020-07-01"), logged: toTimestamp, stopsWith: 36061 }));
+
+  test("a partition's bound in another season is reported", async () => {
+    const logged = `${inWinter}; CREATE TABLE t (at TIMESTAMP NOT NULL) PARTITION BY RANGE (UNIX_TIMESTAMP(at))
+      (PARTITION p VALUES LESS THAN (UNIX_TIMESTAMP('2020-07-01')))`;
+    expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 26107 }]);
+  });
+});
+
+describe("an online schema change", () => {
+  const copied = dated("2020-07-01");
+  const toolRun = (changes: string, old = "_t_old") => `CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new ${changes};
+    CREATE TRIGGER pt_osc_d_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
+    INSERT INTO _t_new (id, at) SELECT * FROM t; RENAME TABLE t TO ${old}, _t_new TO t; DROP TABLE ${old}`;
+
+  test("converts times in the source's default zone", async () => {
+    const logged = `SET GLOBAL time_zone = '+08:00', SESSION time_zone = '+08:00'; ${toolRun("MODIFY at TIMESTAMP NULL")}`;
+    try {
+      await catchUp(await prepare(source, target, { copied, logged }));
+      expect(await target.sql("SELECT UNIX_TIMESTAMP(at) at FROM d.t")).toEqual([{ at: "1593532800" }]);
+    } finally {
+      await source.sql("SET GLOBAL time_zone = DEFAULT");
+    }
+  });
+
+  test.each(["__t_old", "_t_20260101120000_del"])("may call the old table %s", (old) =>
+    check(source, target, { copied, logged: toolRun("ADD n INT DEFAULT 1", old) }),
+  );
+
+  test("stops the task if it keeps a column that its ALTER would empty", () =>
+    check(source, target, { copied, logged: toolRun("DROP at, ADD at DATETIME(3)"), stopsWith: 36061 }));
+
+  test("shows a warning if the target fills a column by its own clock", async () => {
+    const config = await prepare(source, target, { copied, logged: toolRun("ADD seen DATETIME DEFAULT NOW()") });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36147 }]);
+  });
+});

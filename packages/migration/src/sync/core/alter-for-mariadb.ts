@@ -1,0 +1,29 @@
+/** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
+import { type AlterTable, definitionToStatement } from "@skein/mysql";
+import type { AlteredTable } from "./explicit-alter.ts";
+
+type Change = AlterTable["changes"][number];
+
+/** MariaDB stores JSON as text, so CONVERT TO would recode the documents too. The other columns are converted one by one instead. */
+export function alterForMariadb(statement: AlterTable, { after }: AlteredTable): AlterTable {
+  const converts = statement.changes.some(({ kind }) => kind === "convertCharset");
+  if (!converts || !after.columns.some(({ type }) => type.name === "json")) return statement;
+  const others = statement.changes.filter(({ kind }) => kind !== "convertCharset");
+  const texts = definitionToStatement(after).columns.filter(({ type }) => type.name !== "json" && type.charset !== undefined);
+  const converted = new Map(texts.map((column) => [column.name.toLowerCase(), column]));
+  const changes = others.map((change): Change => {
+    if (change.kind !== "renameColumn" && !("column" in change)) return change;
+    const name = (change.kind === "renameColumn" ? change.to : change.column.name).toLowerCase();
+    const column = converted.get(name);
+    if (column === undefined) return change;
+    converted.delete(name);
+    if (change.kind === "renameColumn") return { kind: "changeColumn", from: change.from, column };
+    return { ...change, column: { ...change.column, type: column.type } };
+  });
+  const options = [
+    { name: "CHARACTER SET", value: after.charset },
+    { name: "COLLATE", value: after.collation },
+  ];
+  const modified = [...converted.values()].map((column): Change => ({ kind: "modifyColumn", column }));
+  return { ...statement, changes: [...changes, ...modified, { kind: "options", options }] };
+}
