@@ -39,6 +39,7 @@ const betweenFamilies: Record<string, History> = {
     logged: `SET explicit_defaults_for_timestamp = 0, sql_mode = 'PAD_CHAR_TO_FULL_LENGTH';
       ALTER TABLE t ADD first TIMESTAMP, ADD second TIMESTAMP, MODIFY s VARCHAR(9)`,
   },
+  "CREATE INDEX with hints": { copied: oneRow, logged: "CREATE INDEX k ON t (a) ALGORITHM=INPLACE LOCK=NONE" },
   "a charset without a collation": {
     copied: oneRow,
     logged: `ALTER TABLE t ADD u VARCHAR(9) CHARSET utf8mb4 UNIQUE;
@@ -168,6 +169,7 @@ const fromMysql: Record<string, History> = {
     copied: "CREATE TABLE t (id BINARY(16) DEFAULT (UNHEX(REPLACE(UUID(), '-', ''))), a INT, KEY (a)); INSERT INTO t (a) VALUES (1)",
     logged: "ALTER TABLE t ADD b INT",
   },
+  "a full-text parser that MariaDB lacks": { copied: oneRow, logged: "ALTER TABLE t ADD FULLTEXT KEY (s) WITH PARSER ngram" },
   "a hint that MariaDB cannot follow": {
     copied: `${oneRow}; ALTER TABLE t ADD g INT AS (a + 1), ADD KEY (g)`,
     logged: "ALTER TABLE t ADD n INT DEFAULT 3 AFTER id, ALGORITHM=INSTANT",

@@ -140,7 +140,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
       const type = types.find((each) => rule.events.has(each));
       const isSqlHit = sql !== undefined && rule.sqlPatterns.some((pattern) => pattern.test(sql));
       if (rule.action === "Do") {
-        hasDoRules = true;
+        hasDoRules ||= rule.hasEvents || rule.sqlPatterns.length > 0;
         // Where a rule has both, a statement must be named by both.
         const needsSql = sql !== undefined && rule.sqlPatterns.length > 0;
         if (rule.hasEvents ? type !== undefined && (!needsSql || isSqlHit) : isSqlHit) isDone = true;

@@ -167,6 +167,10 @@ describe("event filters", () => {
     expect(errors.decideStatement(alter)).toEqual({ decision: "error", eventType: "add column" });
   });
 
+  test("a Do rule that names nothing excludes nothing", () => {
+    expect(filter({ ...rule, action: "Do" }).decide({ schema: "shop", table: "t", eventType: "insert" })).toBe("do");
+  });
+
   test("a Do rule with events and SQL patterns takes the statements that both name", () => {
     const rules = filter({ ...rule, events: ["create table", "insert"], sqlPatterns: ["engine"], action: "Do" });
     const create = { schema: "shop", table: "t", eventType: "create table" };

@@ -24,7 +24,8 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
   const redefined = changes.flatMap((change) => ("column" in change ? [change.column] : []));
   const columns = present.columns.map((column) => {
     const twin = differingTwin(column, target);
-    if (twin === undefined) return column;
+    // JSON has no charset, although the text that stands for it in MariaDB does.
+    if (twin === undefined || (column.type.name === "json" && /^json_valid\(/i.test(twin.check ?? ""))) return column;
     const specs = redefined.filter(({ name }) => isSameName(name, column.name));
     // MODIFY without a charset gives the column the table's default.
     const changesAnyway = hasNewDefault || twin.type.charset !== target.charset;

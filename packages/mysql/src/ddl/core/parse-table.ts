@@ -163,7 +163,8 @@ function indexOptions(cursor: TokenCursor, index: Mutable<IndexSpec>): void {
   const options: string[] = [];
   for (;;) {
     const token = cursor.peek();
-    if (token.kind !== "word") break;
+    // ALGORITHM and LOCK belong to CREATE INDEX, not to its index.
+    if (token.kind !== "word" || token.keyword === "ALGORITHM" || token.keyword === "LOCK") break;
     if (parseUsing(cursor, index)) continue;
     if (cursor.eat("COMMENT")) {
       cursor.eat("=");

@@ -389,7 +389,8 @@ class Printer {
     if (index.using !== undefined) text += ` USING ${index.using.toUpperCase()}`;
     for (const option of index.options ?? []) {
       const ofMariadb = /^(?:M|DISTANCE|CLUSTERING)=/i.test(option);
-      if (ofMariadb && this.#dialect !== "mariadb") this.#note(`index option ${option} is left out`);
+      const ofMysql = /^WITH PARSER `?(?:ngram|mecab)\b/i.test(option);
+      if (this.#dialect === "mariadb" ? ofMysql : ofMariadb) this.#note(`index option ${option} is left out`);
       else text += ` ${option}`;
     }
     if (index.comment !== undefined) text += ` COMMENT ${stringSql(index.comment)}`;
