@@ -100,7 +100,7 @@ export async function checkNumbers(
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${schema}.${name}`],
     new Error(
-      `the rows of ${schema}.${name} ${hadKey ? "may be stored in another order in the target" : "had no key"}, and so may be numbered differently; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
+      `the rows of ${schema}.${name} ${hadKey ? "are in no order that both servers share" : "had no key"}, and may be numbered differently from the source; correct the numbers by hand and resume, or stop the task, empty the target's tables, and start it with --remove-meta`,
     ),
   );
 }
