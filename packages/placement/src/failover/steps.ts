@@ -12,7 +12,7 @@ import type { RuleManager } from "../rules/manager.ts";
 import type { PdServices } from "../server/services.ts";
 import { oneCentreRules } from "./core/layouts.ts";
 import { otherCentre } from "./core/plan.ts";
-import type { FailoverRecord, FailoverRequest, Layout, Step } from "./core/record.ts";
+import { type FailoverRecord, type FailoverRequest, type Layout, type Step, storesToRemove } from "./core/record.ts";
 import { failoverErrors } from "./errors.ts";
 
 /** One term of leadership. */
@@ -68,7 +68,8 @@ function fence(term: Term, record: FailoverRecord, layout: Layout): Promise<void
 
 async function recover(term: Term, record: FailoverRecord, layout: Layout): Promise<void> {
   const { pd, recoveries, signal } = term;
-  const failedStores = lostStores(pd, record, layout).map(({ meta }) => meta.id);
+  const lost = lostStores(pd, record, layout).map(({ meta }) => meta.id);
+  const failedStores = storesToRemove(lost, recoveries.journal.runs, record.startedMs);
   const runEnds = () =>
     until(term, 2 * recoveryMsMax, () => !recoveries.isRunning, "an unsafe recovery does not end; see: unsafe remove-failed-stores show");
   await runEnds();

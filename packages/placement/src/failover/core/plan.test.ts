@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { dataFindings, isCurrent } from "./plan.ts";
-import { type Evidence, newRecord } from "./record.ts";
+import { type Evidence, newRecord, storesToRemove } from "./record.ts";
 import { timestampFloorMs } from "./roster.ts";
 
 const inSync: Evidence = { primary: "east", state: "sync", since: "01:00", isConsistent: true, cutOff: null, takenAtMs: 1000 };
@@ -33,4 +33,13 @@ test.each([
   ["in step, and the local clock was set back", 100_000, 50_000, 110_000],
 ])("timestamps resume above those of a lost leader that was %s", (_, leaderMs, nowMs, floorMs) => {
   expect(timestampFloorMs(leaderMs, 100_000, nowMs)).toBe(floorMs);
+});
+
+test("a second promotion does not remove the stores of the first again", () => {
+  const first = { state: "finished", startedMs: 10, failedStores: [1, 3] };
+  expect(storesToRemove([1, 3, 5, 6], [first], 20)).toEqual([5, 6]);
+  // It resumes with the same stores after its own recovery.
+  expect(storesToRemove([1, 3, 5, 6], [first, { ...first, startedMs: 21, failedStores: [5, 6] }], 20)).toEqual([5, 6]);
+  expect(storesToRemove([1, 3, 5], [{ ...first, state: "failed" }], 20)).toEqual([1, 3, 5]);
+  expect(storesToRemove([1, 3], [first], 20)).toEqual([1, 3]);
 });

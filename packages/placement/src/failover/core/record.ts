@@ -67,3 +67,16 @@ export function stateOf(record: FailoverRecord): "running" | "failed" | "finishe
   if (record.error !== null) return "failed";
   return nextStep(record) === null ? "finished" : "running";
 }
+
+interface Recovery {
+  readonly state: string;
+  readonly startedMs: number;
+  readonly failedStores: readonly StoreId[];
+}
+
+/** The lost stores that no finished recovery before this promotion removed. If there are none, all of them, since a recovery needs some. */
+export function storesToRemove(lost: readonly StoreId[], recoveries: readonly Recovery[], promotedAtMs: number): readonly StoreId[] {
+  const earlier = recoveries.filter(({ state, startedMs }) => state === "finished" && startedMs < promotedAtMs);
+  const left = lost.filter((id) => !earlier.some(({ failedStores }) => failedStores.includes(id)));
+  return left.length > 0 ? left : lost;
+}
