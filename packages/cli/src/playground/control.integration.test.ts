@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { text as textOf } from "node:stream/consumers";
 import { nodeWorld } from "@skein/base";
 import { checkoutFolder, makePrivateFolder } from "@skein/servers";
 import { expect, test } from "vitest";
@@ -47,16 +48,21 @@ test("commands need the token; garbage, long lines and idle connections block no
   expect(asked).toEqual([["status"]]);
 });
 
-test("a caller that is interrupted stops waiting for a long command", async () => {
+test("an interrupted ctl stops waiting, and says that its command continues", async () => {
   const name = `control-test-long-${process.pid}`;
-  const interrupt = new AbortController();
-  const finished = Promise.withResolvers<readonly string[]>();
+  const [received, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<readonly string[]>()];
   await using _control = await serveControl(world, name, () => {
-    interrupt.abort(new Error("interrupted"));
+    received.resolve();
     return finished.promise;
   });
-  await expect(askControl(world, name, ["rejoin", "east"], interrupt.signal)).rejects.toThrow("interrupted");
+  const main = join(checkoutFolder, "packages/cli/src/main.ts");
+  const ctl = spawn(process.execPath, [main, "playground", "ctl", "--name", name, "rejoin", "east"]);
+  await received.promise;
+  ctl.kill("SIGINT");
+  const [stderr, exit] = await Promise.all([textOf(ctl.stderr), once(ctl, "exit")]);
   finished.resolve([]);
+  expect(exit).toEqual([130, null]);
+  expect(stderr).toMatch(/interrupted\. The playground keeps running, and finishes the command/);
 });
 
 test("a killed playground's file is ignored, even if its pid has been reused", async () => {

@@ -8,7 +8,7 @@ import { createScreen, type Screen } from "../demo/screen.ts";
 import { numberFlag, parseFlags } from "../flags.ts";
 import { asTyped } from "../release.ts";
 import { Centres, centreVerbs } from "./centres.ts";
-import { askControl, ctlLine, readControl, serveOrders } from "./control.ts";
+import { askControl, type ControlAnswer, ctlLine, readControl, serveOrders } from "./control.ts";
 import { whyEnded } from "./core/log-lines.ts";
 import { parseSaved, planAgain, type SavedPlayground, savedText } from "./core/saved.ts";
 import {
@@ -324,7 +324,16 @@ async function control({ world, io, signal }: CommandContext, args: readonly str
   const notice = world.clock.timer(quietMs, () => {
     if (io.isTerminal) io.err("still working; the playground's terminal shows the progress");
   });
-  const answer = await askControl(world, values.name, positionals, signal).finally(() => notice.cancel());
+  let answer: ControlAnswer | null;
+  try {
+    answer = await askControl(world, values.name, positionals, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    io.err("skein: interrupted. The playground keeps running, and finishes the command if it has received it");
+    return 130;
+  } finally {
+    notice.cancel();
+  }
   if (answer === null) {
     io.err(`skein: no playground is running under the name "${values.name}"; check --name, or start one: ${asTyped("skein")} playground`);
     return 1;

@@ -87,6 +87,8 @@ test("the table shows dead, partitioned and unknown stores", () => {
     "store-1    1  Disconnected  cut off       12        4    100  10MiB  zone=east  127.0.0.1:20160",
     "store-10   –  –             dead           –        –      –      –  –          127.0.0.1:20161",
   ]);
+  const killed = view.pds.map((pd) => ({ ...pd, process: "dead" as const }));
+  expect(renderTable({ ...view, pds: killed })[0]).toBe("12 regions · 100 requests/s · pd-1 http://127.0.0.1:2379 (dead)");
 });
 
 test("a narrow terminal drops the address, then the usage, then truncates labels; each placement driver gets a line", () => {

@@ -54,7 +54,8 @@ export function renderTable(view: PlaygroundView, columns: number = Number.POSIT
   const sum = view.stores.reduce((total, { requestsPerSecond }) => total + (requestsPerSecond ?? 0), 0);
   const pds = view.pds.map((pd) => {
     const what = processText(pd);
-    return `${pd.name} ${pd.url}${pd.isLeader ? " (leader)" : ""}${what === "running" ? "" : ` (${what})`}`;
+    // The other members name a dead leader until its lease ends.
+    return `${pd.name} ${pd.url}${pd.isLeader && pd.process !== "dead" ? " (leader)" : ""}${what === "running" ? "" : ` (${what})`}`;
   });
   const facts = `${count(view.regions)} ${view.regions === 1 ? "region" : "regions"} · ${Math.round(sum)} requests/s`;
   const sqlServers = (view.sqlServers ?? []).map((server) => `${server.name} ${server.address} (${processText(server)})`);
