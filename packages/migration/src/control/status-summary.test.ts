@@ -15,7 +15,7 @@ function linesOf(change: Partial<SubTaskStatusMessage>): string[] {
 test("only a task that runs shows its rates and has nothing in its way", () => {
   expect(linesOf({ stage: "Running" })).toEqual(["task shop: Running, Sync (lag 71 ms, 119 rows/s)", "nothing blocks it"]);
   expect(linesOf({ stage: "Stopped" })).toEqual(["task shop: Stopped, Sync", "blocked: it was stopped", "next: dmctl resume-task shop"]);
-  expect(linesOf({ stage: "Finished" }).slice(0, 2)).toEqual(["task shop: Finished, Sync", "it has reached its --until"]);
+  expect(linesOf({ stage: "Finished" }).slice(0, 2)).toEqual(["task shop: Finished, Sync", "it has finished"]);
 });
 
 test("validation errors count until they are ignored or resolved", () => {

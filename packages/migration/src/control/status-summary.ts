@@ -102,8 +102,9 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
 
 function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
   if (stage === "Stopped") return ["    blocked: it was stopped", `    next: dmctl resume-task ${name}`];
+  // A full copy ends in this unit too, and the status does not tell the two apart.
   if (stage === "Finished" && unit === "Sync")
-    return ["    it has reached its --until", "    next: to continue, dmctl update-task <task-file> --until <later end, or none>"];
+    return ["    it has finished", "    next: to go past an --until, dmctl update-task <task-file> --until <later end, or none>"];
   return ["    nothing blocks it"];
 }
 

@@ -13,8 +13,9 @@ const pollDeadlineMs = 3000;
 const doubtedDeadlineMs = 3000;
 const doubtedPauseMs = 250;
 
-const finishedText = "the subtask has finished, so nothing is left to run; to copy again, `stop-task`, then `start-task --remove-meta`";
-const reachedEndText = "the subtask has reached its `--until`; to continue, run `update-task` with a later one, or `--until none`";
+const finishedText =
+  "the subtask has finished, so nothing is left to run; to go past an `--until`, run `update-task` with a later one or `--until none`; " +
+  "to copy again, `stop-task`, then `start-task --remove-meta`";
 
 export type WorkerQuestions = ReturnType<typeof createWorkerQuestions>;
 
@@ -123,7 +124,7 @@ export function createWorkerQuestions({ world, workers }: Pick<ServiceContext, "
       const errors = subtask?.result?.errors ?? [];
       if (stage === "Paused" && op === "Pause") return done(true, errors.length === 0 ? "" : workerErrorText(errors));
       if (op === "Stop") return stage === "Stopped" ? done(true) : null;
-      if (stage === "Finished" && op === "Resume") return done(true, subtask?.unit === "Sync" ? reachedEndText : finishedText);
+      if (stage === "Finished" && op === "Resume") return done(true, finishedText);
       if (stage === "Finished" && op === "Pause") {
         // The next worker must not treat it as paused.
         await leader.apply({ kind: "setStage", task, sources: [source], stage: "Running" });
