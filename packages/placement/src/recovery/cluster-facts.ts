@@ -9,11 +9,20 @@ export interface Failure {
   readonly isAutoDetect: boolean;
 }
 
-/** The named stores, and others that replicas still list although they are buried, destroyed or detected as failed. */
-export function failedStoresOf(cluster: ClusterView, failure: Failure, reports: ReadonlyMap<StoreId, StoreReport>): StoreId[] {
+function listedStores(reports: ReadonlyMap<StoreId, StoreReport>): StoreId[] {
   const listed = new Set<StoreId>();
   for (const { replicas } of reports.values()) for (const { peers } of replicas) for (const { storeId } of peers) listed.add(storeId);
-  const others = [...listed].filter((id) => {
+  return [...listed].sort((a, b) => a - b);
+}
+
+/** Stores that replicas list and the placement driver does not know, as after it was restored from a backup. */
+export function unknownStoresOf(cluster: ClusterView, reports: ReadonlyMap<StoreId, StoreReport>): StoreId[] {
+  return listedStores(reports).filter((id) => cluster.store(id) === null);
+}
+
+/** The named stores, and others that replicas still list although they are buried, destroyed or detected as failed. */
+export function failedStoresOf(cluster: ClusterView, failure: Failure, reports: ReadonlyMap<StoreId, StoreReport>): StoreId[] {
+  const others = listedStores(reports).filter((id) => {
     const meta = cluster.store(id)?.meta;
     return meta === undefined ? failure.isAutoDetect : meta.state === "tombstone" || meta.isPhysicallyDestroyed;
   });

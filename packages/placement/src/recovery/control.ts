@@ -86,9 +86,17 @@ function dryRunText(plan: DryRun, stores: string): string {
     `Regions that may lose writes: ${plan.ranges.length - lost}`,
     `Key ranges lost entirely:     ${lost}`,
     ...(plan.dr_recovery_point ? [`Recovery point:               ${recoveryPointText(plan.dr_recovery_point)}`] : []),
+    ...(plan.unknown_stores.length > 0 ? [unknownStoresText(plan.unknown_stores)] : []),
     "Nothing was changed. To carry out this plan:",
     `  pd-ctl unsafe remove-failed-stores ${stores} --plan ${plan.hash}`,
   ].join("\n");
+}
+
+function unknownStoresText(ids: readonly number[]): string {
+  return (
+    `Warning: these counts assume that stores ${idList(ids)} are alive, but the placement driver does not know them. ` +
+    "Restart them, or if they are lost too, run a second recovery with --auto-detect after this one."
+  );
 }
 
 function lossText(loss: Loss): string {

@@ -7,7 +7,7 @@ import type { StoreId, StoreMeta } from "../core/model.ts";
 import type { RecoveryPoint } from "../replication/core/measurement.ts";
 import type { PdServices } from "../server/services.ts";
 import type * as pdpb from "../wire/pdpb.ts";
-import { type Failure, failedStoresOf, lastKnownIn } from "./cluster-facts.ts";
+import { type Failure, failedStoresOf, lastKnownIn, unknownStoresOf } from "./cluster-facts.ts";
 import { decisionOf, drLagIn, expectedLosses, idList, type Loss } from "./core/losses.ts";
 import { surveyOf } from "./core/survey.ts";
 import { recoveryErrors } from "./errors.ts";
@@ -24,6 +24,8 @@ export interface RecoveryRequest extends Failure {
 export interface DryRun {
   readonly hash: string;
   readonly failed_stores: readonly StoreId[];
+  /** Stores that have replicas but are not registered. The plan assumes that they are alive. */
+  readonly unknown_stores: readonly StoreId[];
   readonly healthy_regions: number;
   readonly dr_recovery_point: RecoveryPoint | null;
   readonly ranges: readonly Loss[];
@@ -162,7 +164,8 @@ export class Recoveries {
     const reports = await exchange.round(() => ({}), AbortSignal.any([signal, this.#lead, late.signal])).finally(() => timer.cancel());
     this.#check(failure); // a store may have returned meanwhile
     const failed = failedStoresOf(cluster, failure, reports);
-    const survey = surveyOf(reports, (id) => failed.includes(id) || this.journal.removedStores.includes(id));
+    const isFailed = (id: StoreId) => failed.includes(id) || this.journal.removedStores.includes(id);
+    const survey = surveyOf(reports, isFailed);
     const ranges = expectedLosses(survey, lastKnownIn(cluster), drLagIn(this.#hooks.drLag()));
     const digest = createHash("sha256").update(`${clusterId} ${idList(failed)}`);
     for (const loss of ranges) digest.update(`\n${decisionOf(loss)}`);
@@ -170,6 +173,7 @@ export class Recoveries {
     return {
       hash: digest.digest("hex").slice(0, 16),
       failed_stores: failed,
+      unknown_stores: unknownStoresOf(cluster, reports).filter((id) => !isFailed(id)),
       healthy_regions: healthy,
       dr_recovery_point: this.#recoveryPoint(exchange),
       ranges,

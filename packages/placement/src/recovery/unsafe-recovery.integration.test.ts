@@ -181,6 +181,11 @@ test("a region that is missing from one round of reports is not replaced", async
   expect(await http("GET", "/history/1")).toMatchObject({ ranges: [] });
 });
 
+test("a plan names the unknown stores on which its quorums depend", async () => {
+  expect(await withRound("/plan", [testRegion(10, "", "", [1, 7, 8])])).toMatchObject({ unknown_stores: [7, 8], healthy_regions: 1 });
+  expect(await withRound("/plan", [broken])).toMatchObject({ unknown_stores: [] });
+});
+
 test("auto-detect gives up stores that the placement driver does not know", async () => {
   for (const id of stores) await pd.http("DELETE", `/store/${id}?force=true`);
   await http("POST", "", { "auto-detect": true });

@@ -89,12 +89,20 @@ function storesStep(candidates: readonly Store[]): Step {
 
 async function planStep(stores: readonly number[]): Promise<Step> {
   if (stores.length === 0) throw new Error("Choose at least one store.");
-  const plan = await api<Losses & { hash: string; healthy_regions: number }>("POST", `${base}/plan`, { stores });
+  const plan = await api<Losses & { hash: string; healthy_regions: number; unknown_stores: number[] }>("POST", `${base}/plan`, { stores });
   return {
     title: `Plan ${plan.hash}`,
     content: [
       losses(plan),
       text(`Regions that keep their quorum and lose nothing: ${count(plan.healthy_regions)}.`),
+      ...(plan.unknown_stores.length > 0
+        ? [
+            notice(
+              "bad",
+              `This assumes that stores ${plan.unknown_stores.join(", ")} are alive, but the placement driver does not know them.`,
+            ),
+          ]
+        : []),
       notice("bad", "This cannot be undone, and the stores can never rejoin. It runs only if the plan is still the same."),
       field("Type “remove” to confirm", "confirmation", { pattern: "remove" }),
     ],
