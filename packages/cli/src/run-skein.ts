@@ -19,6 +19,8 @@ const io: Io = {
   },
 };
 
+const lingerMsMax = 2000;
+
 /** The arguments are those of this process. */
 export async function runSkein(commands: readonly Command[]): Promise<void> {
   const interrupted = new AbortController();
@@ -37,6 +39,10 @@ export async function runSkein(commands: readonly Command[]): Promise<void> {
     });
 
   process.exitCode = await dispatch(commands, process.argv.slice(2), interrupted.signal);
+  // Exiting discards what a slow reader, such as a pager, has not taken yet.
+  for (const stream of [process.stdout, process.stderr]) await new Promise((resolve) => stream.write("", resolve));
+  // The work is done and cleaned up. A connection attempt to a host that has vanished must not keep the process for minutes.
+  nodeWorld().clock.timer(lingerMsMax, () => process.exit());
 }
 
 const isHelpFlag = (word: string) => word === "--help" || word === "-h";
