@@ -9,6 +9,8 @@ const keptBytesMax = 1024 * 1024;
 
 export class Writer {
   private bytes: Buffer = Buffer.allocUnsafeSlow(64 * 1024);
+  /** Kept until memory is collected. Growing anew for each of a burst of large messages would leave twice their size as garbage. */
+  private large: WeakRef<Buffer> | null = null;
   private pos = 0;
 
   /** The bytes written since the last call, in a separate buffer. */
@@ -16,8 +18,8 @@ export class Writer {
     const { bytes, pos } = this;
     this.pos = 0;
     if (bytes.length > keptBytesMax) {
+      this.large = new WeakRef(bytes);
       this.bytes = Buffer.allocUnsafeSlow(64 * 1024);
-      return bytes.subarray(0, pos);
     }
     const taken = Buffer.allocUnsafe(pos);
     bytes.copy(taken, 0, 0, pos);
@@ -159,7 +161,9 @@ export class Writer {
 
   private reserve(count: number): void {
     if (this.pos + count <= this.bytes.length) return;
-    const grown = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, this.pos + count));
+    const size = Math.max(this.bytes.length * 2, this.pos + count);
+    const large = size > keptBytesMax ? this.large?.deref() : undefined;
+    const grown = large !== undefined && large.length >= size ? large : Buffer.allocUnsafeSlow(size);
     this.bytes.copy(grown, 0, 0, this.pos);
     this.bytes = grown;
   }

@@ -8,7 +8,7 @@ export interface LargeReadLimits {
   readonly waitingMax: number;
 }
 
-export const defaultLargeReadLimits: LargeReadLimits = { runningMax: 16, waitingMax: 4096 };
+export const defaultLargeReadLimits: LargeReadLimits = { runningMax: 8, waitingMax: 4096 };
 
 /** Wraps `kv` to limit concurrent large reads. A read queues only once it has its snapshot, so waiting for a leader blocks no others. */
 export function limitLargeReads(kv: RegionKv, limits: LargeReadLimits = defaultLargeReadLimits): RegionKv {
