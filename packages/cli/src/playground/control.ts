@@ -143,8 +143,7 @@ export async function askControl(
   const stream = await world.network.connect({ host: "127.0.0.1", port: control.port, timeoutMs: 5_000 });
   try {
     stream.write(`${JSON.stringify({ token: control.token, words } satisfies ControlRequest)}\n`);
-    const line = readLine(world, stream, answerTimeoutMs);
-    return JSON.parse(await (signal === undefined ? line : unlessAborted(line, signal))) as ControlAnswer;
+    return JSON.parse(await unlessAborted(readLine(world, stream, answerTimeoutMs), signal)) as ControlAnswer;
   } finally {
     stream.destroy();
   }
