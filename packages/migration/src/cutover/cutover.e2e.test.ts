@@ -66,7 +66,10 @@ test("a failed hook leaves the source read-only until the cutover is aborted", a
 
 test("over and back, neither direction repeats the other's changes", async () => {
   const { source, target, dmctl, readOnly, untilEqual } = migration;
+  await source.sql("BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
+  await target.sql("INSERT INTO store.item (name) VALUES ('n')");
+  expect(await target.sql("SELECT MAX(id) id FROM store.item")).toEqual([{ id: "71" }]);
   await target.sql("INSERT INTO store.log VALUES (2, 'new'); ALTER TABLE store.item ADD size INT; UPDATE store.item SET size = id");
   expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
   expect(await dmctl("query-status t --why")).toMatch(/this direction rests\n.*`dmctl cutover t --back`/);

@@ -4,7 +4,7 @@ import type { Server } from "../compare/servers.ts";
 import { dmErrors } from "../errors.ts";
 
 /** New writes queue up while the statement waits for running ones. */
-const lockWaitSeconds = 10;
+export const lockWaitSeconds = 10;
 
 export async function isReadOnly({ pool }: Server, signal: AbortSignal): Promise<boolean> {
   const { rows } = await pool.query("SELECT @@GLOBAL.read_only", signal);

@@ -11,6 +11,7 @@ import { dmErrors } from "../errors.ts";
 import { describeLeftBehind } from "./left-behind.ts";
 import { type OldAccount, readOldAccounts } from "./old-accounts.ts";
 import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
+import { raiseCounters } from "./raise-counters.ts";
 import { countPrepared, isReadOnly, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
@@ -100,6 +101,8 @@ async function stopWrites(run: RunContext, proof: Proof, hasWayBack: boolean, si
   const summary = await completeProof(run, proof, signal);
   await stopTask(run, signal);
   await faults.at("cutover:stopped");
+  // Before the way back takes its position, so that it does not replicate these statements.
+  await raiseCounters(run, live.pairings, signal);
   const wayBack = hasWayBack ? await prepareWayBack(run, live.pairings, signal) : null;
   const equalAt = await Promise.all(live.marks.map((_, at) => logEnd(run.servers.at(at), signal)));
   const { tables } = await live.changesSince(live.marks, signal);

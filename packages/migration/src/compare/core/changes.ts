@@ -44,6 +44,9 @@ const keyCountMax = 400_000;
 const harmless =
   /^(?:grant|revoke|flush|analyze|optimize|set|(?:create|alter) database|\w+ (?:view|trigger|procedure|function|package|event|user|role))$/;
 
+/** As a cutover raises it. */
+const setsCounter = /^ALTER TABLE `(?:[^`]|``)+`\.`(?:[^`]|``)+` AUTO_INCREMENT = \d+$/;
+
 interface Watcher {
   readonly pairing: Pairing;
   /** Null if the event cannot say which of the compared rows change. */
@@ -95,7 +98,7 @@ export class ChangeReader {
 
   addStatement(event: QueryEvent, flavor: "mysql" | "mariadb", changes: Changes): void {
     const outline = unlessCoded(() => outlineStatement(event.sql, { flavor }) ?? { what: "set", names: [] });
-    if (outline !== null && harmless.test(outline.what)) return;
+    if (outline !== null && (harmless.test(outline.what) || setsCounter.test(event.sql))) return;
     if (outline === null || outline.names.length === 0) return this.addEverything(changes);
     for (const { schema = event.schema, name, role } of outline.names) {
       if (role === "like" || role === "referenced" || role === "qualifier") continue;

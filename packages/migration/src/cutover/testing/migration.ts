@@ -9,7 +9,7 @@ import { createProcessCluster, type Process } from "../../testing/processes.ts";
 const world = nodeWorld();
 
 const shop = `CREATE DATABASE shop CHARSET utf8mb4; USE shop;
-  CREATE TABLE item (id INT PRIMARY KEY, name VARCHAR(20), stock INT, weight FLOAT DEFAULT 0.1, doc JSON);
+  CREATE TABLE item (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(20), stock INT, weight FLOAT DEFAULT 0.1, doc JSON);
   CREATE TABLE tag (name VARCHAR(9) CHARSET latin1, day DATE, item INT, PRIMARY KEY (name, day),
     FOREIGN KEY (item) REFERENCES item (id) ON DELETE CASCADE);
   CREATE TABLE log (n INT, note TEXT);

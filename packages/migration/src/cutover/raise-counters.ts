@@ -1,0 +1,40 @@
+/** Makes sure that the new side never issues an id that the old side has issued, even if no row kept it. */
+import { MysqlServerError, quoteTable } from "@skein/mysql";
+import { isStructureChange, type Pairing, type TablePlace } from "../compare/catalog.ts";
+import type { Servers } from "../compare/servers.ts";
+import { nextNumberOf } from "../copy/source.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { lockWaitSeconds } from "./read-only.ts";
+import type { RunContext } from "./run-context.ts";
+
+/** Call once the sources are read-only and the task has applied everything. */
+export async function raiseCounters({ servers, say }: RunContext, pairings: readonly Pairing[], signal: AbortSignal): Promise<void> {
+  for (const { id, sources, target } of pairings) {
+    let next = 0n;
+    for (const source of sources) {
+      const own = nextNumberOf(await showTable(servers, source, signal));
+      if (own > next) next = own;
+    }
+    if (next <= 1n) continue;
+    const there = await showTable(servers, target, signal);
+    if (!/^ {2}`.* AUTO_INCREMENT\b/m.test(there) || nextNumberOf(there) >= next) continue;
+    const alter = `ALTER TABLE ${quoteTable(target.schema, target.name)} AUTO_INCREMENT = ${next}`;
+    using lease = await servers.target.pool.acquire(signal);
+    try {
+      await lease.connection.executeAll([`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, bytesOf(alter)], signal);
+    } catch (error) {
+      if (!(error instanceof MysqlServerError)) throw error;
+      say(`Warning: ${id} may issue ids again that the old side has skipped (${error.serverMessage}). Run on the new side: ${alter}`);
+    }
+  }
+}
+
+/** Empty if there is no such table. MySQL's information_schema would give a cached counter. */
+async function showTable(servers: Servers, { server, schema, name }: TablePlace, signal: AbortSignal): Promise<string> {
+  try {
+    return (await servers.at(server).pool.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal)).rows[0]?.[1] ?? "";
+  } catch (error) {
+    if (isStructureChange(error)) return "";
+    throw error;
+  }
+}
