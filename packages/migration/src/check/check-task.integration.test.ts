@@ -97,6 +97,36 @@ describe.each([
     ]);
   });
 
+  test("a misspelt table gets a warning", async () => {
+    const doTables = ["ORD", "nopkk"].map((table) => ({ schema: "shop", table }));
+    expect(await problemsOf(subtask({ blockAllowList: { ...only("shop"), doTables } }))).toEqual([
+      expect.stringMatching(/^warn [^;]*do-tables: "shop.nopkk" matches no table[^"]*$/),
+    ]);
+  });
+
+  test("a row filter is checked against its table", async () => {
+    const filtered = (table: string, insertValueExpr: string) => {
+      const rule = {
+        name: "f",
+        schema: "shop_2",
+        table,
+        insertValueExpr,
+        updateOldValueExpr: "",
+        updateNewValueExpr: "",
+        deleteValueExpr: "",
+      };
+      return problemsOf(subtask({ blockAllowList: only("shop_2"), expressionFilters: [rule] }));
+    };
+    expect(await filtered("ord", "W > 1")).toEqual([]);
+    expect(await filtered("ord", "x > 1")).toEqual([expect.stringMatching(/^fail .*code=20041.*unknown column `x`/)]);
+    expect(await filtered("ord*", "x > 1")).toEqual([expect.stringMatching(/^warn .*the task has no table `shop_2`.`ord\*`/)]);
+  });
+
+  test("system-versioned tables are checked too", async () => {
+    await server.sql("CREATE DATABASE past; CREATE TABLE past.t (id INT PRIMARY KEY) /*M! WITH SYSTEM VERSIONING */");
+    expect((await problemsOf(subtask({ blockAllowList: only("past") }))).join().includes("code=26109")).toBe(name !== "MySQL");
+  });
+
   test("missing privileges are named", async () => {
     const found = await problemsOf(subtask({}, { user: "low", password: "low" }));
     expect(found).toContain(

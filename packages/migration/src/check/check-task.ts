@@ -23,12 +23,13 @@ import { hasJsonTable } from "../sync/server-defaults.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
+import { rowFilterProblems } from "./core/row-filters.ts";
 import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
 import { jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
-import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedSchemas, variable } from "./source-facts.ts";
+import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -408,10 +409,10 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
         const problems: CheckProblem[] = [];
         const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
         for (const source of sources) {
-          for (const pattern of await unmatchedSchemas(source, signal))
-            problems.push(
-              ...warn(`do-dbs: "${pattern}" matches no database at ${addressOf(source)}; check its spelling and the account's privileges`),
-            );
+          for (const entry of await unmatchedEntries(source, signal))
+            problems.push(...warn(`${entry} at ${addressOf(source)}; check its spelling and the account's privileges`));
+          const definitions = source.tables.flatMap(({ definition }) => definition ?? []);
+          if (doesSync(source.subtask)) problems.push(...rowFilterProblems(source.subtask, definitions));
           const routed = routedTables(source);
           const existing = await readTables(target, routed, signal);
           const servers = [source.connection, target];

@@ -9,7 +9,7 @@ import {
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
+import type { DbConfig, SubtaskConfig, TableFilterRules } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
@@ -52,7 +52,7 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   const filter = createTableFilter(subtask.blockAllowList, { caseSensitive: subtask.caseSensitive });
   const online = subtask.onlineDdl ? createOnlineTables(subtask.shadowTableRules, subtask.trashTableRules) : null;
   const { rows } = await connection.query(
-    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE' ORDER BY TABLE_SCHEMA, TABLE_NAME",
+    "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY TABLE_SCHEMA, TABLE_NAME",
     signal,
   );
   const shadowTables: string[] = [];
@@ -78,16 +78,24 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   return { subtask, connection, tables, shadowTables, grants: await readGrants(connection, signal) };
 }
 
-/** Entries of `do-dbs` that match no database that the account can see. */
-export async function unmatchedSchemas({ subtask, connection }: Source, signal: AbortSignal): Promise<string[]> {
+/** Describes the entries of `do-dbs` and `do-tables` that select nothing that the account can see. */
+export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
+  if (subtask.blockAllowList === null) return [];
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
-  return (subtask.blockAllowList?.doDbs ?? []).filter((pattern) => {
-    const filter = createTableFilter(
-      { doDbs: [pattern], ignoreDbs: [], doTables: [], ignoreTables: [] },
-      { caseSensitive: subtask.caseSensitive },
-    );
-    return !rows.some(([schema]) => filter.schemaAllowed(schema ?? ""));
-  });
+  const { doDbs, doTables } = subtask.blockAllowList;
+  const only = (entry: Partial<TableFilterRules>) =>
+    createTableFilter({ doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [], ...entry }, subtask);
+  return [
+    ...doDbs.flatMap((pattern) => {
+      const filter = only({ doDbs: [pattern] });
+      return rows.some(([schema]) => filter.schemaAllowed(schema ?? "")) ? [] : `do-dbs: "${pattern}" matches no database`;
+    }),
+    ...doTables.flatMap((pattern) => {
+      const filter = only({ doTables: [pattern] });
+      const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
+      return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
+    }),
+  ];
 }
 
 /** With limited concurrency. */

@@ -104,7 +104,7 @@ export const sourceHandlers: Readonly<Record<string, ApiHandler>> = {
   getSourceTables: async (request, context) => {
     const schema = param(request, "schema-name");
     const where = `WHERE table_schema = ${quoteText(schema)}`;
-    const sql = `SELECT table_name FROM information_schema.tables ${where} AND table_type = 'BASE TABLE' ORDER BY 1`;
+    const sql = `SELECT table_name FROM information_schema.tables ${where} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1`;
     const exists = await askSource(
       context,
       param(request, "source-name"),

@@ -44,7 +44,7 @@ async function migrateTargets(request: ApiRequest, context: ApiContext): Promise
     const pattern = request.query[name];
     return typeof pattern === "string" && pattern !== "" ? ` AND ${column} LIKE ${quoteText(likePattern(pattern))}` : "";
   };
-  const sql = `SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE'${like("schema_pattern", "table_schema")}${like("table_pattern", "table_name")} ORDER BY 1, 2`;
+  const sql = `SELECT table_schema, table_name FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')${like("schema_pattern", "table_schema")}${like("table_pattern", "table_name")} ORDER BY 1, 2`;
   const tables = await askSource(context, sourceName, sql, request.signal);
   return list(
     tables

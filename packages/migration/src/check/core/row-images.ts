@@ -2,10 +2,9 @@
 import { type ColumnDefinition, isRowStart, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isBlob, isLoggedInPart } from "../../copy/core/row-image.ts";
-import { dmErrors } from "../../errors.ts";
-import { createExpressionFilter } from "../../expression/core/expression-filter.ts";
 import { defaultSqlFor, defaultValue, mayBeRounded } from "../../sync/core/column-defaults.ts";
 import type { CheckProblem } from "./report.ts";
+import { fitOf } from "./row-filters.ts";
 
 export interface RowImageFacts {
   /** MINIMAL, NOBLOB, or anything else for complete images. */
@@ -85,15 +84,9 @@ function loggedColumns(table: TableDefinition, rowImage: string): readonly Colum
 
 /** The names of the rules that do not compile for a table with only these columns. */
 function filtersLackingColumns(table: TableDefinition, { expressionFilters, caseSensitive }: SubtaskConfig): string[] {
-  return expressionFilters.flatMap((rule) => {
-    try {
-      createExpressionFilter([{ ...rule, insertValueExpr: "" }], { caseSensitive, timezone: "", nowMs: () => 0 }).forTable(table);
-      return [];
-    } catch (error) {
-      if (dmErrors.expressionGrammar.is(error)) return [rule.name];
-      throw error;
-    }
-  });
+  return expressionFilters
+    .filter((rule) => typeof fitOf({ ...rule, insertValueExpr: "" }, [table], caseSensitive) !== "string")
+    .map(({ name }) => name);
 }
 
 function uniqueKeys({ indexes }: TableDefinition): string[][] {
