@@ -108,9 +108,14 @@ function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
   return ["    nothing blocks it"];
 }
 
-function validationLines({ name, validation }: SubTaskStatusMessage): string[] {
-  const count = Number(/\d+/.exec(validation?.errorRowsStatus ?? "")?.[0] ?? 0);
-  return count === 0 ? [] : [`    rows that validation found to differ: ${count}`, `    next: dmctl validation repair ${name}`];
+/** The validation errors that are neither ignored nor resolved. */
+export function differingRows({ validation }: SubTaskStatusMessage): number {
+  return Number(/\d+/.exec(validation?.errorRowsStatus ?? "")?.[0] ?? 0);
+}
+
+function validationLines(subtask: SubTaskStatusMessage): string[] {
+  const count = differingRows(subtask);
+  return count === 0 ? [] : [`    rows that validation found to differ: ${count}`, `    next: dmctl validation repair ${subtask.name}`];
 }
 
 function warningLines({ warnings = { total: 0, first: [] }, detail }: SubTaskStatusMessage): string[] {

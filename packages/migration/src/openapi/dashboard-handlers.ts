@@ -3,6 +3,7 @@ import { isRecord } from "@skein/base";
 import { findingsIn } from "../check/core/report.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { parseTask } from "../config/task-yaml.ts";
+import { differingRows } from "../control/status-summary.ts";
 import { dmErrors } from "../errors.ts";
 import type { QueryStatusListMessage } from "../wire/messages.ts";
 import type { ApiTask } from "./api-task.ts";
@@ -51,7 +52,7 @@ export const dashboardHandlers: Readonly<Record<string, ApiHandler>> = {
         tasks: tasks.filter(({ sourceIds }) => sourceIds.includes(name)).map((task) => task.name),
         worker: own?.result ? own.sourceStatus?.worker : "",
         blockers: own?.blockers ?? [],
-        subtasks: own?.result ? own.subTaskStatus : [],
+        subtasks: own?.result ? own.subTaskStatus.map((subtask) => ({ ...subtask, differingRows: differingRows(subtask) })) : [],
       };
     });
     return { sources, locks };

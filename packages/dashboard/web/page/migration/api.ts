@@ -28,6 +28,7 @@ export interface Subtask {
   readonly load?: { readonly progress: string };
   readonly sync?: { readonly syncerBinlog: string; readonly conflictMsg: string; readonly blockingDDLs: readonly string[] };
   readonly validation?: { readonly stage: string; readonly errorRowsStatus: string } | null;
+  readonly differingRows: number;
   readonly detail: {
     readonly lagMs: string;
     readonly etaSeconds: string;

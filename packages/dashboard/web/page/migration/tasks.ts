@@ -111,10 +111,9 @@ function problems({ result, detail }: Subtask): Content {
   );
 }
 
-function differences({ name, warnings, validation }: Subtask): Content {
+function differences({ name, warnings, differingRows: rows }: Subtask): Content {
   const shown = warnings?.first.slice(0, warningsShownMax) ?? [];
   const more = (warnings?.total ?? 0) - shown.length;
-  const rows = Number(/\d+/.exec(validation?.errorRowsStatus ?? "")?.[0] ?? 0);
   return [
     rows > 0 && notice("bad", `Rows that validation found to differ: ${count(rows)}`, `dmctl validation repair ${shellWord(name)}`),
     shown.map(({ ErrCode, Message, Workaround }) => notice("warn", `Warning ${ErrCode}: ${Message}`, Workaround)),

@@ -4,6 +4,7 @@
  */
 import {
   type ColumnDefinition,
+  type ColumnType,
   charsetOfCollation,
   columnType,
   fitsLog,
@@ -55,11 +56,15 @@ export function withSourceCharsets(target: TableDefinition, present: TableDefini
 }
 
 /** A MariaDB target keeps the JSON columns of a MySQL source as text with a check. */
+export function standsForJson({ check = "" }: ColumnDefinition, sourceType: ColumnType): boolean {
+  return sourceType.name === "json" && /^json_valid\(/i.test(check);
+}
+
 export function withSourceJson(target: TableDefinition, present: TableDefinition): TableDefinition {
   const columns = target.columns.map((column) => {
-    const { check = "", ...unchecked } = column;
+    const { check: _, ...unchecked } = column;
     const own = present.columns.find(({ name }) => name.toLowerCase() === column.name.toLowerCase())?.type;
-    return own?.name === "json" && /^json_valid\(/i.test(check) ? { ...unchecked, type: own } : column;
+    return own !== undefined && standsForJson(column, own) ? { ...unchecked, type: own } : column;
   });
   return { ...target, columns };
 }

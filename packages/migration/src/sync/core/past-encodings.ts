@@ -3,6 +3,7 @@
  * on purpose or a pending ALTER has changed the source.
  */
 import { type ColumnDefinition, type DdlStatement, statementRenames, type TableDefinition } from "@skein/mysql";
+import { standsForJson } from "./first-structure.ts";
 
 export function encodeDifferently(present: TableDefinition, target: TableDefinition): boolean {
   return present.charset !== target.charset || present.columns.some((column) => differingTwin(column, target) !== undefined);
@@ -25,7 +26,7 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
   const columns = present.columns.map((column) => {
     const twin = differingTwin(column, target);
     // JSON has no charset, although the text that stands for it in MariaDB does.
-    if (twin === undefined || (column.type.name === "json" && /^json_valid\(/i.test(twin.check ?? ""))) return column;
+    if (twin === undefined || standsForJson(twin, column.type)) return column;
     const specs = redefined.filter(({ name }) => isSameName(name, column.name));
     // MODIFY without a charset gives the column the table's default.
     const changesAnyway = hasNewDefault || twin.type.charset !== target.charset;
