@@ -39,7 +39,7 @@ import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
-import { refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
+import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
@@ -359,9 +359,14 @@ export class DdlHandler {
       const [alter] = this.#parseEvent(event, sqlMode);
       await refuseShiftedTimes({ router, target, zones: this.#zones }, alter, tracked, event, signal);
     }
+    const [place] = names;
+    if (outline.what === "alter table" && differInTimestamps(this.#options) && /\bTIMESTAMP\b/i.test(event.sql)) {
+      const [alter] = this.#parseEvent(event, sqlMode);
+      if (alter?.kind === "alterTable" && place !== undefined)
+        await refuseDifferentValues(this.#options, alter, place, tracked, event, signal);
+    }
     const checkSurvivors = await watchDroppedRows(this.#options, event.sql, tracked, signal);
     const exchanged = outline.names.find(({ role }) => role === "exchanged");
-    const [place] = names;
     const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
     const sourceEngine = isCreate ? await sessionEngine(this.#options, place, event.sql, signal) : null;
     const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);

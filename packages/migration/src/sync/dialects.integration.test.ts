@@ -348,6 +348,17 @@ describe("between versions", () => {
     await check(mariadb11, mariadb10, { copied: "", logged: tooLate, stopsWith: 36104 });
     await expect(dumpAndLoad(mariadb11, mariadb10, tooLate)).rejects.toMatchObject({ code: 10006 });
   });
+
+  test("a lenient ALTER that makes such a TIMESTAMP stops the task, in either direction", async () => {
+    const dated = (at: string) => `CREATE TABLE t (id INT PRIMARY KEY, at DATETIME); INSERT INTO t VALUES (1, '${at}')`;
+    const logged = "SET sql_mode = ''; ALTER TABLE t MODIFY at TIMESTAMP NULL";
+    await check(mariadb11, mariadb10, { copied: dated("2037-12-31"), logged });
+    await check(mariadb11, mariadb10, { copied: dated("2050-01-01"), logged, stopsWith: 36061 });
+    await check(mariadb10, mariadb11, { copied: dated("2050-01-01"), logged, stopsWith: 36061 });
+    const added = (years: number) => `SET sql_mode = ''; ALTER TABLE t ADD until TIMESTAMP NULL DEFAULT (at + INTERVAL ${years} YEAR)`;
+    await check(mariadb11, mariadb10, { copied: dated("2020-01-01"), logged: added(1) });
+    await check(mariadb11, mariadb10, { copied: dated("2020-01-01"), logged: added(30), stopsWith: 36061 });
+  });
 });
 
 test.each(

@@ -296,9 +296,9 @@ export class RebuiltDdl {
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
       await this.#learnCharset(statement.table, routed, event, signal);
-    if (statement.kind === "alterTable" && this.#dialect !== flavor) {
-      await refuseDifferentValues(this.#options, statement, place, event, signal);
-      refuseKeyPartitions(statement, before, event);
+    if (statement.kind === "alterTable") {
+      await refuseDifferentValues(this.#options, statement, place, before, event, signal);
+      if (this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
     }
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);

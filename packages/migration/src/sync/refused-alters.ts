@@ -3,8 +3,10 @@ import { type AlterTable, type DdlStatement, type QueryEvent, quoteTable, type S
 import { dmErrors } from "../errors.ts";
 import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
 import { familyDifference } from "./core/family-differences.ts";
+import { lateTimes } from "./core/late-times.ts";
 import { type PlaceName, valueOfItsOwn } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { hasLongTimestamps, isLongTimestampVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 
 /** Refuses a new column whose values each server generates for itself, unless the table is empty. */
@@ -29,18 +31,25 @@ export async function refuseOwnValues(
   );
 }
 
+export function differInTimestamps({ flavor, sourceVersion, target }: DdlHandlerOptions): boolean {
+  return isLongTimestampVersion(flavor, sourceVersion) !== hasLongTimestamps(target);
+}
+
 export async function refuseDifferentValues(
   options: DdlHandlerOptions,
   alter: AlterTable,
   place: PlaceName,
+  before: TableDefinition | undefined,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const { router, tracker, target } = options;
-  const before = tracker.table(place.schema, place.name);
+  const { router, flavor, target } = options;
   const to = router.route(place.schema, place.name);
-  for (const change of alter.changes) {
-    const difference = familyDifference(change, before, target.flavor);
+  const differences = alter.changes.flatMap((change) => [
+    target.isTiDB || target.flavor !== flavor ? familyDifference(change, before, target.flavor) : null,
+    differInTimestamps(options) ? lateTimes(change, before) : null,
+  ]);
+  for (const difference of differences) {
     if (difference === null) continue;
     const { rows } = await target.query(
       `SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition} LIMIT 1`,

@@ -109,5 +109,9 @@ export function hasJsonTable(server: Pick<Connection, "flavor" | "serverVersion"
 
 /** MariaDB 11.5 extended TIMESTAMP from 2038 to 2106. */
 export function hasLongTimestamps(server: Pick<Connection, "flavor" | "serverVersion">): boolean {
-  return server.flavor === "mariadb" && commentVersion(server.serverVersion) >= 110_500;
+  return isLongTimestampVersion(server.flavor, commentVersion(server.serverVersion));
+}
+
+export function isLongTimestampVersion(flavor: Connection["flavor"], version: number): boolean {
+  return flavor === "mariadb" && version >= 110_500;
 }

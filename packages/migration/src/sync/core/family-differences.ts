@@ -11,7 +11,7 @@ import {
 import { dependsOnFamily } from "../../check/core/value-risks.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 
-interface FamilyDifference {
+export interface ValueDifference {
   /** Matches the rows that would differ. */
   readonly condition: ByteString;
   readonly problem: string;
@@ -24,7 +24,7 @@ export function familyDifference(
   change: AlterTable["changes"][number],
   table: TableDefinition | undefined,
   targetFlavor: ServerFlavor,
-): FamilyDifference | null {
+): ValueDifference | null {
   if (change.kind !== "addColumn" && change.kind !== "modifyColumn" && change.kind !== "changeColumn") return null;
   const { column } = change;
   const name = change.kind === "changeColumn" ? change.from : column.name;
@@ -109,7 +109,7 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
 function newColumnDifference(
   { name, type, nullable, defaultSql, generated }: ColumnSpec,
   targetFlavor: ServerFlavor,
-): FamilyDifference | null {
+): ValueDifference | null {
   const everyRow = (problem: string) => ({ condition: "TRUE", problem });
   const isImplicit = nullable === false && defaultSql === undefined && generated === undefined;
   if (isImplicit && mariadbTypes.test(type.name))
