@@ -18,8 +18,8 @@ const writeThreads = 4;
 const partOfMaximum = 0.6;
 const beatMs = 50;
 const pollMs = 1;
-/** The first beats of a run are not steady yet. */
-const warmUpPart = 0.1;
+/** The first beats of a run are not steady yet: the worker's code is still being compiled. */
+const warmUpPart = 1 / 3;
 const drainTimeoutMs = 120_000;
 
 export const benchmark: Benchmark = {
@@ -28,7 +28,7 @@ export const benchmark: Benchmark = {
   async prepare(context) {
     const { world, folder, scale, signal } = context;
     const rows = Math.max(1000, Math.round(rowsPerTable * scale));
-    const seconds = Math.max(5, Math.round(30 * scale));
+    const seconds = Math.max(5, Math.round(45 * scale));
     const source = await startMariadb(world, {
       dataFolder: join(folder, "source"),
       settings: { ...durableSettings, "max-binlog-size": "1G" },
@@ -48,6 +48,7 @@ export const benchmark: Benchmark = {
         // The source comes up again after its copy was made and before the copy starts: nothing was written in between.
         return await onTarget(context, source, async (target) => {
           await source.restart();
+          await settle(context, [source, target]);
           return await follow(target, await logEnd(source), () => underLoad(context, source, target, rows, rate, seconds));
         });
       };
@@ -108,6 +109,13 @@ export const benchmark: Benchmark = {
 };
 
 type Figures = Readonly<Record<string, number>>;
+
+/** Newly started servers read every page from the disk, and the kernel is still writing the target's copy. Neither is steady. */
+async function settle({ world }: BenchContext, servers: readonly DatabaseServer[]): Promise<void> {
+  const tables = Array.from({ length: sysbenchTables }, (_, at) => `sb.sbtest${at + 1}`);
+  for (const server of servers) await server.sql(`CHECK TABLE ${tables.join(", ")}`);
+  await world.processes.run("sync", []);
+}
 
 async function underLoad(
   context: BenchContext,

@@ -130,7 +130,7 @@ async function restore(session: RowSession, { plan, rows, limits }: RemovalList)
   for (const { row, count } of rows) {
     const rowBytes = plan.image(row).length;
     for (let left = count; left > 0; left--) {
-      inserts.add("insert", plan, row, "");
+      inserts.add("insert", plan, row);
       bytes += rowBytes;
       if (bytes < restoreBytesMax) continue;
       await session.execute(inserts.statements());

@@ -9,7 +9,7 @@ export function advanceCounter(plan: TablePlan, row: Row, limits: StatementLimit
   if (plan.uniques.length > 0 && plan.hasSavepoints && !plan.plainInserts) {
     // Another row may hold one of its unique values by now. The rollback restores that row, but not the counter.
     const replace = new StatementGroups(limits);
-    replace.add("replace", plan, row, "");
+    replace.add("replace", plan, row);
     return ["SAVEPOINT counter", ...replace.statements(), "ROLLBACK TO SAVEPOINT counter"];
   }
   if (plan.key !== null) return passingStatements(plan, row);

@@ -37,7 +37,7 @@ export function countedInserts(changes: ReadonlyMap<TablePlan, CountedChanges>, 
   for (const [plan, { inserted, isSafe }] of changes) {
     // A unique key that allows NULLs identifies no row, but still refuses a duplicate.
     const put = isSafe && plan.uniques.length > 0 && !plan.plainInserts && !plan.hasStricterKey ? "replace" : "insert";
-    for (const row of survivors(inserted)) puts.add(put, plan, row, "");
+    for (const row of survivors(inserted)) puts.add(put, plan, row);
   }
   return puts.statements();
 }

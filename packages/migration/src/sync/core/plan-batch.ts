@@ -268,46 +268,55 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
   const isRepeat = form === "repeat";
   const removals = new StatementGroups(limits);
   const puts = new StatementGroups(limits);
+  const updates = new Updates();
   const patches: SerialChange[] = [];
   for (const { entry, isSafe, isPatch } of items) {
     const { before, after } = entry;
     const safe = isSafe || isRepeat;
     if (after === null) {
-      removals.add("delete", entry.plan, entry.image, "");
+      removals.add("delete", entry.plan, entry.image);
     } else if (isPatch) patches.push({ plan: after.plan, before: entry.image, after: after.row, isSafe });
     else if (after.plan.plainInserts) {
-      if (safe && after.plan.key !== null) removals.add("delete", after.plan, after.row, "");
-      if (before !== null && before.plan.key !== null) removals.add("delete", before.plan, before.row, "");
-      puts.add("insert", after.plan, after.row, "");
+      if (safe && after.plan.key !== null) removals.add("delete", after.plan, after.row);
+      if (before !== null && before.plan.key !== null) removals.add("delete", before.plan, before.row);
+      puts.add("insert", after.plan, after.row);
     } else if (safe && after.plan.hasStricterKey) {
-      removals.add("delete", after.plan, after.row, "");
-      puts.add("insert", after.plan, after.row, "");
-    } else if (safe) puts.add("replace", after.plan, after.row, "");
-    else if (before === null) puts.add("insert", after.plan, after.row, "");
+      removals.add("delete", after.plan, after.row);
+      puts.add("insert", after.plan, after.row);
+    } else if (safe) puts.add("replace", after.plan, after.row);
+    else if (before === null) puts.add("insert", after.plan, after.row);
     else if (before.plan !== after.plan || movesUniqueValue(entry)) {
-      removals.add("delete", before.plan, before.row, "");
-      puts.add("insert", after.plan, after.row, "");
-    } else {
-      const changed = changedColumns(after.plan, before.row, after.row);
-      if (changed !== "") puts.add("update", after.plan, after.row, changed);
-    }
+      removals.add("delete", before.plan, before.row);
+      puts.add("insert", after.plan, after.row);
+    } else updates.add(after.plan, before.row, after.row);
   }
+  updates.addTo(puts);
   const rest = [...removals.statements(), ...puts.statements(), ...serialStatements([...patches, ...serial], limits, isRepeat)];
   const seen = passing.flatMap(({ plan, image }) => advanceCounter(plan, image, limits));
   return [...countedInserts(counted, limits), ...rest, ...seen];
 }
 
-/** Numbers of the columns with other values, joined, and of those that the target would change itself; empty when all are the same. */
-function changedColumns(plan: TablePlan, before: Row, after: Row): string {
-  let changed = "";
-  let touched = "";
-  const { columns } = plan;
-  for (let at = 0; at < columns.length; at++) {
-    const { sourceIndex: index, isTouched } = columns[at] as PlanColumn;
-    if (index < 0) continue;
-    if (before[index] !== after[index] && !(Number.isNaN(before[index]) && Number.isNaN(after[index]))) {
-      changed += changed === "" ? at : `,${at}`;
-    } else if (isTouched) touched += `,${at}`;
+/** A table's updates share their statements, whichever columns each changes: with few rows, statements are what takes the time. */
+class Updates {
+  readonly #tables = new Map<TablePlan, { readonly rows: Row[]; readonly changed: Set<PlanColumn> }>();
+
+  add(plan: TablePlan, before: Row, after: Row): void {
+    const table = this.#tables.get(plan) ?? { rows: [], changed: new Set<PlanColumn>() };
+    let isChanged = false;
+    for (const column of plan.columns) {
+      const { sourceIndex: index } = column;
+      if (index < 0 || before[index] === after[index] || (Number.isNaN(before[index]) && Number.isNaN(after[index]))) continue;
+      table.changed.add(column);
+      isChanged = true;
+    }
+    if (isChanged && table.rows.push(after) === 1) this.#tables.set(plan, table);
   }
-  return changed === "" ? "" : changed + touched;
+
+  addTo(groups: StatementGroups): void {
+    for (const [plan, { rows, changed }] of this.#tables) {
+      // The target would change a touched column itself.
+      const assigned = plan.columns.filter((column) => changed.has(column) || (column.isTouched && column.sourceIndex >= 0));
+      for (const row of rows) groups.add("update", plan, row, assigned);
+    }
+  }
 }

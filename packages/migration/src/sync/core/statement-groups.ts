@@ -23,7 +23,6 @@ export type StatementKind = "insert" | "replace" | "update" | "delete";
 interface Group {
   readonly kind: StatementKind;
   readonly plan: TablePlan;
-  readonly changed: string;
   readonly statements: ByteString[];
   head: ByteString;
   tail: ByteString;
@@ -39,10 +38,10 @@ export class StatementGroups {
     this.#limits = limits;
   }
 
-  /** `changed`: of an update, numbers of the plan's columns, joined. */
-  add(kind: StatementKind, plan: TablePlan, row: Row, changed: string): void {
+  /** `assigned`: the columns that an update sets, the same for all rows of a table. */
+  add(kind: StatementKind, plan: TablePlan, row: Row, assigned?: readonly PlanColumn[]): void {
     const limits = this.#limits;
-    const group = this.#group(kind, plan, changed);
+    const group = this.#group(kind, plan, assigned);
     const text = kind === "delete" ? keyText(plan, row) : valuesText(plan, row);
     if (
       group.rows > 0 &&
@@ -80,14 +79,14 @@ export class StatementGroups {
     group.rows = 0;
   }
 
-  #group(kind: StatementKind, plan: TablePlan, changed: string): Group {
+  #group(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColumn[] | undefined): Group {
     let groups = this.#groups.get(plan);
     if (groups === undefined) {
       groups = [];
       this.#groups.set(plan, groups);
     }
-    for (const group of groups) if (group.kind === kind && group.changed === changed) return group;
-    const group: Group = { kind, plan, changed, statements: [], ...frame(kind, plan, changed), text: "", rows: 0 };
+    for (const group of groups) if (group.kind === kind) return group;
+    const group: Group = { kind, plan, statements: [], ...frame(kind, plan, assigned), text: "", rows: 0 };
     groups.push(group);
     return group;
   }
@@ -96,24 +95,21 @@ export class StatementGroups {
 /** Advances the table's counter by inserting and deleting a row, unless it would collide with another. */
 export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
   const insert = `INSERT IGNORE INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, row)}`;
-  const { head, tail } = frame("delete", plan, "");
+  const { head, tail } = frame("delete", plan);
   // If the insert was ignored, the key finds another row that its collation treats as equal.
   const counter = plan.columns.find(({ sourceIndex }, at) => sourceIndex === plan.counterIndex && plan.key?.includes(at) !== true);
   const sameNumber = counter === undefined ? "" : ` AND ${counter.sqlName}${counter.matches(row[plan.counterIndex] ?? null)}`;
   return [insert, head + keyText(plan, row) + tail + sameNumber];
 }
 
-function frame(kind: StatementKind, plan: TablePlan, changed: string): { head: ByteString; tail: ByteString } {
+function frame(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {
   switch (kind) {
     case "insert":
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
     case "replace":
       return { head: `REPLACE INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
     case "update": {
-      const assignments = changed.split(",").map((at) => {
-        const { sqlName } = plan.columns[Number(at)] as PlanColumn;
-        return `${sqlName}=VALUES(${sqlName})`;
-      });
+      const assignments = assigned.map(({ sqlName }) => `${sqlName}=VALUES(${sqlName})`);
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: ` ON DUPLICATE KEY UPDATE ${assignments.join(",")}` };
     }
     case "delete": {
