@@ -97,6 +97,11 @@ describe.each([
     ]);
   });
 
+  test("tables that are merged without shard-mode get a warning", async () => {
+    const task = subtask({ blockAllowList: only("shop*"), routes: [route("ord")] });
+    expect((await problemsOf(task)).join()).toContain("2 tables are merged into `target_db`.`merged`: without `shard-mode`");
+  });
+
   test("a misspelt table gets a warning", async () => {
     const doTables = ["ORD", "nopkk"].map((table) => ({ schema: "shop", table }));
     expect(await problemsOf(subtask({ blockAllowList: { ...only("shop"), doTables } }))).toEqual([

@@ -398,6 +398,13 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
 function structureItems(sources: readonly Source[], target: Connection, signal: AbortSignal): Item[] {
   const [first] = sources;
   if (first === undefined) return [];
+  const { shardMode } = first.subtask;
+  const groups = new Map<string, TableDefinition[]>();
+  for (const { source, schema, table } of sources.flatMap(routedTables)) {
+    if (source.definition === null) continue;
+    const key = quoteTable(schema, table);
+    groups.set(key, [...(groups.get(key) ?? []), source.definition]);
+  }
   const items: Item[] = [
     {
       item: "table_schema",
@@ -432,18 +439,14 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
             }
           }
         }
+        for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
+          if (length > 1)
+            problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         return problems;
       },
     },
   ];
-  const { shardMode } = first.subtask;
   if (shardMode === "") return items;
-  const groups = new Map<string, TableDefinition[]>();
-  for (const { source, schema, table } of sources.flatMap(routedTables)) {
-    if (source.definition === null) continue;
-    const key = quoteTable(schema, table);
-    groups.set(key, [...(groups.get(key) ?? []), source.definition]);
-  }
   items.push(
     {
       item: "schema_of_shard_tables",

@@ -38,4 +38,11 @@ export const shardErrors = {
     "If each shard's own time matters, run `validation repair` once all shards have the column.",
     { level: "medium" },
   ),
+  shardCascades: syncUnit(
+    36148,
+    (target: string) =>
+      `a shard of ${target} waited at a schema change while tables joined to it by cascading foreign keys went on: cascades may have hit other rows`,
+    "Run `validation repair --all-rows` once all shards have run the statement.",
+    { level: "medium" },
+  ),
 } as const;

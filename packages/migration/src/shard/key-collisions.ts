@@ -29,6 +29,13 @@ export interface Occupants {
   readonly doubt: string | null;
 }
 
+export async function routedShards(subtask: SubtaskConfig, source: Connection, signal: AbortSignal): Promise<RoutedShard[]> {
+  const { filter, router } = selectionOf(subtask);
+  return (await listTables(source, signal))
+    .filter(({ schema, table }) => filter.tableAllowed(schema, table))
+    .map(({ schema, table }) => ({ schema, table, route: router.route(schema, table) }));
+}
+
 /** Unless the task file says what to do with duplicates. */
 export function protectsShards({ loader }: SubtaskConfig): boolean {
   return loader.onDuplicateLogical === "";
@@ -119,10 +126,7 @@ export class KeyCollisions implements Disposable {
   async #shardsOf(subtask: SubtaskConfig): Promise<readonly RoutedShard[]> {
     const known = this.#shards.get(subtask.sourceId);
     if (known !== undefined) return known;
-    const { filter, router } = selectionOf(subtask);
-    const shards = (await listTables(await this.#connect(subtask), this.#signal))
-      .filter(({ schema, table }) => filter.tableAllowed(schema, table))
-      .map(({ schema, table }) => ({ schema, table, route: router.route(schema, table) }));
+    const shards = await routedShards(subtask, await this.#connect(subtask), this.#signal);
     this.#shards.set(subtask.sourceId, shards);
     return shards;
   }
@@ -146,4 +150,4 @@ export class KeyCollisions implements Disposable {
 }
 
 /** Tables that `update-task` adds run under an id of their own, so a source is recognised by its server. */
-const addressOf = ({ from }: SubtaskConfig) => `${from.host}:${from.port}`;
+export const addressOf = ({ from }: SubtaskConfig) => `${from.host}:${from.port}`;

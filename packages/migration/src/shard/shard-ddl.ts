@@ -162,6 +162,17 @@ export class ShardDdl {
     return [...new Set(names.map((name) => this.#options.shards.holdKey(refOf(name))))];
   }
 
+  /** Tables joined by cascades wait together, unless one of them is a shard that has yet to reach the statement. */
+  #joinedKeys(table: TableRef): string[] {
+    const { shards, definitions } = this.#options;
+    const joined = shards.joinedByCascades(table);
+    const target = tableName(shards.targetOf(table));
+    if (joined.every((each) => tableName(shards.targetOf(each)) !== target))
+      return joined.map((each) => shards.holdKey(each)).filter((key) => shards.holds.standing(key, this.#logged.place) === "due");
+    definitions.warnOfRows(`${target} cascades`, () => dmErrors.shardCascades([target]));
+    return [];
+  }
+
   async #hold(keys: readonly string[], place: StatementPlace, cause: Cause): Promise<void> {
     const { shards, beforeExecute, applied } = this.#options;
     await beforeExecute();
@@ -384,7 +395,7 @@ export class ShardDdl {
         log.info("a shard waits", { shard: tableName(part.table), sql: event.sql.slice(0, 500) });
         const start = startOf(place.start);
         const cause = { target: shards.targetOf(part.table), shard: part.table, start, loggedMs: event.timestamp * 1000 };
-        await this.#hold(this.#holdKeys(part).concat(shards.holdKey(part.table)), turn.place, {
+        await this.#hold(this.#holdKeys(part).concat(shards.holdKey(part.table), this.#joinedKeys(part.table)), turn.place, {
           ...cause,
           instructions: shards.instructionsAt(start),
         });

@@ -14,6 +14,7 @@ import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
+import { joinedByCascades } from "./core/cascades.ts";
 import { type Group, type Member, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
 import { type Cause, Holds } from "./core/holds.ts";
 import { inPortions } from "./core/key-values.ts";
@@ -115,6 +116,13 @@ export class SourceShards {
 
   membersIn(schema: string): TableRef[] {
     return [...this.#members.values()].flatMap((members) => [...members.values()].filter((member) => member.schema === schema));
+  }
+
+  joinedByCascades(table: TableRef): TableRef[] {
+    return joinedByCascades(
+      table,
+      [...this.#members.values()].flatMap((members) => [...members.values()]),
+    );
   }
 
   async isMerged(table: TableRef): Promise<boolean> {

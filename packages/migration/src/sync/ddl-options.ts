@@ -7,6 +7,7 @@ import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
+import type { TaskTable } from "../shard/task-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { Operators } from "./core/operators.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
@@ -31,6 +32,7 @@ export interface DdlHandlerOptions {
   readonly operators: Operators;
   /** Null without `shard-mode`. */
   readonly shards: SourceShards | null;
+  readonly taskTables: (signal: AbortSignal) => Promise<readonly TaskTable[]>;
   /** `collation_compatible: strict`, or a target whose defaults are others than the source's. */
   readonly spellOut: boolean;
   /** The source's version, as in versioned comments. */

@@ -43,6 +43,7 @@ import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShift
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
+import { refuseSharedRemoval, refuseSharedSchema, removalOf } from "./shared-tables.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
@@ -222,7 +223,10 @@ export class DdlHandler {
       if (isSystemSchema(schema) || !filter.schemaAllowed(schema)) return nothingDone;
       const isDropped = outline.what === "drop database" || outline.orReplace;
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
+      if (isDropped && this.#isLetPass(event, sqlMode)) await refuseSharedSchema(this.#options, schema, event, signal);
     }
+    if (this.#options.shards === null && removalOf(outline, event.sql) !== null && this.#isLetPass(event, sqlMode))
+      await refuseSharedRemoval(this.#options, outline, names, event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);

@@ -31,6 +31,7 @@ import type { Relay } from "../relay/relay.ts";
 import { openRelayedStream } from "../relay/relayed-stream.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
+import { readTaskTables } from "../shard/task-tables.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
@@ -324,6 +325,7 @@ class Syncer implements SyncUnit {
         online,
         operators,
         shards,
+        taskTables: (asking) => readTaskTables(world, config, this.#options.subtasks, asking),
         spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, await readServerDefaults(target, signal)),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,

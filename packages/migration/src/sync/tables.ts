@@ -38,7 +38,7 @@ import {
   withSourceCharsets,
   withSourceJson,
 } from "./core/first-structure.ts";
-import { type ForeignKeyRole, foreignKeyRoles } from "./core/foreign-key-roles.ts";
+import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -302,7 +302,7 @@ export class Tables {
         const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
         return {
           tables: [keyOf(schema, table), keyOf(parentSchema, parent)],
-          cascades: rules.some((rule) => /^(?:CASCADE|SET)/.test(rule)),
+          cascades: isCascading(rules),
         };
       }),
     );

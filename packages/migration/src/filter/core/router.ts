@@ -20,6 +20,8 @@ export interface Router {
   /** Throws 40080 when more than one table rule matches. */
   route(schema: string, table: string): Route;
   routeSchema(schema: string): string;
+  /** Every schema of the target that a table of this one can go to. */
+  schemasOf(schema: string): string[];
 }
 
 export function createRouter(rules: readonly RouteRule[], options: { readonly caseSensitive: boolean; readonly sourceId: string }): Router {
@@ -59,6 +61,10 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   };
   return {
     route: memoizePair(decide),
+    schemasOf: (schema) => [
+      routeSchema(schema),
+      ...tableRules.filter((rule) => rule.schema.matches(schema)).map((rule) => rule.targetSchema || schema),
+    ],
     /** A schema that only table rules name is created under their target's name. */
     routeSchema: (schema) => {
       const bySchema = routeSchema(schema);

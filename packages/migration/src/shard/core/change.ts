@@ -79,7 +79,13 @@ function added(name: string, before: Structure, after: Structure): Effect {
   const column = columnOf(after, name);
   if (column === undefined || after.columns.length === before.columns.length) return { kind: "none" };
   if (column.autoIncrement === true) return { kind: "refused", reason: "numbersRows" };
-  return isInUniqueKey(after, name) ? together("other") : { kind: "addColumn", column };
+  return isInUniqueKey(after, name) || followsRow(column, after) ? together("other") : { kind: "addColumn", column };
+}
+
+/** Its value depends on how the row changes, which the target would act on for shards that lack the column. */
+function followsRow({ onUpdateSql, defaultSql = "" }: ColumnDefinition, table: Structure): boolean {
+  const words = defaultSql.toLowerCase().match(/'(?:[^'\\]|\\.)*'|`[^`]*`|[\p{L}\p{N}_$]+/gu) ?? [];
+  return onUpdateSql !== undefined || words.some((word) => columnOf(table, word.replaceAll("`", "")) !== undefined);
 }
 
 function dropped(name: string, before: Structure): Effect {

@@ -16,3 +16,6 @@ export function foreignKeyRoles(links: readonly ForeignKeyLink[]): Map<string, F
   const joined = links.flatMap(({ tables }) => (tables.some((table) => cascading.has(table)) ? tables : []));
   return new Map(joined.map((table) => [table, cascading.has(table) ? "cascades" : "neighbour"]));
 }
+
+/** By a key's ON DELETE and ON UPDATE rules. */
+export const isCascading = (rules: readonly (string | undefined)[]): boolean => rules.some((rule) => /^(?:CASCADE|SET)/i.test(rule ?? ""));

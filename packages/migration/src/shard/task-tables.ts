@@ -1,0 +1,33 @@
+/** Which source tables go where, over all sources of a task. */
+import type { World } from "@skein/base";
+import { metastoreErrors } from "@skein/metastore";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { openSource } from "../copy/source.ts";
+import { addressOf, type RoutedShard, routedShards, type TaskSubtasks } from "./key-collisions.ts";
+
+export interface TaskTable extends RoutedShard {
+  readonly source: string;
+  readonly isOwnSource: boolean;
+}
+
+/** The present tables of all the task's sources; none if no two can meet in the target. */
+export async function readTaskTables(
+  world: World,
+  config: SubtaskConfig,
+  readSubtasks: TaskSubtasks | undefined,
+  signal: AbortSignal,
+): Promise<TaskTable[]> {
+  const all = await readSubtasks?.().catch((error: unknown) => {
+    if (!metastoreErrors.unavailable.is(error)) throw error;
+    world.log.warn("no master answers, so the tables of other sources are not considered", { task: config.name });
+  });
+  const others = (all ?? []).filter((each) => addressOf(each) !== addressOf(config));
+  if (others.length === 0 && config.routes.length === 0) return [];
+  const tables: TaskTable[][] = [];
+  for (const subtask of [config, ...others]) {
+    await using connection = await openSource(world, subtask.from, signal);
+    const shards = await routedShards(subtask, connection, signal);
+    tables.push(shards.map((shard) => ({ ...shard, source: subtask.sourceId, isOwnSource: subtask === config })));
+  }
+  return tables.flat();
+}
