@@ -19,6 +19,7 @@ async function storm({ cluster, driver, machinesIn, pass, cutLink, repair }: Sim
   const faults: readonly (() => unknown)[] = [
     () => cutLink(),
     () => cutLink({ reachesPd: true }),
+    () => cutLink({ stray: random.pick(machinesIn("east")) }),
     () => crash(machinesIn(random.chance(0.7) ? "west" : "east")),
     () => crash([random.pick(cluster.machines)]),
     () => driver.cutOff.add(random.pick(cluster.machines).name),

@@ -79,11 +79,12 @@ export async function startCentres({ isLarge = false, ...options }: CentresOptio
     }
     return ms;
   };
-  /** The placement driver is in the east, unless `reachesPd` lets both centres reach it. */
-  const cutLink = ({ reachesPd = false } = {}) => {
-    for (const west of machinesIn("west")) {
-      if (!reachesPd) driver.cutOff.add(west.name);
-      for (const east of machinesIn("east")) cluster.messages.cut(east.storeId, west.storeId);
+  /** The placement driver is in the east, unless `reachesPd` lets both sides reach it. `stray` is an east store on the west's side. */
+  const cutLink = ({ reachesPd = false, stray }: { readonly reachesPd?: boolean; readonly stray?: Machine } = {}) => {
+    const beyond = [...machinesIn("west"), ...(stray === undefined ? [] : [stray])];
+    for (const far of beyond) {
+      if (!reachesPd) driver.cutOff.add(far.name);
+      for (const near of cluster.machines) if (!beyond.includes(near)) cluster.messages.cut(near.storeId, far.storeId);
     }
   };
   const repair = async (machines = cluster.machines) => {
