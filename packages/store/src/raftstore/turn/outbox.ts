@@ -1,6 +1,7 @@
 /** Addresses messages to other stores. They leave together at the end of a turn. */
 import type { Message } from "@skein/raft";
 import type { Envelope, EnvelopeBody, PeerAddress } from "../core/codec.ts";
+import { joinAppends } from "../core/join-appends.ts";
 import { epochOf } from "../core/region.ts";
 import type { Centres } from "../state/centres.ts";
 import type { Peer } from "../state/peer.ts";
@@ -44,7 +45,7 @@ export class Outbox {
       (body.kind === "heartbeat" && (peer.wantsSleep || peer.isAsleep)) ||
       (body.kind === "heartbeatAnswer" && peer.isAsleep && !peer.isLeader);
     const envelope = this.#envelope(peer, { id: to, storeId }, { kind: "raft", term, body, sleep });
-    if (body.kind === "append" && !this.#uses.centres.isAwaited(peer, to)) this.#defer(envelope);
+    if (body.kind === "append" && this.#mayWait(peer, to)) this.#defer(envelope);
     else this.#send(envelope);
   }
 
@@ -60,6 +61,11 @@ export class Outbox {
 
   flush(): void {
     this.#uses.transport.flush();
+  }
+
+  /** A transfer of leadership holds up writes, and a probe goes on only when it is answered. */
+  #mayWait(peer: Peer, to: number): boolean {
+    return !this.#uses.centres.isAwaited(peer, to) && !peer.raft.isTransferring && peer.raft.progress.get(to)?.state.kind === "replicate";
   }
 
   #send(envelope: Envelope): void {
@@ -87,7 +93,8 @@ export class Outbox {
     const waiting = this.#deferred.get(storeId);
     if (waiting === undefined) return;
     this.#deferred.delete(storeId);
-    for (const envelope of waiting) this.#uses.transport.send(envelope);
+    const { runtime, transport } = this.#uses;
+    for (const envelope of joinAppends(waiting, runtime.options.appendBytesMax)) transport.send(envelope);
   }
 
   #envelope({ id, regionId, region }: Peer, to: PeerAddress, content: EnvelopeBody): Envelope {
