@@ -1,9 +1,12 @@
 import { nodeWorld, Secret } from "@skein/base";
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseSource } from "../config/source-yaml.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
+import { logsCascades } from "../copy/source.ts";
+import { endpointOf } from "../endpoint.ts";
 import { checkTask } from "./check-task.ts";
 
 const world = nodeWorld();
@@ -100,6 +103,23 @@ describe.each([
   test("tables that are merged without shard-mode get a warning", async () => {
     const task = subtask({ blockAllowList: only("shop*"), routes: [route("ord")] });
     expect((await problemsOf(task)).join()).toContain("2 tables are merged into `target_db`.`merged`: without `shard-mode`");
+  });
+
+  test("a cascade from a table that is not migrated, and rows and triggers in the target get a warning", async () => {
+    await server.sql(`CREATE DATABASE kin; CREATE TABLE kin.p (id INT PRIMARY KEY);
+      CREATE TABLE kin.c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES kin.p (id) ON DELETE CASCADE)`);
+    const blockAllowList = { ...only("kin"), ignoreTables: [{ schema: "kin", table: "p" }] };
+    const task = subtask({ name: "kin", blockAllowList, routes: [{ ...route("c", "kin"), targetTable: "child" }] });
+    const codes = async (removesMeta = false) => (await checkTask(world, [task], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
+    await using connection = await openConnection(world, endpointOf(task.from), { mode: "text" });
+    const cascade = (await logsCascades(connection, new AbortController().signal)) ? [] : ["26111"];
+    expect(await codes()).toEqual(cascade);
+    await server.sql(`CREATE TABLE target_db.child (id INT PRIMARY KEY); INSERT INTO target_db.child VALUES (1);
+      CREATE TRIGGER target_db.shift BEFORE INSERT ON target_db.child FOR EACH ROW SET NEW.id = NEW.id + 1`);
+    expect(await codes()).toEqual(["26112", "26113", ...cascade]);
+    await server.sql("CREATE DATABASE IF NOT EXISTS dm_meta; CREATE TABLE dm_meta.kin_syncer_checkpoint (id INT)");
+    expect(await codes()).toEqual(["26112", ...cascade]);
+    expect(await codes(true)).toContain("26113");
   });
 
   test("a misspelt table gets a warning", async () => {

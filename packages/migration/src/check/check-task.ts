@@ -19,17 +19,15 @@ import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { hasJsonTable } from "../sync/server-defaults.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
-import { rowFilterProblems } from "./core/row-filters.ts";
-import { autoIncrementProblems, shardProblems, tableProblems, targetProblems } from "./core/structure.ts";
+import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
-import { jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
-import { open, readGrants, readSource, readTables, routedTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
+import { open, readGrants, readSource, routedTables, type Source, variable } from "./source-facts.ts";
+import { structureProblems } from "./structure-check.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -44,6 +42,8 @@ export interface CheckOptions {
   readonly warningsMax?: number;
   /** The `--start-time` flag, which overrides `meta`. Empty if unset. */
   readonly startTime?: string;
+  /** The task starts anew, whatever checkpoints the target has. */
+  readonly removesMeta?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -62,7 +62,7 @@ export async function checkTask(world: World, subtasks: readonly SubtaskConfig[]
   const signal = options.signal === undefined ? controller.signal : AbortSignal.any([options.signal, controller.signal]);
   const limits = { errorsMax: options.errorsMax ?? 10, warningsMax: options.warningsMax ?? 10 };
   try {
-    const report = reportOf(await runChecks(world, subtasks, options.startTime ?? "", signal), limits);
+    const report = reportOf(await runChecks(world, subtasks, options, signal), limits);
     if (report.summary.passed) return { passed: true, text: passedText(report), report };
     const failure = dmErrors.checkFailed([checkHead, "check was failed, please see detail", detailOf(report)]).with({ class: "dm-master" });
     return {
@@ -91,7 +91,12 @@ const doesSync = ({ mode }: SubtaskConfig) => mode === "all" || mode === "increm
 const fail = (text: string): CheckProblem[] => [{ severity: "fail", short_error: text }];
 const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error: text }];
 
-async function runChecks(world: World, subtasks: readonly SubtaskConfig[], startTime: string, signal: AbortSignal): Promise<CheckResult[]> {
+async function runChecks(
+  world: World,
+  subtasks: readonly SubtaskConfig[],
+  { startTime = "", removesMeta = false }: CheckOptions,
+  signal: AbortSignal,
+): Promise<CheckResult[]> {
   const [first] = subtasks;
   if (first === undefined || first.ignoreCheckingItems.includes("all")) return [];
   await using stack = new AsyncDisposableStack();
@@ -105,7 +110,7 @@ async function runChecks(world: World, subtasks: readonly SubtaskConfig[], start
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
-    ...structureItems(sources, target, signal),
+    ...structureItems(sources, target, removesMeta, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
@@ -395,7 +400,7 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
   return lost.length === 0 ? [] : fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
 }
 
-function structureItems(sources: readonly Source[], target: Connection, signal: AbortSignal): Item[] {
+function structureItems(sources: readonly Source[], target: Connection, removesMeta: boolean, signal: AbortSignal): Item[] {
   const [first] = sources;
   if (first === undefined) return [];
   const { shardMode } = first.subtask;
@@ -413,32 +418,8 @@ function structureItems(sources: readonly Source[], target: Connection, signal: 
       instruction:
         "Add a primary key or a NOT NULL unique key where one is missing: such tables replicate more slowly. Fix any mismatched table definitions.",
       run: async () => {
-        const problems: CheckProblem[] = [];
-        const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
-        for (const source of sources) {
-          for (const entry of await unmatchedEntries(source, signal))
-            problems.push(...warn(`${entry} at ${addressOf(source)}; check its spelling and the account's privileges`));
-          const definitions = source.tables.flatMap(({ definition }) => definition ?? []);
-          if (doesSync(source.subtask)) problems.push(...rowFilterProblems(source.subtask, definitions));
-          const routed = routedTables(source);
-          const existing = await readTables(target, routed, signal);
-          const servers = [source.connection, target];
-          const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
-          for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {
-            if (own.definition === null) problems.push(...fail(`structure of ${quoteTable(own.schema, own.table)}: ${own.problem}`));
-            else {
-              problems.push(...tableProblems(own.definition, charsets, target.isTiDB));
-              const there = existing[index]?.definition ?? null;
-              const risks = [
-                ...valueRisks(own.definition, there, target.isTiDB, source.connection.flavor !== target.flavor),
-                ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
-              ];
-              for (const risk of risks) problems.push(...warn(risk.message));
-              const columns = extracted.map(({ column }) => column);
-              problems.push(...targetProblems(own.definition, there, { schema, table }, columns));
-            }
-          }
-        }
+        const isFresh = doesLoad(first.subtask) && (removesMeta || !(await hasCheckpoint(first.subtask, target, signal)));
+        const problems = await structureProblems(sources, target, { isFresh, replicates: doesSync(first.subtask) }, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
@@ -481,7 +462,7 @@ async function hasCheckpoint({ metaSchema, name }: SubtaskConfig, target: Connec
     await target.query(`SELECT 1 FROM ${quoteTable(metaSchema, `${name}_syncer_checkpoint`)} LIMIT 1`, signal);
     return true;
   } catch (error) {
-    if (error instanceof MysqlServerError && (error.errno === 1146 || error.errno === 1049)) return false;
+    if (error instanceof MysqlServerError && [1044, 1049, 1142, 1146].includes(error.errno)) return false;
     throw error;
   }
 }

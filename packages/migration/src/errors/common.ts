@@ -130,6 +130,24 @@ export const commonErrors = {
       `cascades miss rows whose ${column} differs from the parent's key by trailing spaces, which the target's collation counts`,
     "No action is needed if the keys never end in spaces. Otherwise please create both tables in the target with utf8mb4_unicode_520_ci.",
   ),
+  unfollowedCascade: check(
+    26111,
+    (table: string, parent: string) =>
+      `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
+    "Please add the parent table to the task.",
+  ),
+  targetTrigger: check(
+    26112,
+    (trigger: string, table: string) =>
+      `the target's trigger ${trigger} on ${table} will run for every migrated row, and may change it or repeat its work`,
+    "Please drop the trigger, and create it again when you switch over.",
+  ),
+  targetNotEmpty: check(
+    26113,
+    (table: string) =>
+      `${table} already has rows in the target: those that the source lacks will stay, and in a table without a key equal ones will be doubled`,
+    "Unless you want to keep them, please stop the task, empty the table, and start it with --remove-meta.",
+  ),
 
   metastoreTxn: ha(
     42501,

@@ -56,7 +56,13 @@ export interface MasterParts {
   /** Runs the prechecks; counts limit how many items of a kind the text shows. */
   readonly checkTask: (
     subtasks: readonly SubtaskConfig[],
-    options: { readonly errorCount: number; readonly warnCount: number; readonly startTime: string; readonly signal: AbortSignal },
+    options: {
+      readonly errorCount: number;
+      readonly warnCount: number;
+      readonly startTime: string;
+      readonly removesMeta?: boolean;
+      readonly signal: AbortSignal;
+    },
   ) => Promise<CheckOutcome>;
   /** Drops what a task keeps in its target. */
   readonly removeMeta: (subtask: SubtaskConfig, signal: AbortSignal) => Promise<void>;

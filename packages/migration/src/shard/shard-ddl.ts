@@ -35,7 +35,7 @@ import type { RebuiltDdl } from "../sync/rebuilt-ddl.ts";
 import { refuseOwnValues } from "../sync/refused-alters.ts";
 import type { SchemaCharsets } from "../sync/schema-charsets.ts";
 import { partKey } from "./core/ask.ts";
-import { type Change, describeChange } from "./core/change.ts";
+import { type Change, describeChange, dropsDuplicates } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
 import type { Cause } from "./core/holds.ts";
 import { asModify, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
@@ -233,7 +233,9 @@ export class ShardDdl {
     }
     switch (part.kind) {
       case "alter":
-        for (const other of turn.isSkipped ? [] : others.filter(isFollowed)) await this.#refuseExchange(other);
+        for (const other of turn.isSkipped ? [] : others.filter(isFollowed)) await this.#refuseMixing("exchange rows of", other);
+        if (!turn.isSkipped && part.statements.some((each) => dropsDuplicates(each) && !this.#isFiltered(each, part.table)))
+          await this.#refuseMixing("drop the duplicates of", part.table);
         return await this.#alter(part, turn);
       case "create":
         return await this.#create(part, turn);
@@ -245,10 +247,9 @@ export class ShardDdl {
     }
   }
 
-  async #refuseExchange(table: TableRef): Promise<void> {
+  async #refuseMixing(action: string, table: TableRef): Promise<void> {
     const { shards } = this.#options;
-    if (await shards.isMerged(table))
-      throw dmErrors.shardRowsMixed(["exchange rows of", tableName(table), tableName(shards.targetOf(table))]);
+    if (await shards.isMerged(table)) throw dmErrors.shardRowsMixed([action, tableName(table), tableName(shards.targetOf(table))]);
   }
 
   async #alter(part: TablePart, turn: Turn): Promise<DdlOutcome> {
@@ -330,9 +331,10 @@ export class ShardDdl {
   }
 
   async #rename(part: Extract<Part, { readonly kind: "rename" }>, turn: Turn): Promise<DdlOutcome> {
-    const { tables, tracker, shards } = this.#options;
+    const { tables, tracker, shards, router } = this.#options;
     const { table: from, to } = part;
-    const isMove = tableName(shards.targetOf(from)) !== tableName(shards.targetOf(to));
+    // Extracted columns count too: the rows in the target have the values of the old name.
+    const isMove = JSON.stringify(router.route(from.schema, from.table)) !== JSON.stringify(router.route(to.schema, to.table));
     // MariaDB also logs the renames of views and temporary tables, which are no members.
     const isMember = shards.member(from) !== undefined || tracker.table(from.schema, from.table) !== undefined;
     const before = isMember

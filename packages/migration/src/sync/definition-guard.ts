@@ -19,9 +19,9 @@ import {
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import { valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
-import { listTables } from "../copy/source.ts";
+import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
@@ -121,12 +121,14 @@ export class DefinitionGuard {
   }
 
   async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
-    const { read, end, flavor } = await this.#readSource(replication, withWarned, signal);
+    const { read, end, flavor, hasCascades } = await this.#readSource(replication, withWarned, signal);
     await this.#untilApplied(replication, end, signal);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
       const warnings = shown === null ? [] : await warningsOf(replication, shown, flavor, signal);
+      if (shown !== null && !hasCascades)
+        warnings.push(...cascadeRisks(shown.definition, (schema, table) => replication.tables.isWanted(schema, table)));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       this.#note(place, warnings);
@@ -159,7 +161,7 @@ export class DefinitionGuard {
       const mark = this.#marked.get(key);
       read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await show(source, place, signal) : null });
     }
-    return { read, end: await currentPosition(source, signal), flavor: source.flavor };
+    return { read, hasCascades: await logsCascades(source, signal), end: await currentPosition(source, signal), flavor: source.flavor };
   }
 
   #note(place: PlaceName, warnings: readonly CodedError[]): void {

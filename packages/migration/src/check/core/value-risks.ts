@@ -1,7 +1,16 @@
 /** Table structures whose data may differ in the target without any statement failing. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, hasHiddenPeriod, isRowEnd, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  hasHiddenPeriod,
+  ignoresForeignKeys,
+  isRowEnd,
+  quoteIdentifier,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 
 /** Whether MySQL and MariaDB may compute different values from an expression. */
 export function dependsOnFamily(expression = ""): boolean {
@@ -39,6 +48,15 @@ export function valueRisks(
   }
   if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   return risks;
+}
+
+/** For a source that does not log cascades. */
+export function cascadeRisks(source: TableDefinition, isMigrated: (schema: string, table: string) => boolean): CodedError[] {
+  return (ignoresForeignKeys(source) ? [] : source.foreignKeys).flatMap(({ referencedSchema, referencedTable, onDelete, onUpdate }) => {
+    const schema = referencedSchema ?? source.schema;
+    if (!isCascading([onDelete, onUpdate]) || isMigrated(schema, referencedTable)) return [];
+    return dmErrors.unfollowedCascade([quoteTable(source.schema, source.name), quoteTable(schema, referencedTable)]);
+  });
 }
 
 /** For servers that both have a JSON type, but can exchange documents only as text. */
@@ -84,7 +102,7 @@ function callsUncommon({ generated }: ColumnDefinition): boolean {
 function cascadesWithoutPadding({ name, type }: ColumnDefinition, source: TableDefinition, { foreignKeys }: TableDefinition): boolean {
   const own = source.columns.find((column) => column.name === name)?.type.collation ?? "";
   if (!/^utf8mb4_uca1400_(?!.*nopad)/.test(own) || !/_(?:uca1400|0900)_/.test(type.collation ?? "")) return false;
-  return foreignKeys.some(({ columns, onDelete, onUpdate }) => columns.includes(name) && /CASCADE|SET/.test(`${onDelete} ${onUpdate}`));
+  return foreignKeys.some(({ columns, onDelete, onUpdate }) => columns.includes(name) && isCascading([onDelete, onUpdate]));
 }
 
 /** MySQL rounds the fractional seconds that do not fit, and MariaDB truncates them. */

@@ -51,10 +51,11 @@ export function taskFileCommands(
             (source): CommonWorkerResponse => ({ result: false, msg: "source not found in task's config", source, worker: "" }),
           );
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
-          const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, signal });
+          const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
+          const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           const isNew = sourcesOfTask(leader.state, task.name).length === 0;
-          if (request["removeMeta"] === true || task.shape["remove-meta"]) {
+          if (removesMeta) {
             if (!isNew) {
               const sources = sourcesOfTask(leader.state, task.name);
               throw dmErrors.subtasksExist([task.name, sources]).with({ annotate: "while remove-meta is true" });

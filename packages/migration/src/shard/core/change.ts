@@ -27,6 +27,11 @@ export function describeChange(sql: string, statement: DdlStatement, before: Str
   return { sql, effect: combined(effects, hasKey(before)), retires: clauses.flatMap(retiredBy) };
 }
 
+/** ALTER IGNORE keeps one row per new key, which in the target would be one of all shards. */
+export function dropsDuplicates(statement: DdlStatement): boolean {
+  return statement.kind === "alterTable" && statement.ignore === true;
+}
+
 const together = (reason: Reason): Effect => ({ kind: "together", reason });
 
 /** Rows without a key are matched by all their columns, so every shard must agree with the target on what those are. */

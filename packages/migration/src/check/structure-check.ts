@@ -1,0 +1,62 @@
+/** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
+import { type Connection, quoteTable } from "@skein/mysql";
+import { logsCascades } from "../copy/source.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import { hasJsonTable } from "../sync/server-defaults.ts";
+import type { CheckProblem } from "./core/report.ts";
+import { rowFilterProblems } from "./core/row-filters.ts";
+import { tableProblems, targetProblems } from "./core/structure.ts";
+import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
+import { readTables, routedTables, type Source, unmatchedEntries } from "./source-facts.ts";
+import { leftoverRisks, triggerRisks } from "./target-contents.ts";
+
+const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
+
+/** `isFresh`: the task is about to copy its tables from the beginning. */
+export async function structureProblems(
+  sources: readonly Source[],
+  target: Connection,
+  { isFresh, replicates }: { readonly isFresh: boolean; readonly replicates: boolean },
+  signal: AbortSignal,
+): Promise<CheckProblem[]> {
+  const problems: CheckProblem[] = [];
+  const prepared = new Set<string>();
+  const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
+  for (const source of sources) {
+    const { subtask, connection, tables } = source;
+    for (const entry of await unmatchedEntries(source, signal))
+      problems.push(
+        warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
+      );
+    const definitions = tables.flatMap(({ definition }) => definition ?? []);
+    if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
+    const routed = routedTables(source);
+    const existing = await readTables(target, routed, signal);
+    const servers = [connection, target];
+    const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
+    const missesCascades = replicates && !(await logsCascades(connection, signal));
+    const { filter } = selectionOf(subtask);
+    for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {
+      if (own.definition === null) {
+        problems.push({ severity: "fail", short_error: `structure of ${quoteTable(own.schema, own.table)}: ${own.problem}` });
+        continue;
+      }
+      const there = existing[index]?.definition ?? null;
+      if (there !== null) prepared.add(quoteTable(schema, table));
+      const risks = [
+        ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
+        ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
+        ...(missesCascades ? cascadeRisks(own.definition, (of, name) => filter.tableAllowed(of, name)) : []),
+      ];
+      const columns = extracted.map(({ column }) => column);
+      problems.push(
+        ...tableProblems(own.definition, charsets, target.isTiDB),
+        ...risks.map(warning),
+        ...targetProblems(own.definition, there, { schema, table }, columns),
+      );
+    }
+  }
+  const contents = [...(await triggerRisks(target, prepared, signal)), ...(isFresh ? await leftoverRisks(target, prepared, signal) : [])];
+  // First, since the report shows only the first warnings.
+  return [...contents.map(warning), ...problems];
+}

@@ -1,0 +1,37 @@
+/** What the target's existing tables bring with them that would make their rows differ from the source's. */
+import type { CodedError } from "@skein/base";
+import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+
+/** `tables`: quoted names. */
+export async function triggerRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
+  if (tables.size === 0) return [];
+  const rows = await rowsOrNone(
+    target,
+    "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS",
+    signal,
+  );
+  return rows.flatMap(([schema, table, trigger]) => {
+    const name = quoteTable(schema ?? "", table ?? "");
+    return tables.has(name) ? dmErrors.targetTrigger([trigger ?? "", name]) : [];
+  });
+}
+
+export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
+  // A locked table must not hold up the prechecks.
+  await rowsOrNone(target, "SET SESSION lock_wait_timeout = 1", signal);
+  const risks: CodedError[] = [];
+  for (const name of tables)
+    if ((await rowsOrNone(target, `SELECT 1 FROM ${name} LIMIT 1`, signal)).length > 0) risks.push(dmErrors.targetNotEmpty([name]));
+  return risks;
+}
+
+/** Missing privileges are another check's subject. */
+async function rowsOrNone(target: Connection, sql: string, signal: AbortSignal) {
+  try {
+    return (await target.query(sql, signal)).rows;
+  } catch (error) {
+    if (error instanceof MysqlServerError) return [];
+    throw error;
+  }
+}
