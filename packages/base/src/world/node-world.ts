@@ -167,6 +167,9 @@ export const nodeDisk: Disk = {
   },
 };
 
+const readAhead = ({ readAheadBytes }: { readonly readAheadBytes?: number }) =>
+  readAheadBytes === undefined ? {} : { readableHighWaterMark: readAheadBytes };
+
 /** Detects a peer that vanished silently (power loss, a firewall dropping the connection) in about 20 s. */
 const deadPeers = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const;
 
@@ -176,7 +179,7 @@ const nodeNetwork: Network = {
       if (options.signal?.aborted) return reject(options.signal.reason);
       const socket: Socket =
         options.tls === undefined
-          ? connectTcp({ host: options.host, port: options.port, noDelay: true, ...deadPeers })
+          ? connectTcp({ host: options.host, port: options.port, noDelay: true, ...deadPeers, ...readAhead(options) })
           : connectTls({
               host: options.host,
               port: options.port,

@@ -100,6 +100,8 @@ export interface Network {
     readonly over?: Duplex;
     /** With `tls`: the protocols to ask for, such as `h2`. */
     readonly alpn?: readonly string[];
+    /** Without `tls`: a paused stream stops reading once it holds this much. Default 64 KiB. */
+    readonly readAheadBytes?: number;
   }): Promise<Duplex>;
   listen(
     options: {

@@ -31,7 +31,8 @@ export async function* copyBinlog(
 ): AsyncGenerator<BinlogPiece, void, void> {
   let complete = options.start;
   let offset = complete.offset;
-  for await (const { packets, decoder } of openRawStream(world, endpoint, { ...options, heartbeatMs: 1000, withAnnotations: true })) {
+  const stream = openRawStream(world, endpoint, { ...options, heartbeatMs: 1000, withAnnotations: true, gatherMs: 5 });
+  for await (const { packets, decoder } of stream) {
     let kept: Buffer[] = [];
     for (const packet of packets) {
       const event = rowTypes.has(packet[4] as number) ? null : decoder.decode(packet);
@@ -47,7 +48,8 @@ export async function* copyBinlog(
       if (event?.kind === "heartbeat" || isRepeatedHead(packet, offset)) continue;
       offset += packet.length;
       // MariaDB 11 leaves the end offset out inside transactions.
-      if (![0, offset % offsetWrap].includes(packet.readUInt32LE(13)))
+      const endOffset = packet.readUInt32LE(13);
+      if (endOffset !== 0 && endOffset !== offset % offsetWrap)
         throw new MalformedBinlogError(`the source left out events after ${formatPosition(complete)}`);
       if (event?.kind === "payload") for await (const _ of unpackPayload(decoder, event, eventBytesMax)) options.signal.throwIfAborted();
       // A start beyond 4 GiB is reached by reading the file from its head.

@@ -39,6 +39,8 @@ export interface BinlogStreamOptions {
   /** How many consecutive connections may fail without delivering an event. Default 20. */
   readonly retryCountMax?: number;
   readonly eventBytesMax?: number;
+  /** A busy source's events are collected this long. Each read costs as much as several small transactions. Default 0. */
+  readonly gatherMs?: number;
   readonly signal?: AbortSignal;
   /** Called on each reconnect with the error that caused it. */
   readonly onReconnect?: (error: Error, from: Position) => void;
@@ -46,6 +48,8 @@ export interface BinlogStreamOptions {
 
 /** The socket is paused when this many bytes are waiting for the reader. */
 const aheadBytesMax = 1024 * 1024;
+/** A read of this size is worth its cost, and more is probably waiting. */
+const gatheredBytesMin = 32 * 1024;
 const comRegisterSlave = 0x15;
 const comBinlogDump = 0x12;
 const comBinlogDumpGtid = 0x1e;
@@ -256,7 +260,7 @@ export async function* openRawStream(
         : restart;
     const decoder = new BinlogDecoder({ tools: binlogTools, fromFile: false, start: from, hasChecksums, eventBytesMax });
     const channel = new Channel<RawBatch>(aheadBytesMax, (batch) => batch.sizeBytes);
-    const answer = new DumpAnswer(connection, channel);
+    const answer = new DumpAnswer(connection, channel, world.clock, options.gatherMs ?? 0);
     // A reader without an id is not listed as a replica and does not displace one.
     if (options.serverId !== 0)
       connection.socket.send(framePacket(registerPacket(options.serverId, endpoint.port), 0), answer.registration);
@@ -385,13 +389,18 @@ class DumpAnswer implements Answer {
   readonly registration: Answer = { onPacket: () => true, onFailure: () => {} };
   readonly #connection: SocketConnection;
   readonly #channel: Channel<RawBatch>;
+  readonly #clock: World["clock"];
+  readonly #gatherMs: number;
+  #readAtMs = Number.NEGATIVE_INFINITY;
   #packets: Buffer[] = [];
   #sizeBytes = 0;
   #waiting: RawBatch[] = [];
   packetCount = 0;
   isPaused = false;
 
-  constructor(connection: SocketConnection, channel: Channel<RawBatch>) {
+  constructor(connection: SocketConnection, channel: Channel<RawBatch>, clock: World["clock"], gatherMs: number) {
+    this.#clock = clock;
+    this.#gatherMs = gatherMs;
     this.#connection = connection;
     this.#channel = channel;
   }
@@ -424,10 +433,23 @@ class DumpAnswer implements Answer {
     const batch: RawBatch = { packets: this.#packets, sizeBytes: this.#sizeBytes };
     this.#packets = [];
     this.#sizeBytes = 0;
-    if (this.#waiting.length === 0 && this.#channel.trySend(batch)) return;
+    if (this.#waiting.length === 0 && this.#channel.trySend(batch)) return this.#gatherAfter(batch);
     this.#waiting.push(batch);
     this.isPaused = true;
     this.#connection.socket.pause();
+  }
+
+  /** Pauses only when small reads follow each other closely, so a quiet source's events are never delayed. */
+  #gatherAfter({ sizeBytes }: RawBatch): void {
+    if (this.#gatherMs === 0) return;
+    const previousMs = this.#readAtMs;
+    this.#readAtMs = this.#clock.monotonicMs();
+    if (sizeBytes >= gatheredBytesMin || this.#readAtMs - previousMs >= this.#gatherMs / 2) return;
+    const { socket } = this.#connection;
+    socket.pause();
+    this.#clock.timer(this.#gatherMs, () => {
+      if (!this.isPaused) socket.resume();
+    });
   }
 
   /** Called when the reader takes a batch. Queues waiting events and resumes the socket if there is room. */

@@ -56,6 +56,8 @@ export async function authenticate(world: World, endpoint: MysqlEndpoint, signal
       host: endpoint.host,
       port: endpoint.port,
       timeoutMs,
+      // During a pause the kernel collects the packets, without waking this process for each.
+      readAheadBytes: 1,
       ...(signal === undefined ? {} : { signal }),
     });
   } catch (error) {
