@@ -122,6 +122,14 @@ describe.each([
     expect(await codes(true)).toContain("26113");
   });
 
+  test("an account that may not see every table gets a warning, unless the task lists them", async () => {
+    await server.sql("CREATE USER few IDENTIFIED BY 'few'; GRANT SELECT ON shop.ord TO few; GRANT PROCESS ON *.* TO few");
+    const problems = async (doTables: { schema: string; table: string }[]) =>
+      (await problemsOf(subtask({ mode: "full", blockAllowList: { ...only("shop"), doTables } }, { user: "few", password: "few" }))).join();
+    expect(await problems([])).toContain("tables that the account cannot see are not copied");
+    expect(await problems([{ schema: "shop", table: "ord" }])).toBe("");
+  });
+
   test("a misspelt table gets a warning", async () => {
     const doTables = ["ORD", "nopkk"].map((table) => ({ schema: "shop", table }));
     expect(await problemsOf(subtask({ blockAllowList: { ...only("shop"), doTables } }))).toEqual([

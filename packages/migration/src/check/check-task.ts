@@ -14,7 +14,7 @@ import {
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
+import type { SubtaskConfig, TablePattern } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -24,6 +24,7 @@ import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
+import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, routedTables, type Source, variable } from "./source-facts.ts";
@@ -275,10 +276,11 @@ function sourceItems(world: World, source: Source, target: Connection, startTime
       "binlog_enable",
       "mysql_binlog_enable",
       "check that the source writes a binlog",
-      "Set `log_bin` at the source and restart it.",
+      "Set `log_bin` at the source, on a replica also `log_slave_updates`, and restart it.",
       async () => {
         const value = await variable(connection, "log_bin", signal);
-        return value.toUpperCase() === "ON" || value === "1" ? [] : fail(`log_bin is ${value}, and should be ON`);
+        if (value.toUpperCase() !== "ON" && value !== "1") return fail(`log_bin is ${value}, and should be ON`);
+        return await replicatedChangeProblems(connection, signal);
       },
     );
     add(
@@ -382,7 +384,14 @@ async function dumpPrivilegeProblems(
   const rowImage = doesSync(subtask) ? await leanestRowImage(connection, signal) : "FULL";
   const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsCascades(connection, signal) };
   const lacking = lackingForCopy(grants, facts);
-  return lacking.length === 0 ? [] : fail(lacking.join(""));
+  if (lacking.length > 0) return fail(lacking.join(""));
+  // Servers do not list the tables that an account has no privilege on.
+  const isListed = ({ table }: TablePattern) => /^[^*?~[]+$/.test(table);
+  const { doTables } = subtask.blockAllowList;
+  if (doTables.length > 0 && doTables.every(isListed)) return [];
+  return [...new Set(tables.map(({ schema }) => schema))].flatMap((schema) =>
+    grants.has("SELECT", schema) ? [] : warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`),
+  );
 }
 
 async function binlogSchemaProblems({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {

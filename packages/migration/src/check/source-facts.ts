@@ -80,7 +80,6 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
 
 /** Describes the entries of `do-dbs` and `do-tables` that select nothing that the account can see. */
 export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
-  if (subtask.blockAllowList === null) return [];
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
   const { doDbs, doTables } = subtask.blockAllowList;
   const only = (entry: Partial<TableFilterRules>) =>

@@ -1,0 +1,33 @@
+/** A replica or a Galera node leaves other servers' changes out of its binlog unless `log_slave_updates` is on. */
+import { type Connection, MysqlServerError } from "@skein/mysql";
+import type { CheckProblem } from "./core/report.ts";
+import { variable } from "./source-facts.ts";
+
+export async function replicatedChangeProblems(source: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
+  const settings = [await variable(source, "log_slave_updates", signal), await variable(source, "log_replica_updates", signal)];
+  if (!settings.includes("OFF")) return [];
+  const role = await (source.flavor === "mariadb" ? mariadbRole(source, signal) : mysqlRole(source, signal));
+  const problem = "log_slave_updates is OFF, so its binlog lacks the changes that it receives; set it to ON";
+  if (role === "receiving") return [{ severity: "fail", short_error: `the source replicates from another server, and ${problem}` }];
+  return role === "resting" ? [{ severity: "warn", short_error: `the source has been a replica, and ${problem} if it still is one` }] : [];
+}
+
+type Role = "receiving" | "resting" | "primary";
+
+/** SHOW SLAVE STATUS would need a further privilege. */
+async function mariadbRole(source: Connection, signal: AbortSignal): Promise<Role> {
+  const { rows } = await source.query("SHOW GLOBAL STATUS LIKE 'Slaves_running'", signal);
+  if (Number(rows[0]?.[1]) > 0 || (await variable(source, "wsrep_on", signal)) === "ON") return "receiving";
+  return (await variable(source, "gtid_slave_pos", signal)) === "" ? "primary" : "resting";
+}
+
+async function mysqlRole(source: Connection, signal: AbortSignal): Promise<Role> {
+  const { columns, rows } = await source.query("SHOW REPLICA STATUS", signal).catch((error: unknown) => {
+    // Its name before 8.0.22.
+    if (error instanceof MysqlServerError && error.errno === 1064) return source.query("SHOW SLAVE STATUS", signal);
+    throw error;
+  });
+  const running = columns.findIndex(({ name }) => name.endsWith("_SQL_Running"));
+  if (rows.length === 0) return "primary";
+  return rows.some((row) => row[running] === "Yes") ? "receiving" : "resting";
+}
