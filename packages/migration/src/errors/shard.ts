@@ -45,4 +45,10 @@ export const shardErrors = {
     "Run `validation repair --all-rows` once all shards have run the statement.",
     { level: "medium" },
   ),
+  shardLeft: syncUnit(
+    36149,
+    (shard: string, target: string) => `shard ${shard} is gone, and its rows stay in ${target}`,
+    "Delete them there if you do not want them. An event filter for `drop table` keeps them without this warning.",
+    { level: "medium" },
+  ),
 } as const;

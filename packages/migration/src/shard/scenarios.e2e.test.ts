@@ -164,7 +164,7 @@ async function state(tables: readonly string[]): Promise<string[]> {
     );
   for (const [source, { stage, result, sync, detail, unresolvedDDLLockID, warnings }] of await cluster.statuses()) {
     for (const { ErrCode, Message } of warnings?.first ?? [])
-      if (ErrCode === 36145 || ErrCode === 36148) lines.push(`${source}: warning ${ErrCode} ${Message}`);
+      if ([36145, 36148, 36149].includes(ErrCode)) lines.push(`${source}: warning ${ErrCode} ${Message}`);
     const [error] = result?.errors ?? [];
     const [blocker] = unresolvedDDLLockID === "" ? [] : (detail?.blockers ?? []);
     const code = /code=(\d+)/.exec(String(sync?.["conflictMsg"]))?.[1];

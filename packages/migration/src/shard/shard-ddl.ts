@@ -359,7 +359,7 @@ export class ShardDdl {
   }
 
   async #remove(part: TablePart, turn: Turn): Promise<DdlOutcome> {
-    const { tracker, shards, log } = this.#options;
+    const { tracker, shards, definitions } = this.#options;
     const kind = part.kind === "truncate" ? "truncate" : "drop";
     const before = kind === "drop" ? tracker.table(part.table.schema, part.table.table) : undefined;
     const isMember = shards.member(part.table) !== undefined;
@@ -371,7 +371,8 @@ export class ShardDdl {
       { ...turn, isSkipped, isWhole: false },
       {
         track: () => {
-          if (isMember) log.warn("the rows of a shard stay in the target", { sql: request.sql });
+          const names = [tableName(part.table), tableName(shards.targetOf(part.table))] as const;
+          if (isMember && !isSkipped) definitions.warnOfRows(`${names[0]} left`, () => dmErrors.shardLeft([...names]));
           return before === undefined ? nothingDone : this.#keep({ kind: "tableDropped", before });
         },
       },

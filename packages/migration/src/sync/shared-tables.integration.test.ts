@@ -39,7 +39,7 @@ test("a routed table that is not merged is emptied", async () => {
 });
 
 test("DROP DATABASE stops the task if the target's schema has the tables of another", async () => {
-  await expect(replicate("DROP DATABASE e", { routes: [intoD] })).rejects.toThrow(/code=36061.*would also drop `d`.`kept`/s);
+  await expect(replicate("DROP DATABASE e", { routes: [intoD] })).rejects.toThrow(/code=36061.*would drop d, where \S+`kept` goes too/s);
 });
 
 test("DROP DATABASE stops the task if the target's schema has a table that is not migrated", async () => {

@@ -7,7 +7,6 @@ import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
-import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 
@@ -48,16 +47,17 @@ export async function refuseSharedSchema(
   signal: AbortSignal,
 ): Promise<void> {
   const others = (await taskTables(signal)).filter((each) => !each.isOwnSource || each.schema !== schema);
-  const origins = new Map(others.map((each) => [keyOf(each.route.schema, each.route.table), each]));
+  const claimed = new Set(others.map(({ route }) => tableName(route)));
   const dropped = router.routeSchema(schema);
+  // Not by table: the source may be ahead, and have other names by now.
+  const sharer = others.find(({ route }) => route.schema === dropped);
   const reached = router.schemasOf(schema);
   await beforeExecute();
   for (const there of await listTables(target, signal)) {
-    const origin = origins.get(keyOf(there.schema, there.table));
     const name = tableName(there);
     let problem: string | null = null;
-    if (there.schema !== dropped) problem = origin === undefined && reached.includes(there.schema) ? `it would leave ${name}` : null;
-    else if (origin !== undefined) problem = `it would also drop ${name}, which has the rows of ${shardName(origin)}`;
+    if (there.schema !== dropped) problem = !claimed.has(name) && reached.includes(there.schema) ? `it would leave ${name}` : null;
+    else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
     if (problem === null) continue;
     throw dmErrors.ddlJob(
