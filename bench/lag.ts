@@ -58,7 +58,7 @@ export const benchmark: Benchmark = {
           "source rows": rows * sysbenchTables,
           "write rate of the source alone, txn/s (ceiling)": Math.round(maximum.transactionsPerSecond),
           "applied load, txn/s": rate,
-          "seconds per run": seconds,
+          "seconds per run, of which a third warms up": seconds,
           "connections / threads": applyThreads,
         },
         cases: [
@@ -96,7 +96,7 @@ export const benchmark: Benchmark = {
                   }),
               },
             ],
-            goals: { "MariaDB replica": { must: 0.5, aim: 1 } },
+            goals: { "MariaDB replica": { must: 1, aim: 1.2 } },
           },
         ],
         [Symbol.asyncDispose]: () => source[Symbol.asyncDispose](),
