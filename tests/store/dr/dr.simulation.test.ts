@@ -201,6 +201,14 @@ test("the recovery point counts what the west lacks, across log compaction and c
   await until("sync");
 });
 
+test("the recovery point is not exact while the DR centre has no voters", async () => {
+  const { cluster, chains, configure, pass, status } = await startCentres({ seed: 1 });
+  await cluster.sim.complete(chains.stop());
+  await configure({ "replication-mode.dr-auto-sync.dr": "wset" });
+  await pass(3000);
+  expect((await status()).recovery_point).toMatchObject({ entries: 0, regions_unmeasured: 0, partial: true });
+});
+
 test("writes resume when only the link between the stores is cut", async () => {
   const centres = await startCentres({ seed: 1 });
   centres.cutLink({ reachesPd: true });

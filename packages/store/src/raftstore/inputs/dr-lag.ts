@@ -53,9 +53,11 @@ export class DrLag {
       if (!peer.isLeader || centres.isPaused(runtime.storeId)) continue;
       const backlog = backlogOf(this.#backlogs, peer);
       backlog.skipTo(peer.applied);
-      for (const { id, storeId, role } of peer.region.peers)
-        if (role !== "learner" && centres.isDr(storeId)) backlog.acknowledge(peer.raft.progress.get(id)?.match ?? 0);
-      lags.push(backlog.lag(peer.regionId, nowMs));
+      const drVoters = peer.region.peers.filter(({ storeId, role }) => role !== "learner" && centres.isDr(storeId));
+      for (const { id } of drVoters) backlog.acknowledge(peer.raft.progress.get(id)?.match ?? 0);
+      const lag = backlog.lag(peer.regionId, nowMs);
+      // Without a voter there, the DR centre may lack the whole region, not just what was counted.
+      lags.push(drVoters.length === 0 ? { ...lag, is_partial: true } : lag);
     }
     const behind = lags.filter(({ entries }) => entries > 0).sort((a, b) => b.bytes - a.bytes);
     return {
