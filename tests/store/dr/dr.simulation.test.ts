@@ -270,6 +270,7 @@ test("the recovery point outlives the east and the placement driver, and ends up
     expect(manifest.find(({ region_id }) => region_id === region.id)).toHaveProperty("dr_lag", {
       entries: region.entries,
       bytes: region.bytes,
+      measured_at: after.recovery_point.measured_at,
     });
   expect(await driver.http(`${recoveryRoute}/status`)).toMatchObject({ dr_recovery_point: { entries, bytes } });
 });

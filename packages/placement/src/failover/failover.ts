@@ -168,7 +168,8 @@ class Failover {
     if (step === null) return record;
     if (layout === null) {
       // The plan was made from DR_STATE, which has only the totals.
-      const lag = evidence.lag ? { ...evidence.lag, regions: this.#replication.lastLag()?.regions ?? [] } : null;
+      const saved = this.#replication.lastLag();
+      const lag = evidence.lag ? { ...evidence.lag, regions: saved?.regions ?? [], regionsMeasuredAt: saved?.total.measured_at } : null;
       return { ...record, evidence: { ...evidence, lag }, layout: currentLayout(this.#term) };
     }
     this.#term.pd.log.warn(`dr ${action} starts a step`, { centre, step });

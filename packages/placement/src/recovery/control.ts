@@ -113,6 +113,6 @@ function lossText(loss: Loss): string {
 }
 
 function missingText({ missing_entries: missing, dr_lag: lag }: RewoundRange): string {
-  if (lag !== undefined) return `it lacked ${lag.entries} log entries (${lag.bytes} bytes) when last measured`;
+  if (lag !== undefined) return `it lacked at least ${lag.entries} log entries (${lag.bytes} bytes) when last measured`;
   return missing === null ? "any later writes are lost (number unknown)" : `at least ${missing} later log entries are lost`;
 }

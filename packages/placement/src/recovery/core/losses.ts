@@ -24,8 +24,8 @@ export interface RewoundRange extends AffectedRange {
   readonly unconfirmed_entries: number;
   /** A lower bound, from the old leader's last heartbeat; null when unknown. Never 0: writes may have followed that heartbeat. */
   readonly missing_entries: number | null;
-  /** If the survivor is in the DR centre: what that centre lacked when DR Auto-Sync last measured it. */
-  readonly dr_lag?: { readonly entries: number; readonly bytes: number };
+  /** If the survivor is in the DR centre: a lower bound of what that centre lacked. */
+  readonly dr_lag?: { readonly entries: number; readonly bytes: number; readonly measured_at: string | null };
 }
 
 /** No replica is left; an empty region takes its place. */
@@ -49,10 +49,11 @@ export type DrLag = (storeId: StoreId, regionIds: readonly RegionId[]) => NonNul
 
 export function drLagIn(measurement: Measurement | null): DrLag {
   const byId = new Map(measurement?.regions.map((lag) => [lag.id, lag]));
+  const measuredAt = measurement?.regionsMeasuredAt ?? measurement?.total.measured_at ?? null;
   return (storeId, regionIds) => {
     const lags = measurement?.drStores.includes(storeId) ? [...new Set(regionIds)].flatMap((id) => byId.get(id) ?? []) : [];
     const sum = (of: "entries" | "bytes") => lags.reduce((total, lag) => total + lag[of], 0);
-    return lags.length === 0 ? null : { entries: sum("entries"), bytes: sum("bytes") };
+    return lags.length === 0 ? null : { entries: sum("entries"), bytes: sum("bytes"), measured_at: measuredAt };
   };
 }
 

@@ -25,6 +25,8 @@ export interface Measurement {
   readonly total: RecoveryPoint;
   /** Furthest behind first. */
   readonly regions: readonly (Shortfall & { readonly id: RegionId })[];
+  /** Set when `regions` are older than `total`. ISO 8601. */
+  readonly regionsMeasuredAt?: string | undefined;
 }
 
 const regionsKeptMax = 1000;
