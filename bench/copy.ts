@@ -10,6 +10,7 @@ import { nodeWorld } from "@skein/base";
 import type { BenchContext, Benchmark, Contender } from "@skein/cli";
 
 import { cpuSecondsOf, cpuSecondsOfEndedChildren, type DatabaseServer, findProgram, memoryOf, startMariadb } from "@skein/servers";
+import { longestTurn, watchTurns } from "../packages/cli/src/bench/turn-watch.ts";
 import { createCopyUnit } from "../packages/migration/src/copy/copy-unit.ts";
 import { subtask } from "../packages/migration/src/copy/testing/fixture.ts";
 
@@ -47,7 +48,6 @@ export const benchmark: Benchmark = {
         {
           name: "skein",
           isOurs: true,
-          runsHere: true,
           run: () => measure(context, source, target, rows, () => ours(context, source, target), true),
         },
         {
@@ -73,6 +73,7 @@ export const benchmark: Benchmark = {
               { name: "rows", unit: "rows/s", better: "higher" },
               { name: "cpu", unit: "s", better: "lower" },
               { name: "rss peak", unit: "MiB", better: "lower" },
+              longestTurn,
             ],
             contenders,
             goals: { "mydumper + myloader": { must: 1, aim: 1.5 }, "mysqldump | mysql": { must: 3 } },
@@ -150,13 +151,13 @@ async function measure(
   source: DatabaseServer,
   target: DatabaseServer,
   rows: number,
-  run: () => Promise<number | null>,
+  run: () => Promise<Record<string, number> | null>,
   isExact = false,
 ): Promise<Record<string, number>> {
   await target.sql("DROP DATABASE IF EXISTS bench; DROP DATABASE IF EXISTS dm_meta");
   const startedMs = world.clock.monotonicMs();
   const cpuBefore = await cpuSeconds(world, source, target);
-  const rssMiB = await run();
+  const own = await run();
   const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
   const cpu = (await cpuSeconds(world, source, target)) - cpuBefore;
   let copied = 0;
@@ -169,7 +170,7 @@ async function measure(
     copied += Number(count?.["n"]);
   }
   if (copied !== rows) throw new Error(`${copied} of ${rows} rows were copied`);
-  return { wall: seconds, rows: rows / seconds, cpu, ...(rssMiB === null ? {} : { "rss peak": rssMiB }) };
+  return { wall: seconds, rows: rows / seconds, cpu, ...own };
 }
 
 /** CPU time of both servers and of all finished contenders. Unlike wall time, it varies little on a busy machine. */
@@ -182,7 +183,8 @@ async function cpuSeconds(world: BenchContext["world"], ...servers: readonly Dat
   );
 }
 
-async function ours({ world, signal }: BenchContext, source: DatabaseServer, target: DatabaseServer): Promise<number> {
+/** Returns the figures that the copying process took of itself. */
+async function ours({ world, signal }: BenchContext, source: DatabaseServer, target: DatabaseServer): Promise<Record<string, number>> {
   const servers = JSON.stringify(
     [source, target].map(({ host, port, user, password, family }) => ({ host, port, user, password, family })),
   );
@@ -191,7 +193,7 @@ async function ours({ world, signal }: BenchContext, source: DatabaseServer, tar
     env: { SKEIN_BENCH_SERVERS: servers, root, node: process.execPath },
   });
   if (result.code !== 0) throw new Error(`the copy exited with code ${result.code}: ${result.stderr.slice(-1000)}`);
-  return Number(result.stdout);
+  return JSON.parse(result.stdout) as Record<string, number>;
 }
 
 function profileArguments(): string[] {
@@ -243,10 +245,11 @@ if (process.argv[1] === self) {
     await using unit = createCopyUnit(world, subtask(source, target, { dumper: { ...subtask(source, target).dumper, threads } }), {
       worker: "bench",
     });
+    const stopWatch = watchTurns(world.clock);
     await unit.run(never);
     // Unlike VmHWM, the peak in resourceUsage() is inherited from the harness that forked this process.
     const { peakMib } = await memoryOf(world, process.pid);
-    process.stdout.write(`${peakMib}\n`);
+    process.stdout.write(`${JSON.stringify({ "rss peak": peakMib, [longestTurn.name]: stopWatch() })}\n`);
   } else {
     const folder = await world.processes.run("mktemp", ["-d", "/tmp/skein-bench-XXXXXX"]);
     const context: BenchContext = {
