@@ -46,6 +46,15 @@ describe("statements", () => {
     expect(changes.changeCount).toBe(7);
   });
 
+  test("S3: updates of different columns share a statement", () => {
+    const changes = new NetChanges();
+    changes.update(simple, [1, "a", 1], [1, "a", 2], false);
+    changes.update(simple, [2, "b", 1], [2, "c", 1], false);
+    expect(statementsOf(planBatch(changes, limits))).toEqual([
+      "INSERT INTO `s`.`t` (`id`,`v`,`n`) VALUES (1,'a',2),(2,'c',1) ON DUPLICATE KEY UPDATE `v`=VALUES(`v`),`n`=VALUES(`n`)",
+    ]);
+  });
+
   test("a short-lived row advances the counter if its id is the highest", () => {
     const counting = plan("CREATE TABLE c (id INT NOT NULL AUTO_INCREMENT, v INT, PRIMARY KEY (id))");
     const statements = (put: number) => {
