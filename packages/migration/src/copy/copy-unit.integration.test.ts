@@ -127,6 +127,14 @@ describe.each([
     expect(Number(sum?.["n"])).toBe(32768);
   });
 
+  test("copies the tables that stay in their schema while a rule takes another one out", async () => {
+    await clean(source, target);
+    await source.sql("CREATE DATABASE d; CREATE TABLE d.stays (id INT PRIMARY KEY); INSERT INTO d.stays VALUES (1)");
+    const rule = { schemaPattern: "d", tablePattern: "leaves", targetSchema: "elsewhere", targetTable: "" };
+    await copy(subtask(source, target, { routes: [{ ...rule, extractTable: null, extractSchema: null, extractSource: null }] }));
+    expect(await target.sql("SELECT id FROM d.stays")).toEqual([{ id: "1" }]);
+  });
+
   test("merges routed tables, adds their names, and records where replication starts", async () => {
     await clean(source, target);
     await source.sql(

@@ -19,6 +19,7 @@ import {
   statementTables,
   type TableDefinition,
 } from "@skein/mysql";
+import { createSchema } from "../copy/structures.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
@@ -238,6 +239,7 @@ export class DdlHandler {
       log.debug("skipping the rename of temporary tables", { sql });
       return await this.#rebuilt.run([{ kind: "renameTables", pairs: real }], event, signal);
     }
+    if (way.kind === "rebuilt" || way.kind === "asWritten") await this.#createRoutedSchemas(names, event, sqlMode, signal);
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -274,6 +276,17 @@ export class DdlHandler {
         return await this.#asWritten(outline, names, event, sqlMode, signal);
       default:
         return way satisfies never;
+    }
+  }
+
+  /** Table rules can spread a schema over several of the target, and CREATE DATABASE makes only one of them. */
+  async #createRoutedSchemas(names: readonly PlaceName[], event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<void> {
+    const { router, tables, target, flavor, online } = this.#options;
+    for (const { schema, name } of names) {
+      if (router.schemasOf(schema).length === 1 || online?.isToolTable(schema, name) === true) continue;
+      if (!tables.isWanted(schema, name) || !this.#isLetPass(event, sqlMode)) continue;
+      const defaults = await this.#charsets.source(schema, signal);
+      await createSchema(target, router.route(schema, name).schema, defaults && { ...defaults, create: "" }, flavor, signal);
     }
   }
 

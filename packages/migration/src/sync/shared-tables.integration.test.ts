@@ -51,3 +51,19 @@ test("DROP DATABASE drops a routed schema that has no other tables", async () =>
   await replicate("DROP DATABASE e", { routes: [{ ...intoD, targetSchema: "f" }] });
   expect(await target.sql("SHOW DATABASES LIKE 'f'")).toEqual([]);
 });
+
+test("tables that a table rule leaves in their schema, and those that it takes out, both get their schema", async () => {
+  await target.sql("DROP DATABASE IF EXISTS g");
+  const routes = [
+    { ...merged, targetSchema: "g" },
+    { ...merged, schemaPattern: "d", tablePattern: "late", targetSchema: "h" },
+  ];
+  await replicate(
+    `USE e; CREATE TABLE stays LIKE u; INSERT INTO stays VALUES (3);
+     USE d; ALTER TABLE t ADD v INT; DROP TABLE IF EXISTS late; CREATE TABLE late (id INT PRIMARY KEY); INSERT INTO late VALUES (4)`,
+    { routes },
+  );
+  expect(await target.sql("SELECT g.t.id AS u, s.id AS stays, h.t.id AS late, d.t.v FROM g.t, e.stays s, h.t, d.t")).toEqual([
+    { u: "2", stays: "3", late: "4", v: null },
+  ]);
+});

@@ -50,8 +50,13 @@ export function writtenStatement(
   /** For a CREATE TABLE without a charset, if the target's default may differ. */
   tableCharset: { readonly charset: string; readonly collation: string } | null = null,
 ): WrittenStatement {
-  const schema = defaultSchema === "" ? "" : routes.schema(defaultSchema);
   const subjects = outline.names.filter(({ role }) => role === "subject");
+  // Unqualified references from a qualified table resolve to that table's schema, not the session's.
+  const isOwn = ({ role }: NameInText) => subjects[0]?.schema !== undefined && (role === "referenced" || role === "qualifier");
+  // Table rules can spread a schema over several, and only one with a table of the statement is sure to exist.
+  const anchor = outline.names.find((name) => name.schema === undefined && name.name !== "" && !isOwn(name));
+  const schema =
+    defaultSchema === "" ? "" : anchor === undefined ? routes.schema(defaultSchema) : routes.table(defaultSchema, anchor.name).schema;
   // A source that stores names in lower case accepts any case. The target may not.
   const isAsStored = (name: NameInText) => sql.slice(name.start, name.end).includes(name.name === "" ? (name.schema ?? "") : name.name);
   const rename = (name: NameInText): string | null => {
@@ -89,8 +94,6 @@ export function writtenStatement(
   }
   // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
   text = outline.what === "create table" ? text.replace(/\s+START\s+TRANSACTION\s*$/i, "") : text;
-  // Unqualified references from a qualified table resolve to that table's schema, not the session's.
-  const isOwn = ({ role }: NameInText) => subjects[0]?.schema !== undefined && (role === "referenced" || role === "qualifier");
   const needsSchema = outline.names.length === 0 || outline.names.some((name) => name.schema === undefined && !isOwn(name));
   return { text, isAsLogged: text === sql, schema: needsSchema ? schema : "" };
 }
