@@ -8,7 +8,7 @@ export const shardErrors = {
     36140,
     (action: string, shard: string, target: string) =>
       `cannot ${action} shard ${shard}: its rows in ${target} cannot be distinguished from those of other shards`,
-    "Please delete or move the shard's rows in the target yourself, or leave them there, then use `binlog skip`. To always keep them, ignore the event in the task's `filters`.",
+    "Please delete or move the shard's rows in the target yourself, or leave them there, then use `dmctl binlog skip <task> -s <source> -b <position>`. To always keep them, ignore the event in the task's `filters`.",
   ),
   shardOutdated: syncUnit(
     36141,

@@ -86,6 +86,11 @@ test("a task file with every feature runs, and its lock shows in the OpenAPI and
   expect(await target.sql("SHOW TABLES FROM merged")).toHaveLength(1);
 }, 300_000);
 
+interface Answer {
+  readonly result: boolean;
+  readonly msg: string;
+}
+
 async function step(line: string, task: string[]): Promise<string[]> {
   const [, who = "", what = ""] = /^([\w ]+): ?(.*)$/.exec(line) ?? [];
   const answers: string[] = [];
@@ -98,8 +103,9 @@ async function step(line: string, task: string[]): Promise<string[]> {
   } else if (who === "kill") await kill(what === "master" ? cluster.masters : cluster.workers);
   else if (who === "dmctl") {
     const words = (what.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'|'$/g, ""));
-    const { result, msg } = JSON.parse(await cluster.dmctl(words)) as { result: boolean; msg: string };
-    answers.push(result ? "ok" : short(msg));
+    const answer = JSON.parse(await cluster.dmctl(words)) as Answer & { sources?: Answer[] };
+    const refusal = [answer, ...(answer.sources ?? [])].find(({ result }) => !result);
+    answers.push(refusal === undefined ? "ok" : short(refusal.msg));
   } else
     await cluster
       .server(who)

@@ -257,14 +257,10 @@ export class SourceShards {
     const held = this.holds.causes(true);
     const rules = await this.#store.rules();
     const groups = await this.#store.open();
-    const before = this.#waits.conflict;
     this.#waits = waitsOf(groups, this.#source, rules);
     const { conflict } = this.#waits;
-    if (conflict !== null || before !== null) {
-      // `binlog skip` and `binlog replace` need no position for a conflict, as for an error.
-      operators.errorPosition = conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position);
-      operators.isDdlError = conflict !== null;
-    }
+    // `binlog skip` and `binlog replace` need no position for a conflict, as for an error.
+    operators.noteConflict(conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position));
     const waiting = new Set(groups.flatMap((group) => stillWaiting(group, this.#source, rules).map(refKey)));
     const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !waiting.has(refKey(cause.shard)));
     return new Map(released.map(([key, cause]) => [key, { ...cause, instructions: this.instructionsAt(cause.start) }]));

@@ -3,6 +3,7 @@ import { isCodedError, type World } from "@skein/base";
 import { formatPosition, type Position, parseStatements, type QueryEvent, statementSchema, statementTables } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { asCodedError, dmErrors } from "../errors.ts";
+import { binlogWords } from "../shard/core/verdict.ts";
 import { Operators, operatorPosition } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
 
@@ -44,10 +45,10 @@ export function runOperatorCommand(
   source: { readonly sourceId: string; readonly flavor: "mysql" | "mariadb" },
 ): string {
   if (op === "List") return operators.listJson();
-  let position = operators.errorPosition;
-  if (binlogPos !== "") position = operatorPosition(binlogPos);
-  else if (position === null) throw dmErrors.syncClosed([`source '${source.sourceId}' has no error`]);
-  else if (!operators.isDdlError && op !== "Revert") {
+  const trouble = binlogPos === "" ? operators.trouble : { position: operatorPosition(binlogPos), isDdl: true };
+  if (trouble === null) throw dmErrors.syncClosed([`source '${source.sourceId}' has no error`]);
+  const { position, isDdl } = trouble;
+  if (!isDdl && op !== "Revert") {
     throw dmErrors.syncClosed(["only DDL errors can be handled this way; for other errors, fix the cause and use `resume-task`"]);
   }
   switch (op) {
@@ -76,11 +77,14 @@ function checkSqls(sqls: readonly string[], flavor: "mysql" | "mariadb"): void {
 }
 
 /** With the place in the binlog, so that the operator can name it. */
-export function withPlace(error: unknown, current: StatementAtHand | null): unknown {
+export function withPlace(error: unknown, current: StatementAtHand | null, subtask: Pick<SubtaskConfig, "name" | "sourceId">): unknown {
   if (!isCodedError(error)) return current === null ? asCodedError(error) : dmErrors.ddlJob([current.event.sql.slice(0, 500)], error);
   if (current === null) return error;
   const place = (position: Position) => `[position: ${formatPosition(position)}, gtid-set: ${position.gtidSet?.toString() ?? ""}]`;
+  // Without a source, the command would also skip what holds up the task's other sources.
+  const where = binlogWords(subtask.name, subtask.sourceId, `${current.start.file}:${current.start.offset}`);
   return error.with({
+    workaround: error.workaround.replace("<task> -s <source> -b <position>", () => where),
     annotate: `startLocation: ${place(current.start)}, endLocation: ${place(current.event.end)}, origin SQL: [${current.event.sql.slice(0, 500)}]`,
   });
 }

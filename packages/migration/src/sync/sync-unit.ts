@@ -124,6 +124,7 @@ class Syncer implements SyncUnit {
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
   #isStopAsked = false;
+  #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
   #epoch = 0;
 
@@ -171,9 +172,10 @@ class Syncer implements SyncUnit {
       outer.throwIfAborted();
       this.#options.signal.throwIfAborted();
       const statement = this.#statements?.current ?? null;
-      this.#operators.errorPosition = statement?.start ?? this.#applier?.applied ?? null;
-      this.#operators.isDdlError = statement !== null;
-      throw withPlace(error, statement);
+      const position = statement?.start ?? this.#applier?.applied ?? null;
+      this.#operators.noteError(position === null ? null : { position, isDdl: statement !== null });
+      this.#hasFailed = true;
+      throw withPlace(error, statement, this.#config);
     } finally {
       this.#progress.end();
       await this.#close();
@@ -201,6 +203,8 @@ class Syncer implements SyncUnit {
   }
 
   async handleError(command: OperatorCommand): Promise<string> {
+    const applied = this.#applier?.applied ?? null;
+    if (applied !== null && !this.#hasFailed) this.#operators.noteApplied(applied);
     return runOperatorCommand(this.#operators, command, { sourceId: this.#config.sourceId, flavor: this.#flavor });
   }
 

@@ -22,9 +22,14 @@ export function shellWord(text: string): string {
   return /^[\w.:@/=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
+/** The arguments that aim a `binlog` command at one statement. */
+export function binlogWords(task: string, source: string, position: string): string {
+  return `${shellWord(task)} -s ${shellWord(source)} -b ${shellWord(position)}`;
+}
+
 /** The commands that take a waiting shard past its statement. */
 export function remedy(task: string, { source, waiting }: Member): string {
-  const where = `${shellWord(task)} -s ${shellWord(source)} -b ${shellWord(waiting?.place.position ?? "")}`;
+  const where = binlogWords(task, source, waiting?.place.position ?? "");
   return (
     `Please use \`dmctl binlog replace ${where} <statement>\` to give the shard a statement that agrees with the others, ` +
     `or change the target table yourself and use \`dmctl binlog skip ${where}\`.`

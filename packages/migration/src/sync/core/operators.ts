@@ -1,5 +1,5 @@
 /** What an operator chose to do with the statement at a position: `binlog skip | replace | inject | revert | list`. */
-import { formatPosition, type Position, parsePosition } from "@skein/mysql";
+import { comparePositions, formatPosition, type Position, parsePosition } from "@skein/mysql";
 
 export type OperatorKind = "skip" | "replace" | "inject";
 
@@ -10,15 +10,40 @@ export interface Operator {
   readonly sqls: readonly string[];
 }
 
+export interface Trouble {
+  /** The start of the statement, or how far rows were applied. */
+  readonly position: Position;
+  readonly isDdl: boolean;
+}
+
 /** As `binlog list` shows them. */
 const kindNumbers: Readonly<Record<OperatorKind, number>> = { skip: 1, replace: 2, inject: 4 };
 
 export class Operators {
   readonly #byPlace = new Map<string, Operator[]>();
   readonly #known = new Set<string>();
-  /** The start of the statement that stopped the unit; null if it last stopped for another reason. */
-  errorPosition: Position | null = null;
-  isDdlError = false;
+  #error: Trouble | null = null;
+  #conflict: Trouble | null = null;
+
+  /** What a command without a position refers to. */
+  get trouble(): Trouble | null {
+    return this.#error ?? this.#conflict;
+  }
+
+  noteError(error: Trouble | null): void {
+    this.#error = error;
+  }
+
+  /** An error is solved once the stream has passed it. A conflict is not: the stream goes on while the shard is held. */
+  noteApplied(applied: Position): void {
+    if (this.#error !== null && comparePositions(applied, this.#error.position) > 0) this.#error = null;
+  }
+
+  /** Where a shard of the running stream stands in a conflict; null if none does. */
+  noteConflict(position: Position | null): void {
+    this.#conflict = position === null ? null : { position, isDdl: true };
+    if (position !== null) this.#error = null;
+  }
 
   set(operator: Operator): void {
     const key = placeOf(operator.position);
