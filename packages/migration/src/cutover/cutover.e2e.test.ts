@@ -19,6 +19,7 @@ test("validation reports damaged rows with both versions, and a repair resolves 
   expect(await dmctl("validation show-error t")).toMatch(/srcData.*"a\\".*\n.*\n.*dstData.*"A\\".*\n.*Column data not matched/);
   expect(await dmctl("validation repair t --apply other")).toContain("code=43103");
   expect(await repair()).toContain("Wrote 2 rows");
+  expect(await dmctl("query-status t --why")).not.toContain("rows that validation found to differ");
   await untilEqual();
   expect(await dmctl("validation status t")).toContain("new/ignored/resolved: 0/0/2");
   await dmctl("validation ignore-error t --all");

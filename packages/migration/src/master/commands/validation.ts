@@ -90,9 +90,14 @@ export function validationCommands(context: ServiceContext, questions: WorkerQue
     }, {}),
     RepairValidation: answering(async (request, signal) => {
       const name = text(request, "taskName");
-      const task = runningTask(context, questions, await context.leader(), name);
+      const leader = await context.leader();
+      const task = runningTask(context, questions, leader, name);
       const wanted = { allRows: request["allRows"] === true, apply: text(request, "apply") };
-      return { result: true, msg: "", ...(await latched(repairs, name, "repairing the task", () => repair(task, wanted, signal))) };
+      const outcome = await latched(repairs, name, "repairing the task", () => repair(task, wanted, signal));
+      // `query-status` shows the errors as the workers last counted them, and this question makes them count again.
+      const recount = ({ sourceId }: SubtaskConfig) => ask(leader, sourceId, "GetWorkerValidatorStatus", { taskName: name }, signal);
+      if (wanted.apply !== "") await Promise.all(task.subtasks.map(recount));
+      return { result: true, msg: "", ...outcome };
     }, {}),
   };
 }
