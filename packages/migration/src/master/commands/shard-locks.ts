@@ -44,7 +44,7 @@ export function shardLockCommands(context: ServiceContext): Pick<MasterService, 
       for (const task of shardedTasks(context, state).filter(({ name }) => id.startsWith(`${name}-\``))) {
         const isOptimistic = task.shardMode === "optimistic";
         if (isOptimistic && (source === "" || more.length > 0))
-          return { result: false, msg: "optimistic locks should have only one source" };
+          throw dmErrors.lockResolving(["optimistic locks should have only one source; name one shard with -s, -d and -t"]);
         const unlocking = {
           owner: text(request, "replaceOwner"),
           shard: isOptimistic || shard.table !== "" ? shard : null,
