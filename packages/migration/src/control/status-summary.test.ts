@@ -18,6 +18,15 @@ test("only a task that runs shows its rates and has nothing in its way", () => {
   expect(linesOf({ stage: "Finished" }).slice(0, 2)).toEqual(["task shop: Finished, Sync", "it has finished"]);
 });
 
+test.each([
+  [10006, "then: dmctl resume-task shop"],
+  [36071, "next: advice"],
+  [36140, "next: advice"],
+])("the steps after error %i end with %s", (ErrCode, last) => {
+  const errors = [{ ErrCode, ErrClass: "", ErrScope: "", ErrLevel: "", Message: "", RawCause: "", Workaround: "advice" }];
+  expect(linesOf({ stage: "Paused", result: { isCanceled: false, errors } }).at(-1)).toBe(last);
+});
+
 test("validation errors count until they are ignored or resolved", () => {
   const withErrors = (counts: string) =>
     linesOf({ stage: "Running", validation: { stage: "Running", errorRowsStatus: `new/ignored/resolved: ${counts}` } });

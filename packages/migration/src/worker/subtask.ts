@@ -3,7 +3,7 @@
  * may arrive at any time.
  */
 
-import { isAbort, type Logger, unlessAborted, type World } from "@skein/base";
+import { type CodedError, isAbort, type Logger, unlessAborted, type World } from "@skein/base";
 import { MysqlConnectionError } from "@skein/mysql";
 import { isUrl } from "../config/object-url.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
@@ -82,12 +82,12 @@ export class Subtask {
 
   /** Starts or resumes; returns at once. Throws 40051 when it runs already. */
   run(): void {
-    const before = this.#state.stage;
+    const before = this.#state;
     this.#apply({ kind: "run" });
-    if (before === "Finished") return;
+    if (before.stage === "Finished") return;
     const controller = new AbortController();
     const run = { controller, isStopAsked: false, ended: Promise.resolve() };
-    run.ended = this.#work(run);
+    run.ended = this.#work(run, before.result?.errors ?? []);
     this.#run = run;
   }
 
@@ -138,7 +138,7 @@ export class Subtask {
     await run.ended;
   }
 
-  async #work(run: { readonly controller: AbortController; readonly isStopAsked: boolean }): Promise<void> {
+  async #work(run: { readonly controller: AbortController; readonly isStopAsked: boolean }, earlier: readonly CodedError[]): Promise<void> {
     const signal = run.controller.signal;
     try {
       const { config, start } = await unlessAborted(this.#options.loadConfig(), signal);
@@ -170,7 +170,7 @@ export class Subtask {
       this.#log.error("unit failed", { unit, error: coded });
       if (isIdTaken(coded)) this.#options.streamIds.lose(this.name);
       this.#options.onFailed?.(unit, isResumable(coded));
-      this.#apply({ kind: "failed", error: coded });
+      this.#apply({ kind: "failed", error: coded, earlier });
     } finally {
       this.#run = null;
     }

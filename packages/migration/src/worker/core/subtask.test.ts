@@ -21,6 +21,15 @@ function run(...kinds: string[]): string {
 }
 
 describe("subtask", () => {
+  test("only a resume that needs safe mode keeps the error before it", () => {
+    const needed = dmErrors.safeModeNeeded([]);
+    const errorsAfter = (last: typeof error, earlier: (typeof error)[]) =>
+      nextState({ stage: "Running", result: null }, { kind: "failed", error: last, earlier }).result?.errors;
+    expect(errorsAfter(needed, [error])).toEqual([needed, error]);
+    expect(errorsAfter(needed, [needed, error])).toEqual([needed, error]);
+    expect(errorsAfter(error, [needed, error])).toEqual([error]);
+  });
+
   test.each([
     [["run"], "Running"],
     [["run", "pause"], "Pausing"],

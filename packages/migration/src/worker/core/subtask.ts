@@ -18,7 +18,14 @@ import type { Stage } from "../../wire/messages.ts";
 
 export type SubtaskStage = Exclude<Stage, "InvalidStage" | "Resuming">;
 export type SubtaskEventKind = "run" | "pause" | "stop" | "unitEnded" | "allFinished" | "failed";
-export type SubtaskEvent = { readonly kind: Exclude<SubtaskEventKind, "failed"> } | { readonly kind: "failed"; readonly error: CodedError };
+export type SubtaskEvent = { readonly kind: Exclude<SubtaskEventKind, "failed"> } | Failure;
+
+interface Failure {
+  readonly kind: "failed";
+  readonly error: CodedError;
+  /** The errors that had paused the subtask before this run. */
+  readonly earlier?: readonly CodedError[];
+}
 
 export interface SubtaskState {
   readonly stage: SubtaskStage;
@@ -51,7 +58,7 @@ export function nextState(state: SubtaskState, event: SubtaskEvent): SubtaskStat
   switch (next) {
     case "Paused":
       return event.kind === "failed"
-        ? { stage: "Paused", result: { isCanceled: state.stage === "Pausing", errors: [event.error] } }
+        ? { stage: "Paused", result: { isCanceled: state.stage === "Pausing", errors: errorsOf(event) } }
         : { stage: "Paused", result: { isCanceled: true, errors: [] } };
     case "Stopped":
     case "Finished":
@@ -62,6 +69,11 @@ export function nextState(state: SubtaskState, event: SubtaskEvent): SubtaskStat
     case "Stopping":
       return { stage: next, result: next === "Running" ? null : state.result };
   }
+}
+
+/** A resume that is refused for lack of safe mode must not hide why the subtask stopped. */
+function errorsOf({ error, earlier = [] }: Failure): CodedError[] {
+  return dmErrors.safeModeNeeded.is(error) ? [error, ...earlier.filter(({ code }) => code !== error.code)] : [error];
 }
 
 /** The steps of a task mode. A copy is a single pipeline, reported as Dump and then Load. */
