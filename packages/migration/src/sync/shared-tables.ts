@@ -52,6 +52,7 @@ export async function refuseSharedSchema(
   // Not by table: the source may be ahead, and have other names by now.
   const sharer = others.find(({ route }) => route.schema === dropped);
   const reached = router.schemasOf(schema);
+  const advice = `remove the data of ${schema} there by hand or leave it, and use \`binlog skip\`. Do not drop a table that other shards share`;
   await beforeExecute();
   for (const there of await listTables(target, signal)) {
     const name = tableName(there);
@@ -60,9 +61,6 @@ export async function refuseSharedSchema(
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
     if (problem === null) continue;
-    throw dmErrors.ddlJob(
-      [event.sql.slice(0, 500)],
-      new Error(`in the target, ${problem}; drop the tables that came from ${schema} there by hand, and use \`binlog skip\``),
-    );
+    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
   }
 }
