@@ -425,7 +425,7 @@ function structureItems(sources: readonly Source[], target: Connection, removesM
       name: "table structure compatibility check",
       desc: "check that the tables are compatible with the target",
       instruction:
-        "Add a primary key or a NOT NULL unique key where one is missing: such tables replicate more slowly. Fix any mismatched table definitions.",
+        "Follow the advice of each problem. If a table has no key, add a primary key or a NOT NULL unique key, or it replicates more slowly.",
       run: async () => {
         const isFresh = doesLoad(first.subtask) && (removesMeta || !(await hasCheckpoint(first.subtask, target, signal)));
         const problems = await structureProblems(sources, target, { isFresh, replicates: doesSync(first.subtask) }, signal);
