@@ -56,7 +56,8 @@ export async function structureProblems(
       );
     }
   }
-  const contents = [...(await triggerRisks(target, prepared, signal)), ...(isFresh ? await leftoverRisks(target, prepared, signal) : [])];
+  const triggers = prepared.size === 0 ? [] : await triggerRisks(target, prepared, signal);
+  const contents = [...triggers, ...(isFresh ? await leftoverRisks(target, prepared, signal) : [])];
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
 }

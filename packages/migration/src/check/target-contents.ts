@@ -3,17 +3,20 @@ import type { CodedError } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 
-/** `tables`: quoted names. */
-export async function triggerRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
-  if (tables.size === 0) return [];
-  const rows = await rowsOrNone(
-    target,
-    "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS",
-    signal,
-  );
-  return rows.flatMap(([schema, table, trigger]) => {
-    const name = quoteTable(schema ?? "", table ?? "");
-    return tables.has(name) ? dmErrors.targetTrigger([trigger ?? "", name]) : [];
+type Server = Pick<Connection, "query">;
+
+/** `tables`: quoted names. `decode`: for a connection that returns bytes. */
+export async function triggerRisks(
+  target: Server,
+  tables: Pick<ReadonlySet<string>, "has">,
+  signal: AbortSignal,
+  decode = (text: string) => text,
+): Promise<CodedError[]> {
+  const sql = "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS";
+  return (await rowsOrNone(target, sql, signal)).flatMap((row) => {
+    const [schema = "", table = "", trigger = ""] = row.map((cell) => decode(cell ?? ""));
+    const name = quoteTable(schema, table);
+    return tables.has(name) ? dmErrors.targetTrigger([trigger, name]) : [];
   });
 }
 
@@ -27,7 +30,7 @@ export async function leftoverRisks(target: Connection, tables: ReadonlySet<stri
 }
 
 /** Missing privileges are another check's subject. */
-async function rowsOrNone(target: Connection, sql: string, signal: AbortSignal) {
+async function rowsOrNone(target: Server, sql: string, signal: AbortSignal) {
   try {
     return (await target.query(sql, signal)).rows;
   } catch (error) {

@@ -47,3 +47,18 @@ test("expressions and the unprinted digits of a FLOAT are compared, and a versio
     { code: 26109, detail: expect.stringContaining("`d`.`h`") },
   ]);
 });
+
+test("a trigger that the target gets while the task runs is a warning", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE `tä` (a INT PRIMARY KEY)", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    await target.sql(`CREATE TABLE d.own (a INT); CREATE TRIGGER d.unrelated BEFORE INSERT ON d.own FOR EACH ROW SET NEW.a = 0;
+      CREATE TRIGGER d.twice BEFORE INSERT ON d.\`tä\` FOR EACH ROW SET NEW.a = NEW.a * 2`);
+    await expect
+      .poll(() => comparedWarnings(running), { timeout: 30_000 })
+      .toMatchObject([{ code: 26112, detail: expect.stringContaining("trigger twice on `d`.`tä`") }]);
+  } finally {
+    await running.kill();
+  }
+});

@@ -6,7 +6,7 @@
  *      ▲                                   │
  *      └────── a statement names it ───────┘
  */
-import { type CodedError, isCodedError, type Logger, unlessAborted, type World } from "@skein/base";
+import { type CodedError, isCodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import {
   type Connection,
   currentPosition,
@@ -20,12 +20,13 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
+import { triggerRisks } from "../check/target-contents.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
@@ -55,6 +56,9 @@ const roundTablesMax = 1000;
 /** An operator, or the worker of another shard, may remove a difference at any time. */
 const recheckMs = 5000;
 const recheckMsPerTable = 100;
+/** Listing triggers makes MariaDB look at every table it has, so this may take a hundredth of the time. */
+const triggerPauseFactor = 100;
+const triggerPauseMsMax = 300_000;
 
 export class DefinitionGuard {
   readonly #world: World;
@@ -64,6 +68,8 @@ export class DefinitionGuard {
   readonly #marked = new Map<string, PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
   readonly #rowWarnings = new Map<string, CodedError>();
+  readonly #known = new Map<string, PlaceName>();
+  #triggerWarnings: readonly CodedError[] = [];
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
@@ -75,7 +81,8 @@ export class DefinitionGuard {
 
   /** Call before a statement changes these tables in the target. */
   mark(places: readonly PlaceName[]): void {
-    for (const { schema, name } of places) this.#marked.set(keyOf(schema, name), { schema, name });
+    for (const { schema, name } of places)
+      for (const tables of [this.#marked, this.#known]) tables.set(keyOf(schema, name), { schema, name });
   }
 
   /** Call whenever the applied position has moved. */
@@ -94,14 +101,46 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. */
   status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
+    const possible = [...this.#rowWarnings.values(), ...this.#triggerWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     return {
-      warnings: [...all.filter(isCertain), ...this.#rowWarnings.values(), ...all.filter((warning) => !isCertain(warning))],
+      warnings: [...all.filter(isCertain), ...possible, ...all.filter((warning) => !isCertain(warning))],
       uncomparedTables: Math.max(this.#marked.size, this.#isListed ? 0 : 1),
     };
   }
 
   async watch(replication: Replication, signal: AbortSignal): Promise<never> {
+    await using beside = new TaskGroup(signal);
+    beside.spawn((own) => this.#watchTriggers(replication, own));
+    return await this.#watchDefinitions(replication, beside.signal);
+  }
+
+  /** No statement of the source announces a trigger in the target, and it does its harm also while replication is behind. */
+  async #watchTriggers({ target, router, tables }: Replication, signal: AbortSignal): Promise<never> {
+    const { clock } = this.#world;
+    for (let pauseMs = recheckMs; ; ) {
+      await clock.sleep(pauseMs, signal);
+      const startedMs = clock.monotonicMs();
+      const written = new Set<string>();
+      for (const { schema, name } of this.#known.values()) {
+        const route = router.route(schema, name);
+        if (tables.isWanted(schema, name)) written.add(quoteTable(route.schema, route.table));
+      }
+      try {
+        const warnings = await triggerRisks(target, written, signal, textOf);
+        this.#logNew(this.#triggerWarnings, warnings);
+        this.#triggerWarnings = warnings;
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!isServerFault(error)) throw error;
+        this.#log.debug("the target's triggers are listed later", { error });
+      }
+      const tookMs = clock.monotonicMs() - startedMs;
+      pauseMs = Math.min(triggerPauseMsMax, recheckMs + tookMs * triggerPauseFactor);
+    }
+  }
+
+  async #watchDefinitions(replication: Replication, signal: AbortSignal): Promise<never> {
     const { clock } = this.#world;
     let recheckedMs = clock.monotonicMs();
     for (;;) {
@@ -112,7 +151,7 @@ export class DefinitionGuard {
       } catch (error) {
         signal.throwIfAborted();
         // Replication has its own connections and decides whether a server is lost. The tables stay marked.
-        if (!isCodedError(error) && !(error instanceof MysqlConnectionError) && !(error instanceof MysqlServerError)) throw error;
+        if (!isServerFault(error)) throw error;
         this.#log.warn("definitions are compared later", { error });
         await clock.sleep(retryMs, signal);
       }
@@ -131,6 +170,7 @@ export class DefinitionGuard {
         warnings.push(...cascadeRisks(shown.definition, (schema, table) => replication.tables.isWanted(schema, table)));
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
+      if (shown === null) this.#known.delete(key);
       this.#note(place, warnings);
     }
   }
@@ -166,11 +206,19 @@ export class DefinitionGuard {
 
   #note(place: PlaceName, warnings: readonly CodedError[]): void {
     const key = keyOf(place.schema, place.name);
-    const known = new Set(this.#warned.get(key)?.warnings.map(({ message }) => message));
-    for (const error of warnings) if (!known.has(error.message)) this.#log.warn("a table may differ in the target", { error });
+    this.#logNew(this.#warned.get(key)?.warnings ?? [], warnings);
     if (warnings.length === 0) this.#warned.delete(key);
     else this.#warned.set(key, { place, warnings });
   }
+
+  #logNew(before: readonly CodedError[], warnings: readonly CodedError[]): void {
+    const logged = new Set(before.map(({ message }) => message));
+    for (const error of warnings) if (!logged.has(error.message)) this.#log.warn("a table may differ in the target", { error });
+  }
+}
+
+function isServerFault(error: unknown): boolean {
+  return isCodedError(error) || error instanceof MysqlConnectionError || error instanceof MysqlServerError;
 }
 
 async function warningsOf(
