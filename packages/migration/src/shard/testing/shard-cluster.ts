@@ -98,8 +98,10 @@ routes:
       for (const [id] of await statuses()) {
         await server(id).sql(`INSERT INTO marks.${id} VALUES (${mark})`);
         await cluster.until(`${id} has caught up`, async () => {
-          if ((await statuses()).some(([source, { stage }]) => source === id && stage === "Paused")) return true;
-          return (await target.sql(`SELECT 1 FROM marks.${id} WHERE n = ${mark}`)).length > 0;
+          const [, status] = (await statuses()).find(([source]) => source === id) ?? [];
+          if (status?.stage === "Paused") return true;
+          // The copy can bring the mark too, while it has yet to read other tables.
+          return status?.unit === "Sync" && (await target.sql(`SELECT 1 FROM marks.${id} WHERE n = ${mark}`)).length > 0;
         });
       }
     },
