@@ -51,4 +51,9 @@ export const shardErrors = {
     "Delete them there if you do not want them. An event filter for `drop table` keeps them without this warning.",
     { level: "medium" },
   ),
+  shardCircle: syncUnit(
+    36150,
+    (sides: string) => `DDL locks wait for each other, because each holds tables that cascading foreign keys join to its shard: ${sides}`,
+    "Please stop the task, drop the target tables, and start the task with --remove-meta once all shards have the same structure.",
+  ),
 } as const;

@@ -5,9 +5,10 @@
 import { type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { type Circle, circlesOf, mayHaveCircles } from "./core/circles.ts";
 import { emptyGroup, type Group, type Rules, type TableRef } from "./core/group.ts";
 import { groupFromText, groupToText } from "./core/group-text.ts";
-import type { Holds } from "./core/holds.ts";
+import { type Holds, heldIn } from "./core/holds.ts";
 import { isOpen } from "./core/locks.ts";
 
 /** A worker's fenced target or a master's plain connection, in "bytes" mode. */
@@ -109,6 +110,12 @@ export class GroupStore {
     }
     this.#lastOpen = open;
     return [...open.values()];
+  }
+
+  async circles(open: readonly Group[], rules: Rules): Promise<Circle[]> {
+    if (!mayHaveCircles(open)) return [];
+    const { rows } = await this.#access.query(`SELECT id, holds FROM ${this.#sources} WHERE holds <> ''`);
+    return circlesOf(open, new Map(rows.map(([id, holds]) => [textOf(id ?? ""), heldIn(textOf(holds ?? ""))])), rules);
   }
 
   async read(target: TableRef): Promise<Group> {

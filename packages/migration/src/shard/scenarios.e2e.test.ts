@@ -4,7 +4,7 @@
  *   a: SQL, target: SQL    on that server          dmctl: words       prints the answer's message
  *   start: a b [only a]    starts the task         task: line         a line of its file
  *   from here:             it has no copy          kill: workers | master
- *   safe mode:             from now on
+ *   safe mode:             from now on             advice: a          runs the first command that the status of `a` suggests
  *
  * The block's output is the merged table, the locks, and what holds up each source.
  */
@@ -101,8 +101,9 @@ async function step(line: string, task: string[]): Promise<string[]> {
     const [sources = [], started = []] = what.split(" only ").map((names) => names.split(" "));
     await cluster.startTask({ sources, started, lines: task.join("\n") });
   } else if (who === "kill") await kill(what === "master" ? cluster.masters : cluster.workers);
-  else if (who === "dmctl") {
-    const words = (what.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'|'$/g, ""));
+  else if (who === "dmctl" || who === "advice") {
+    const command = who === "advice" ? await advisedCommand(what) : what;
+    const words = (command.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'|'$/g, ""));
     const answer = JSON.parse(await cluster.dmctl(words)) as Answer & { sources?: Answer[] };
     const refusal = [answer, ...(answer.sources ?? [])].find(({ result }) => !result);
     answers.push(refusal === undefined ? "ok" : short(refusal.msg));
@@ -113,6 +114,11 @@ async function step(line: string, task: string[]): Promise<string[]> {
       .catch(retryWithout(who, what));
   if (who !== "task") await cluster.catchUp();
   return answers;
+}
+
+async function advisedCommand(source: string): Promise<string> {
+  const [, status] = (await cluster.statuses()).find(([id]) => id === source) ?? [];
+  return /`dmctl ((?:'[^']*'|[^`'])*)`/.exec(status?.detail?.blockers[0]?.nextStep ?? "")?.[1] ?? "";
 }
 
 async function restartInSafeMode(): Promise<void> {

@@ -15,7 +15,8 @@ import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { type Answer, admit, ask, enrol, finish, type Question, withdraw } from "./core/ask.ts";
 import { joinedByCascades } from "./core/cascades.ts";
-import { type Group, type Member, type Shard, shardName, type TableRef, withoutMembers } from "./core/group.ts";
+import { type Circle, runEarly } from "./core/circles.ts";
+import { type Group, type Member, type Shard, shardName, type TableRef, textOf, withoutMembers } from "./core/group.ts";
 import { type Cause, Holds } from "./core/holds.ts";
 import { inPortions } from "./core/key-values.ts";
 import { replicatedKeys } from "./core/replicated-keys.ts";
@@ -257,13 +258,27 @@ export class SourceShards {
     const held = this.holds.causes(true);
     const rules = await this.#store.rules();
     const groups = await this.#store.open();
-    this.#waits = waitsOf(groups, this.#source, rules);
+    const circles = await this.#store.circles(groups, rules);
+    for (const circle of circles) await this.#break(circle);
+    this.#waits = waitsOf(groups, circles, this.#source, rules);
     const { conflict } = this.#waits;
     // `binlog skip` and `binlog replace` need no position for a conflict, as for an error.
     operators.noteConflict(conflict === null ? null : operatorPosition(conflict.shard.waiting.place.position));
     const waiting = new Set(groups.flatMap((group) => stillWaiting(group, this.#source, rules).map(refKey)));
     const released = held.filter(([, cause]) => this.#isInstructedAnew(cause) || !waiting.has(refKey(cause.shard)));
     return new Map(released.map(([key, cause]) => [key, { ...cause, instructions: this.instructionsAt(cause.start) }]));
+  }
+
+  /** The next look releases the shard. */
+  async #break({ yielding, conflict }: Circle): Promise<void> {
+    if (conflict !== null || yielding.waiter.source !== this.#source) return;
+    const { world, config } = this.#options;
+    world.log.info("a statement runs early, since its lock and another wait for each other", {
+      task: config.name,
+      shard: shardName(yielding.waiter),
+      sql: textOf(yielding.request),
+    });
+    await this.#update(yielding.group, (group) => ({ group: runEarly(group, yielding) }));
   }
 
   instructionsAt(start: Cause["start"]): Cause["instructions"] {

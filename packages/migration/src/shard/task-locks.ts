@@ -42,9 +42,19 @@ export async function readLocks(world: World, task: SubtaskConfig, outer: AbortS
   try {
     return await withStore(world, task, AbortSignal.any([outer, patience.signal]), async (store) => {
       const rules = await store.rules();
-      return (await store.open()).flatMap((group) => {
+      const groups = await store.open();
+      const circles = await store.circles(groups, rules);
+      return groups.flatMap((group) => {
         const lock = lockOf(group, rules);
-        return lock === null ? [] : [{ ...lock, sources: [...group.members.map(({ source }) => source), ...rules.absent] }];
+        if (lock === null) return [];
+        const circle = circles.find(({ yielding }) => yielding.group === group);
+        return [
+          {
+            ...lock,
+            conflict: lock.conflict ?? circle?.conflict ?? null,
+            sources: [...group.members.map(({ source }) => source), ...rules.absent],
+          },
+        ];
       });
     });
   } catch (error) {

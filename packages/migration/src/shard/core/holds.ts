@@ -36,6 +36,12 @@ interface Mark extends Part {
 
 export type Standing = "applied" | "held" | "due";
 
+/** The held tables of a stored text, by key. */
+export function heldIn(text: string): Map<string, Cause> {
+  const { marks } = JSON.parse(text) as { readonly marks: readonly [string, Pick<Mark, "cause" | "isHeld">][] };
+  return new Map(marks.filter(([, { isHeld }]) => isHeld).map(([key, { cause }]) => [key, cause]));
+}
+
 export class Holds {
   readonly #order: LogOrder;
   readonly #marks = new Map<string, Mark>();

@@ -16,7 +16,7 @@ import {
   withMember,
 } from "./group.ts";
 import { columnOf, nameOf, type Structure, typeText } from "./structure.ts";
-import { type Conflict, remedy } from "./verdict.ts";
+import { type Conflict, remedy, shellWord } from "./verdict.ts";
 
 export interface Lock {
   readonly id: string;
@@ -139,8 +139,14 @@ export function unlock(group: Group, unlocking: Unlocking, rules: Rules): { read
   return { group: withMember(group, { ...waiter, waiting: { ...waiter.waiting, ruling: runs ? "run" : "skip" } }), shard: waiter };
 }
 
+/** The command that runs the waiter's statement without the other shards. */
+export function unlockCommand(group: Group, { source, schema, table }: Shard, { task, mode }: Rules): string {
+  const shard = mode === "optimistic" ? ` -s ${shellWord(source)} -d ${shellWord(schema)} -t ${shellWord(table)} -a exec` : "";
+  return `dmctl shard-ddl-lock unlock ${shellWord(lockId(task, group))}${shard}`;
+}
+
 /** What could happen to the rows of a shard that is left behind, without any error. */
-function harmOf({ changes, after }: AlterRequest): string | null {
+export function harmOf({ changes, after }: AlterRequest): string | null {
   const reused = changes.flatMap(({ retires }) => retires).find((name) => columnOf(after, name) !== undefined);
   if (reused !== undefined) return `gives the name ${reused} to another column`;
   return changes.some(({ effect }) => effect.kind === "together" && effect.reason === "removesRows") ? "removes its rows too" : null;

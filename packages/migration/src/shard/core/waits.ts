@@ -1,9 +1,9 @@
 /** What `query-status` says about the locks that hold up a source, or wait for it. */
 import type { Blocker, UnresolvedGroup } from "../../unit.ts";
+import { type Circle, circleConflict } from "./circles.ts";
 import { decide } from "./decide.ts";
 import { type Group, isShard, lockId, type Member, type Request, type Rules, shardName, statementsOf, tableName, textOf } from "./group.ts";
-import { arrivals, conflictOf, type LockConflict, waitersOf } from "./locks.ts";
-import { shellWord } from "./verdict.ts";
+import { arrivals, conflictOf, type LockConflict, unlockCommand, waitersOf } from "./locks.ts";
 
 export interface Waits {
   /** The first lock that holds up this source; "" if none does. */
@@ -20,8 +20,8 @@ export const noWaits: Waits = { lockId: "", blocker: null, conflict: null, state
 const notReached = "this DM-worker doesn't receive any shard DDL of this group";
 const namesShownMax = 5;
 
-export function waitsOf(groups: readonly Group[], source: string, rules: Rules): Waits {
-  const all = groups.map((group) => waitsIn(group, source, rules));
+export function waitsOf(groups: readonly Group[], circles: readonly Circle[], source: string, rules: Rules): Waits {
+  const all = groups.map((group) => waitsIn(group, circleConflict(circles, group), source, rules));
   const first = all.find(({ conflict }) => conflict !== null) ?? all.find(({ blocker }) => blocker !== null) ?? noWaits;
   return { ...first, statements: all.flatMap(({ statements }) => statements), groups: all.flatMap((each) => each.groups) };
 }
@@ -41,7 +41,7 @@ export function stillWaiting(group: Group, source: string, rules: Rules): Member
   });
 }
 
-function waitsIn(group: Group, source: string, rules: Rules): Waits {
+function waitsIn(group: Group, circle: LockConflict | null, source: string, rules: Rules): Waits {
   const target = tableName(group);
   const isOwn = (member: Member) => member.source === source;
   const waiters = waitersOf(group);
@@ -58,8 +58,8 @@ function waitsIn(group: Group, source: string, rules: Rules): Waits {
   const { request, place } = first.waiting;
   const { arrived, awaited } = arrivals(group, first);
   const [synced, unsynced] = [arrived.filter(isOwn).map(tableName).sort(), awaited.filter(isOwn).map(tableName).sort()];
-  const conflict = conflictOf(group, own, rules);
-  const shown = conflict ?? conflictOf(group, waiters, rules);
+  const conflict = conflictOf(group, own, rules) ?? (circle !== null && isOwn(circle.shard) ? circle : null);
+  const shown = conflict ?? conflictOf(group, waiters, rules) ?? circle;
   const more = verdict.awaited.length > namesShownMax ? ` and ${verdict.awaited.length - namesShownMax} more` : "";
   const names = `${verdict.awaited.toSorted().slice(0, namesShownMax).join(", ")}${more}`;
   const blocker =
@@ -76,9 +76,8 @@ function waitsIn(group: Group, source: string, rules: Rules): Waits {
   };
 }
 
-function nextStep(group: Group, { source, schema, table }: Member, { task, mode, absent }: Rules): string {
+function nextStep(group: Group, member: Member, rules: Rules): string {
   if (group.running !== null) return `Wait until ${group.running.shard.source} has run its statement in the target.`;
-  if (absent.length > 0) return `Wait until ${absent.join(", ")} has finished its copy, or start the task there.`;
-  const shard = mode === "optimistic" ? ` -s ${shellWord(source)} -d ${shellWord(schema)} -t ${shellWord(table)} -a exec` : "";
-  return `Run the statement on those shards. To go on without them, use \`dmctl shard-ddl-lock unlock ${shellWord(lockId(task, group))}${shard}\`.`;
+  if (rules.absent.length > 0) return `Wait until ${rules.absent.join(", ")} has finished its copy, or start the task there.`;
+  return `Run the statement on those shards. To go on without them, use \`${unlockCommand(group, member, rules)}\`.`;
 }
