@@ -80,6 +80,8 @@ const givenUp: ReadonlySet<string> = new Set([...Object.values(oldNames), ...Obj
 /** Advice for removed keys that have no replacement in the file. */
 const instead: Readonly<Record<string, string>> = {
   "schedule.store-balance-rate": "has no effect; set it with `pd-ctl store limit all <rate>`",
+  "replication-mode.dr-auto-sync.wait-sync-timeout": "is ignored and can be removed; wait-store-timeout sets how long writes wait",
+  "replication-mode.dr-auto-sync.wait-async-timeout": "is ignored and can be removed; wait-store-timeout sets how long writes wait",
 };
 
 const itemWords: Readonly<Record<string, Words>> = {

@@ -46,6 +46,7 @@ pause-region-split = true
     drAutoSync: { labelKey: "zone", primaryReplicas: 2, waitStoreTimeoutMs: 60_000, pauseRegionSplit: true },
   });
   expect(config.undefinedItems).toEqual(["replication-mode.dr-auto-sync.wait-sync-timeout"]);
+  expect(config.hints).toEqual([expect.stringContaining("wait-sync-timeout: is ignored and can be removed")]);
 });
 
 test("modes: every spelling is accepted, unknown modes are refused", () => {
