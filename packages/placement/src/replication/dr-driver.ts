@@ -22,6 +22,8 @@ const silenceKey = "replication_mode/silent-stores";
 const lagKey = "replication_mode/last-lag";
 
 const tickMs = 100;
+/** With plain majorities, a tick only looks for a change of mode. */
+const majorityTickMs = 500;
 const retryMs = 1000;
 const publishMs = 1000;
 const saveLagMs = 10_000;
@@ -86,7 +88,7 @@ export class DrDriver {
         await this.#pd.world.clock.sleep(waitMs, signal);
         await this.#tick(signal);
         if (this.state.phase !== "majority") this.#sampleLag();
-        waitMs = tickMs;
+        waitMs = this.state.phase === "majority" ? majorityTickMs : tickMs;
       } catch (error) {
         if (!signal.aborted) this.#pd.log.warn("cannot update the replication state; retrying", { error });
         waitMs = retryMs;
