@@ -55,7 +55,7 @@ export interface LoggedStatement {
   readonly place: EventPlace;
   readonly outline: StatementOutline | null;
   /** Its own text, or that of an instruction. */
-  readonly parse: (sql?: string) => DdlStatement[];
+  readonly parse: (sql?: string) => readonly DdlStatement[];
   readonly watchTools: () => Promise<DdlOutcome>;
   readonly replicate: () => Promise<DdlOutcome>;
   readonly signal: AbortSignal;

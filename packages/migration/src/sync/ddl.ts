@@ -6,17 +6,12 @@
 
 import {
   type DdlStatement,
-  ddlEventTypes,
   MysqlServerError,
-  outlineStatement,
   type Position,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
   schemaOfName,
-  splitStatement,
-  sqlModeNames,
-  statementTables,
   type TableDefinition,
 } from "@skein/mysql";
 import { createSchema } from "../copy/structures.ts";
@@ -38,6 +33,7 @@ import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./d
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
+import { LoggedDdl } from "./logged-ddl.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
@@ -83,22 +79,22 @@ export class DdlHandler {
     });
   }
 
-  async handle(logged: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { flavor, shards, definitions } = this.#options;
-    const event = await correctGeneratedCreate(this.#options, logged, signal);
-    const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
+  async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
+    const { shards, definitions } = this.#options;
+    const event = await correctGeneratedCreate(this.#options, given, signal);
+    const logged = new LoggedDdl(this.#options, event);
     this.#isReady = false;
-    const outline = this.#outline(event, sqlMode);
+    const { outline } = logged;
     // Also if a filter or an operator keeps the statement from the target.
     if (outline !== null && treatmentOf(outline).kind === "follow") definitions.mark(concernedNames(outline, event.schema));
     await this.#steps.begin(event, signal);
     return await (shards === null
-      ? this.#instructed(event, place.start, sqlMode, null, signal)
-      : this.#sharded(shards, event, place, sqlMode, signal).run());
+      ? this.#instructed(logged, place.start, null, signal)
+      : this.#sharded(shards, logged, place, signal).run());
   }
 
-  #sharded(shards: SourceShards, event: QueryEvent, place: EventPlace, sqlMode: string, signal: AbortSignal): ShardDdl {
-    const outline = this.#outline(event, sqlMode);
+  #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
+    const { event, outline } = logged;
     const sharded: ShardDdl = new ShardDdl(
       { ...this.#options, shards, steps: this.#steps, rebuilt: this.#rebuilt, charsets: this.#charsets },
       {
@@ -106,32 +102,27 @@ export class DdlHandler {
         place,
         outline,
         signal,
-        parse: (sql) => (sql === undefined ? this.#parseEvent(event, sqlMode) : this.#parse(sql, "")),
-        watchTools: async () => (outline === null ? nothingDone : await this.#watchTools(outline, event, sqlMode, sharded, signal)),
-        replicate: () => this.#instructed(event, place.start, sqlMode, sharded, signal),
+        parse: (sql) => (sql === undefined ? logged.statements() : this.#parse(sql)),
+        watchTools: async () => (outline === null ? nothingDone : await this.#watchTools(outline, logged, sharded, signal)),
+        replicate: () => this.#instructed(logged, place.start, sharded, signal),
       },
     );
     return sharded;
   }
 
   /** The statement, or what an operator has put in its place. */
-  async #instructed(
-    event: QueryEvent,
-    start: Position,
-    sqlMode: string,
-    sharded: ShardDdl | null,
-    signal: AbortSignal,
-  ): Promise<DdlOutcome> {
+  async #instructed(logged: LoggedDdl, start: Position, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
     const { operators, log } = this.#options;
+    const { event } = logged;
     const told = operators.at(start);
     const outcomes: DdlOutcome[] = [];
     for (const { kind, sqls } of told) {
-      if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n"), ""), event, signal));
+      if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n")), event, signal));
     }
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") log.info("statement is skipped on request", { position: start.offset, file: start.file });
-    else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n"), ""), event, signal));
-    else outcomes.push(await this.#statement(event, sqlMode, sharded, signal));
+    else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n")), event, signal));
+    else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
   }
 
@@ -140,24 +131,20 @@ export class DdlHandler {
     return this.#sessionDefaults;
   }
 
-  #parse(sql: string, sqlMode: string): DdlStatement[] {
-    return parseStatements(sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode });
+  /** An operator's statements, or a tool's. */
+  #parse(sql: string): DdlStatement[] {
+    return parseStatements(sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode: "" });
   }
 
-  #outline(event: QueryEvent, sqlMode: string): StatementOutline | null {
-    const { flavor, sourceVersion } = this.#options;
-    const written = outlineStatement(event.sql, { flavor, version: sourceVersion, sqlMode });
-    return written !== null && this.#options.lowerCaseTableNames === 1 ? inLowerCase(written) : written;
-  }
-
-  async #statement(event: QueryEvent, sqlMode: string, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
-    const outline = this.#outline(event, sqlMode);
+  async #statement(logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
+    const { outline } = logged;
     if (outline === null) return nothingDone;
-    return merge([await this.#watchTools(outline, event, sqlMode, sharded, signal), await this.#treat(outline, event, sqlMode, signal)]);
+    return merge([await this.#watchTools(outline, logged, sharded, signal), await this.#treat(outline, logged, signal)]);
   }
 
-  async #treat(outline: StatementOutline, event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<DdlOutcome> {
+  async #treat(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
     const { log, tables } = this.#options;
+    const { event } = logged;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const treatment = treatmentOf(outline);
     switch (treatment.kind) {
@@ -169,22 +156,17 @@ export class DdlHandler {
           return nothingDone;
         throw dmErrors.statementInBinlog([sql]);
       case "unknown":
-        return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
+        return await this.#rebuilt.run(logged.statements(), event, signal);
       case "follow":
-        return await this.#follow(outline, event, sqlMode, signal);
+        return await this.#follow(outline, logged, signal);
       default:
         return treatment satisfies never;
     }
   }
 
-  async #watchTools(
-    outline: StatementOutline,
-    event: QueryEvent,
-    sqlMode: string,
-    sharded: ShardDdl | null,
-    signal: AbortSignal,
-  ): Promise<DdlOutcome> {
+  async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
     const { online, flavor, saveOnline } = this.#options;
+    const { event } = logged;
     if (online === null) return nothingDone;
     const taken: DdlOutcome[] = [];
     const runs = new ToolRuns({
@@ -196,27 +178,13 @@ export class DdlHandler {
         taken.push(await (sharded?.drop({ schema: table.schema, table: table.name }) ?? this.#rebuilt.run([drop], event, signal)));
       },
     });
-    await runs.watch(outline, event, () => this.#parseEvent(event, sqlMode));
+    await runs.watch(outline, event, () => logged.statements());
     return merge(taken);
   }
 
-  #parseEvent(event: QueryEvent, sqlMode: string): DdlStatement[] {
-    try {
-      // Skip SET STATEMENT … FOR: the event's session already has its settings.
-      const outline = outlineStatement(event.sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode });
-      const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
-      return this.#parse(event.sql.slice(start), sqlMode);
-    } catch (error) {
-      if (isSystemSchema(event.schema)) return [];
-      // A filter on the SQL text alone can skip a statement that does not parse.
-      const { eventFilter } = this.#options;
-      if (eventFilter.decide({ schema: "", table: "", eventType: "", sql: event.sql }) === "ignore") return [];
-      throw error;
-    }
-  }
-
-  async #follow(outline: StatementOutline, event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<DdlOutcome> {
+  async #follow(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
     const { tables, filter, log } = this.#options;
+    const { event, sqlMode } = logged;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const names = concernedNames(outline, event.schema);
     if (names.length === 0) {
@@ -224,22 +192,22 @@ export class DdlHandler {
       if (isSystemSchema(schema) || !filter.schemaAllowed(schema)) return nothingDone;
       const isDropped = outline.what === "drop database" || outline.orReplace;
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
-      if (isDropped && this.#isLetPass(event, sqlMode)) await refuseSharedSchema(this.#options, schema, event, signal);
+      if (isDropped && logged.isLetPass()) await refuseSharedSchema(this.#options, schema, event, signal);
     }
-    if (this.#options.shards === null && removalOf(outline, event.sql) !== null && this.#isLetPass(event, sqlMode))
+    if (this.#options.shards === null && removalOf(outline, event.sql) !== null && logged.isLetPass())
       await refuseSharedRemoval(this.#options, outline, names, event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
     }
-    const way = this.#way(outline, names, event, sqlMode);
+    const way = this.#way(outline, names, logged);
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
       log.debug("skipping the rename of temporary tables", { sql });
       return await this.#rebuilt.run([{ kind: "renameTables", pairs: real }], event, signal);
     }
-    if (way.kind === "rebuilt" || way.kind === "asWritten") await this.#createRoutedSchemas(names, event, sqlMode, signal);
+    if (way.kind === "rebuilt" || way.kind === "asWritten") await this.#createRoutedSchemas(names, logged, signal);
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -258,33 +226,33 @@ export class DdlHandler {
       }
       case "rebuilt":
         log.debug("rewriting a statement", { why: way.why, sql });
-        if (this.#isLetPass(event, sqlMode)) {
+        if (logged.isLetPass()) {
           const dialect = { flavor: this.#options.flavor, sqlMode };
           refuseRewrite(sql, modeDifference(event.sql, dialect) ?? encodingDifference(event, dialect));
           await refuseOwnValues(this.#options, outline, names[0], signal);
         }
-        return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
+        return await this.#rebuilt.run(logged.statements(), event, signal);
       case "asWritten":
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
-          return await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
+          return await this.#rebuilt.run(logged.statements(), event, signal);
         // Track only the tables that exist before the statement.
         if (!/^create (?:table|sequence)/.test(outline.what)) {
           for (const place of existing(outline, event.schema)) {
             await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
           }
         }
-        return await this.#asWritten(outline, names, event, sqlMode, signal);
+        return await this.#asWritten(outline, names, logged, signal);
       default:
         return way satisfies never;
     }
   }
 
   /** Table rules can spread a schema over several of the target, and CREATE DATABASE makes only one of them. */
-  async #createRoutedSchemas(names: readonly PlaceName[], event: QueryEvent, sqlMode: string, signal: AbortSignal): Promise<void> {
+  async #createRoutedSchemas(names: readonly PlaceName[], logged: LoggedDdl, signal: AbortSignal): Promise<void> {
     const { router, tables, target, flavor, online } = this.#options;
     for (const { schema, name } of names) {
       if (router.schemasOf(schema).length === 1 || online?.isToolTable(schema, name) === true) continue;
-      if (!tables.isWanted(schema, name) || !this.#isLetPass(event, sqlMode)) continue;
+      if (!tables.isWanted(schema, name) || !logged.isLetPass()) continue;
       const defaults = await this.#charsets.source(schema, signal);
       await createSchema(target, router.route(schema, name).schema, defaults && { ...defaults, create: "" }, flavor, signal);
     }
@@ -314,8 +282,9 @@ export class DdlHandler {
     return gone.length === 0 ? nothingDone : await this.#rebuilt.run([{ kind: "dropTables", tables: gone, ifExists: true }], event, signal);
   }
 
-  #way(outline: StatementOutline, names: readonly PlaceName[], event: QueryEvent, sqlMode: string): DdlWay {
+  #way(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl): DdlWay {
     const { tables, online, flavor, target, sourceVersion } = this.#options;
+    const { event, sqlMode } = logged;
     const differsByVersion = dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
     return ddlWay(outline, {
       names,
@@ -324,33 +293,13 @@ export class DdlHandler {
       isWanted: ({ schema, name }) => tables.isWanted(schema, name),
       isToolTable: ({ schema, name }) => online?.isToolTable(schema, name) ?? false,
       isCopied: ({ schema, name }) => tables.isCopied(schema, name, event.end),
-      hasFilter: !this.#isLetPass(event, sqlMode),
+      hasFilter: !logged.isLetPass(),
     });
   }
 
-  /** Whether the event filter allows the statement and all its parts. */
-  #isLetPass(event: QueryEvent, sqlMode: string): boolean {
-    const { eventFilter, tracker } = this.#options;
-    if (eventFilter.isEmpty) return true;
-    return this.#parseEvent(event, sqlMode)
-      .flatMap(splitStatement)
-      .every((statement) => {
-        const [first] = statementTables(statement);
-        const schema = first?.schema ?? event.schema;
-        const table = first?.name ?? "";
-        const eventTypes = ddlEventTypes(statement, tracker.table(schema, table));
-        return eventFilter.decideStatement({ schema, table, eventTypes, sql: event.sql }).decision === "do";
-      });
-  }
-
-  async #asWritten(
-    outline: StatementOutline,
-    names: readonly PlaceName[],
-    event: QueryEvent,
-    sqlMode: string,
-    signal: AbortSignal,
-  ): Promise<DdlOutcome> {
+  async #asWritten(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
     const { router, target, tables, log, flavor, collationNames } = this.#options;
+    const { event, sqlMode } = logged;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const route = (schema: string, name: string): PlaceName => {
       const to = router.route(schema, name);
@@ -373,12 +322,12 @@ export class DdlHandler {
     const before = await this.#readBack.before(names, signal);
     const tracked = [...before.values()][0]?.tracked;
     if (outline.what === "alter table" && mayConvertTimes(event, tracked)) {
-      const [alter] = this.#parseEvent(event, sqlMode);
+      const [alter] = logged.statements();
       await refuseShiftedTimes({ router, target, zones: this.#zones }, alter, tracked, event, signal);
     }
     const [place] = names;
     if (outline.what === "alter table" && differInTimestamps(this.#options) && /\bTIMESTAMP\b/i.test(event.sql)) {
-      const [alter] = this.#parseEvent(event, sqlMode);
+      const [alter] = logged.statements();
       if (alter?.kind === "alterTable" && place !== undefined)
         await refuseDifferentValues(this.#options, alter, place, tracked, event, signal);
     }
@@ -420,7 +369,7 @@ export class DdlHandler {
     if (outcome === "wasThere" && !outline.what.startsWith("drop ")) {
       // The table is shared with other sources or was created in advance, so apply the missing parts one by one.
       log.info("the target already has part of the change", { sql });
-      const parts = await this.#rebuilt.run(this.#parseEvent(event, sqlMode), event, signal);
+      const parts = await this.#rebuilt.run(logged.statements(), event, signal);
       const missing = await this.#readBack.missingColumns(names, signal);
       if (missing.length === 0) return parts;
       throw dmErrors.ddlJob(
@@ -439,7 +388,7 @@ export class DdlHandler {
     const changes = await this.#readBack.after(
       names,
       before,
-      { statements: () => this.#parseEvent(event, sqlMode), session: sessionFacts(event, collationNames) },
+      { statements: () => logged.statements(), session: sessionFacts(event, collationNames) },
       signal,
     );
     log.info("DDL is applied", { sql, outcome });
@@ -477,14 +426,4 @@ function nameAfter(place: PlaceName, renames: readonly Rename[]): PlaceName | nu
     if (from.schema === schema && from.name === name) now = to;
   }
   return now;
-}
-
-/** Row events use the names as the server stores them. */
-function inLowerCase(outline: StatementOutline): StatementOutline {
-  const names = outline.names.map((each) => ({
-    ...each,
-    name: each.name.toLowerCase(),
-    ...(each.schema === undefined ? {} : { schema: each.schema.toLowerCase() }),
-  }));
-  return { ...outline, names };
 }

@@ -44,6 +44,7 @@ import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
+import { isLetPass } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
@@ -81,14 +82,10 @@ export class RebuiltDdl {
 
   /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */
   #split(statement: DdlStatement, event: QueryEvent): readonly DdlStatement[] {
-    const { eventFilter, tracker } = this.#options;
     const parts = splitStatement(statement);
     if (statement.kind !== "alterTable" || this.#dialect === "tidb") return parts;
-    const { schema = event.schema, name: table } = statement.table;
-    const isLetPass = (one: DdlStatement) =>
-      eventFilter.decideStatement({ schema, table, eventTypes: ddlEventTypes(one, tracker.table(schema, table)), sql: event.sql })
-        .decision === "do";
-    return eventFilter.isEmpty || [statement, ...parts].every(isLetPass) ? withRenameApart(statement) : parts;
+    const isWhole = this.#options.eventFilter.isEmpty || [statement, ...parts].every((one) => isLetPass(this.#options, one, event));
+    return isWhole ? withRenameApart(statement) : parts;
   }
 
   #asStored(statement: DdlStatement): DdlStatement {

@@ -1,0 +1,84 @@
+/** A statement of the binlog, read at most once. The parser knows less than the server, so it runs only for those who ask. */
+import {
+  type DdlStatement,
+  ddlEventTypes,
+  outlineStatement,
+  parseStatements,
+  type QueryEvent,
+  type StatementOutline,
+  splitStatement,
+  sqlModeNames,
+  statementTables,
+} from "@skein/mysql";
+import { isSystemSchema } from "../filter/core/table-filter.ts";
+import type { DdlHandlerOptions } from "./ddl-options.ts";
+
+type LoggedDdlOptions = Pick<DdlHandlerOptions, "flavor" | "sourceVersion" | "lowerCaseTableNames" | "eventFilter" | "tracker">;
+
+export class LoggedDdl {
+  readonly event: QueryEvent;
+  readonly sqlMode: string;
+  readonly outline: StatementOutline | null;
+  readonly #options: LoggedDdlOptions;
+  #statements: readonly DdlStatement[] | null = null;
+  #isLetPass: boolean | null = null;
+
+  constructor(options: LoggedDdlOptions, event: QueryEvent) {
+    const { flavor, sourceVersion, lowerCaseTableNames } = options;
+    this.#options = options;
+    this.event = event;
+    this.sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
+    const written = outlineStatement(event.sql, { flavor, version: sourceVersion, sqlMode: this.sqlMode });
+    this.outline = written !== null && lowerCaseTableNames === 1 ? inLowerCase(written) : written;
+  }
+
+  /** Throws if the text does not parse. */
+  statements(): readonly DdlStatement[] {
+    return (this.#statements ??= this.#parse());
+  }
+
+  /** Whether the event filter allows the statement and all its parts. */
+  isLetPass(): boolean {
+    return (this.#isLetPass ??=
+      this.#options.eventFilter.isEmpty || this.parts().every((part) => isLetPass(this.#options, part, this.event)));
+  }
+
+  /** One for each table and clause. */
+  parts(): DdlStatement[] {
+    return this.statements().flatMap(splitStatement);
+  }
+
+  #parse(): DdlStatement[] {
+    const { flavor, sourceVersion, eventFilter } = this.#options;
+    const { event, outline, sqlMode } = this;
+    try {
+      // Skip SET STATEMENT … FOR: the event's session already has its settings.
+      const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
+      return parseStatements(event.sql.slice(start), { flavor, version: sourceVersion, sqlMode });
+    } catch (error) {
+      if (isSystemSchema(event.schema)) return [];
+      // A filter on the SQL text alone can skip a statement that does not parse.
+      if (eventFilter.decide({ schema: "", table: "", eventType: "", sql: event.sql }) === "ignore") return [];
+      throw error;
+    }
+  }
+}
+
+/** Whether the event filter allows a statement that stands for the event, or for a part of it. */
+export function isLetPass({ eventFilter, tracker }: LoggedDdlOptions, statement: DdlStatement, event: QueryEvent): boolean {
+  const [first] = statementTables(statement);
+  const schema = first?.schema ?? event.schema;
+  const table = first?.name ?? "";
+  const eventTypes = ddlEventTypes(statement, tracker.table(schema, table));
+  return eventFilter.decideStatement({ schema, table, eventTypes, sql: event.sql }).decision === "do";
+}
+
+/** Row events use the names as the server stores them. */
+function inLowerCase(outline: StatementOutline): StatementOutline {
+  const names = outline.names.map((each) => ({
+    ...each,
+    name: each.name.toLowerCase(),
+    ...(each.schema === undefined ? {} : { schema: each.schema.toLowerCase() }),
+  }));
+  return { ...outline, names };
+}
