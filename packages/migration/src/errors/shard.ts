@@ -56,4 +56,14 @@ export const shardErrors = {
     (sides: string) => `DDL locks wait for each other, because each holds tables that cascading foreign keys join to its shard: ${sides}`,
     "Please stop the task, drop the target tables, and start the task with --remove-meta once all shards have the same structure.",
   ),
+  shardValuesMixed: syncUnit(
+    36151,
+    (shard: string, loss: string, target: string) => `the ALTER TABLE of shard ${shard} ${loss} in ${target}, which other shards share`,
+    "Please use `dmctl binlog skip <task> -s <source> -b <position>`, and change the target table yourself once all shards have passed the statement; a renamed column then needs `binlog-schema update`. With `shard-mode`, the task does that for you.",
+  ),
+  shardsUnknown: syncUnit(
+    36152,
+    () => "the statement removes rows or values, and no master answers to say whether other sources share its tables",
+    "The worker retries automatically. If the error persists, please check the masters with `list-member`.",
+  ),
 } as const;

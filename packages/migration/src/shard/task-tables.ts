@@ -3,6 +3,7 @@ import type { World } from "@skein/base";
 import { metastoreErrors } from "@skein/metastore";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { openSource } from "../copy/source.ts";
+import { dmErrors } from "../errors.ts";
 import { addressOf, type RoutedShard, routedShards, type TaskSubtasks } from "./key-collisions.ts";
 
 export interface TaskTable extends RoutedShard {
@@ -10,7 +11,7 @@ export interface TaskTable extends RoutedShard {
   readonly isOwnSource: boolean;
 }
 
-/** The present tables of all the task's sources; none if no two can meet in the target. */
+/** The present tables of all the task's sources; none if no two can meet in the target. Throws 36152 if no master answers. */
 export async function readTaskTables(
   world: World,
   config: SubtaskConfig,
@@ -18,8 +19,7 @@ export async function readTaskTables(
   signal: AbortSignal,
 ): Promise<TaskTable[]> {
   const all = await readSubtasks?.().catch((error: unknown) => {
-    if (!metastoreErrors.unavailable.is(error)) throw error;
-    world.log.warn("no master answers, so the tables of other sources are not considered", { task: config.name });
+    throw metastoreErrors.unavailable.is(error) ? dmErrors.shardsUnknown([], error) : error;
   });
   const others = (all ?? []).filter((each) => addressOf(each) !== addressOf(config));
   if (others.length === 0 && config.routes.length === 0) return [];

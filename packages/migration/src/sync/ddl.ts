@@ -40,7 +40,7 @@ import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShift
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
-import { refuseSharedRemoval, refuseSharedSchema, removalOf } from "./shared-tables.ts";
+import { refuseSharedAlter, refuseSharedRemoval, refuseSharedSchema, removalOf } from "./shared-tables.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
@@ -120,8 +120,10 @@ export class DdlHandler {
       if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n")), event, signal));
     }
     const instead = told.find(({ kind }) => kind !== "inject");
-    if (instead?.kind === "skip") log.info("statement is skipped on request", { position: start.offset, file: start.file });
-    else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n")), event, signal));
+    if (instead?.kind === "skip") {
+      log.info("statement is skipped on request", { position: start.offset, file: start.file });
+      outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
+    } else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n")), event, signal));
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
   }
@@ -194,8 +196,8 @@ export class DdlHandler {
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
       if (isDropped && logged.isLetPass()) await refuseSharedSchema(this.#options, schema, event, signal);
     }
-    if (this.#options.shards === null && removalOf(outline, event.sql) !== null && logged.isLetPass())
-      await refuseSharedRemoval(this.#options, outline, names, event, signal);
+    const removal = removalOf(outline, event.sql);
+    if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
@@ -207,7 +209,11 @@ export class DdlHandler {
       log.debug("skipping the rename of temporary tables", { sql });
       return await this.#rebuilt.run([{ kind: "renameTables", pairs: real }], event, signal);
     }
-    if (way.kind === "rebuilt" || way.kind === "asWritten") await this.#createRoutedSchemas(names, logged, signal);
+    const [table] = names;
+    const runs = way.kind === "rebuilt" || way.kind === "asWritten";
+    if (runs && outline.what === "alter table" && table !== undefined)
+      await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
+    if (runs) await this.#createRoutedSchemas(names, logged, signal);
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -279,6 +285,7 @@ export class DdlHandler {
     const gone = rows
       .map(([name]) => ({ schema, name: textOf(name ?? "") }))
       .filter(({ name }) => !tables.isCopied(schema, name, event.end));
+    await refuseSharedRemoval(this.#options, "drop", gone, event, signal);
     return gone.length === 0 ? nothingDone : await this.#rebuilt.run([{ kind: "dropTables", tables: gone, ifExists: true }], event, signal);
   }
 

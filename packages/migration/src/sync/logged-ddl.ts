@@ -1,4 +1,5 @@
 /** A statement of the binlog, read at most once. The parser knows less than the server, so it runs only for those who ask. */
+import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
   ddlEventTypes,
@@ -9,8 +10,11 @@ import {
   splitStatement,
   sqlModeNames,
   statementTables,
+  type TableName,
 } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { keyOf } from "./core/table-key.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 
 type LoggedDdlOptions = Pick<DdlHandlerOptions, "flavor" | "sourceVersion" | "lowerCaseTableNames" | "eventFilter" | "tracker">;
@@ -37,14 +41,33 @@ export class LoggedDdl {
     return (this.#statements ??= this.#parse());
   }
 
+  /** Null if the text does not parse. */
+  tryStatements(): readonly DdlStatement[] | null {
+    try {
+      return this.statements();
+    } catch (error) {
+      if (isCodedError(error)) return null;
+      throw error;
+    }
+  }
+
   /** Whether the event filter allows the statement and all its parts. */
   isLetPass(): boolean {
     return (this.#isLetPass ??=
-      this.#options.eventFilter.isEmpty || this.parts().every((part) => isLetPass(this.#options, part, this.event)));
+      this.#options.eventFilter.isEmpty || this.#parts().every((part) => isLetPass(this.#options, part, this.event)));
+  }
+
+  /** Those of the statement's tables for which the event filter allows some part. */
+  unfiltered(names: readonly PlaceName[]): readonly PlaceName[] {
+    if (this.isLetPass()) return names;
+    const keyOfName = ({ schema = this.event.schema, name }: TableName) => keyOf(schema, name).toLowerCase();
+    const passing = this.#parts().filter((part) => isLetPass(this.#options, part, this.event));
+    const keys = new Set(passing.flatMap(statementTables).map(keyOfName));
+    return names.filter((name) => keys.has(keyOfName(name)));
   }
 
   /** One for each table and clause. */
-  parts(): DdlStatement[] {
+  #parts(): DdlStatement[] {
     return this.statements().flatMap(splitStatement);
   }
 

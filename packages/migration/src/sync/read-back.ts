@@ -139,7 +139,7 @@ export class ReadBack {
 }
 
 /** A MERGE table without its parts is there, and no server reads or writes it. */
-function nullWhenClosed(error: unknown): null {
+export function nullWhenClosed(error: unknown): null {
   if (error instanceof MysqlServerError || (error instanceof Error && error.cause instanceof MysqlServerError)) return null;
   throw error;
 }

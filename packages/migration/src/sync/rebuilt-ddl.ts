@@ -33,6 +33,7 @@ import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { retiredBy } from "../shard/core/change.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMariadb } from "./core/alter-for-mariadb.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
@@ -50,6 +51,7 @@ import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues, refuseShif
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
+import { refuseSharedAlter } from "./shared-tables.ts";
 import type { TimeZones } from "./time-zones.ts";
 import { sessionEngine } from "./unlogged-options.ts";
 
@@ -78,6 +80,18 @@ export class RebuiltDdl {
       for (const single of this.#split(whole, event)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
+  }
+
+  /** An ALTER that an operator skips still decides how later rows are logged. One that renames leaves them their names in the target. */
+  async skip(statements: readonly DdlStatement[], event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
+    const { tables, online } = this.#options;
+    const [alter] = statements.map((statement) => this.#asStored(withDefaultSchema(statement, event.schema)));
+    if (alter?.kind !== "alterTable" || statementRenames(alter).length > 0) return nothingDone;
+    if (alter.changes.some((clause) => clause.kind !== "dropColumn" && retiredBy(clause).length > 0)) return nothingDone;
+    const { schema = event.schema, name } = alter.table;
+    if (!tables.isWanted(schema, name) || tables.isCopied(schema, name, event.end) || online?.isToolTable(schema, name) === true)
+      return nothingDone;
+    return (await tables.track(schema, name, signal)) === null ? nothingDone : this.#trackOnly(alter, event);
   }
 
   /** The clauses of an ALTER can depend on each other, so it stays whole unless TiDB or a filter needs its parts. */
@@ -151,7 +165,9 @@ export class RebuiltDdl {
       const outline = outlineStatement(sql, { flavor });
       if (outline !== null) await refuseOwnValues(this.#options, outline, table, signal);
     }
-    const changes = ddls.flatMap((sql) => this.#parse(sql)).flatMap((one) => (one.kind === "alterTable" ? one.changes : []));
+    const saved = ddls.flatMap((sql) => this.#parse(sql));
+    await refuseSharedAlter(this.#options, table, saved, event, signal);
+    const changes = saved.flatMap((one) => (one.kind === "alterTable" ? one.changes : []));
     const difference = toolDifference(changes, ghostTable);
     if (difference === null) return;
     await beforeExecute();
@@ -271,17 +287,7 @@ export class RebuiltDdl {
     const eventTypes = ddlEventTypes(statement, before);
     const { decision, eventType } = eventFilter.decideStatement({ schema: place.schema, table: place.name, eventTypes, sql: event.sql });
     if (decision === "error") throw dmErrors.eventFilter([eventType, quoteTable(place.schema, place.name)]);
-    if (decision === "ignore") {
-      let changes: readonly TrackedChange[] = [];
-      try {
-        changes = tracker.apply(statement, sessionFacts(event, this.#options.collationNames));
-      } catch (error) {
-        if (!isCodedError(error)) throw error;
-        log.warn("a filtered statement could not be tracked", { sql: event.sql.slice(0, 500), error });
-      }
-      tables.forget();
-      return { ...nothingDone, changes };
-    }
+    if (decision === "ignore") return this.#trackOnly(statement, event);
 
     const routed = mapTables(statement, (schema, table) => {
       if (table === "") return { schema: router.routeSchema(schema), name: "" };
@@ -316,6 +322,19 @@ export class RebuiltDdl {
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  #trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {
+    const { tracker, tables, collationNames, log } = this.#options;
+    let changes: readonly TrackedChange[] = [];
+    try {
+      changes = tracker.apply(statement, sessionFacts(event, collationNames));
+    } catch (error) {
+      if (!isCodedError(error)) throw error;
+      log.warn("a statement that is left out could not be tracked", { sql: event.sql.slice(0, 500), error });
+    }
+    tables.forget();
+    return { ...nothingDone, changes };
   }
 
   /** The engine decides whether the table's foreign keys take effect. */

@@ -1,9 +1,10 @@
 /** Statements of one source table or schema that would remove the rows of another in the target. */
+import { metastoreErrors } from "@skein/metastore";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp, prepare } from "./testing/history.ts";
-import { world } from "./testing/running-unit.ts";
+import { start, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -28,9 +29,63 @@ async function replicate(logged: string, change: Partial<SubtaskConfig>): Promis
   await catchUp({ ...config, ...change });
 }
 
-test.each(["TRUNCATE e.u", "DROP TABLE e.u", "RENAME TABLE e.u TO e.old"])("%s stops the task if the table is merged", async (sql) => {
-  await expect(replicate(sql, { routes: [merged] })).rejects.toMatchObject({ code: 36140 });
-  expect(await target.sql("SELECT id FROM d.t WHERE id = 1")).toEqual([{ id: "1" }]);
+test.each(["TRUNCATE e.u", "DROP TABLE e.u", "RENAME TABLE e.u TO e.old", "RENAME TABLE e.u TO e._u_old"])(
+  "%s stops the task if the table is merged",
+  async (sql) => {
+    await expect(replicate(sql, { routes: [merged] })).rejects.toMatchObject({ code: 36140 });
+    expect(await target.sql("SELECT id FROM d.t WHERE id = 1")).toEqual([{ id: "1" }]);
+  },
+);
+
+const ignoring = (tablePattern: string, ...events: string[]): Partial<SubtaskConfig> => ({
+  filters: [{ schemaPattern: "e", tablePattern, events, sqlPatterns: [], action: "Ignore" }],
+});
+
+test.each([
+  ["ALTER TABLE e.u MODIFY id TINYINT", {}, 36151],
+  ["ALTER TABLE e.u ADD INDEX (id), MODIFY id TINYINT", ignoring("u", "create index"), 36151],
+  [
+    "CREATE /* gh-ost */ TABLE e._u_gho LIKE e.u; ALTER TABLE e._u_gho MODIFY id TINYINT; RENAME TABLE e.u TO e._u_del, e._u_gho TO e.u",
+    {},
+    36151,
+  ],
+  ["CREATE TABLE e.v LIKE e.u; DROP TABLE e.v, e.u", ignoring("v", "drop table"), 36140],
+])("%s leaves the other shard's column as it is", async (sql, change, code) => {
+  await expect(replicate(sql, { routes: [merged], ...change })).rejects.toMatchObject({ code });
+  expect(await target.sql("SHOW COLUMNS FROM d.t")).toMatchObject([{ Type: "int(11)" }]);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }, { id: "2" }]);
+});
+
+test.each(["", "pessimistic"] as const)("renaming a shard whose name fills a column stops the task, shard-mode '%s'", async (shardMode) => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE s1 (id INT PRIMARY KEY); CREATE TABLE s2 LIKE s1",
+    logged: "INSERT s1 VALUES (1); INSERT s2 VALUES (1); RENAME TABLE s1 TO s3; DELETE FROM s3",
+  });
+  await target.sql("CREATE TABLE d.s (id INT, shard CHAR(1), PRIMARY KEY (id, shard))");
+  const extractTable = { regexp: "s(.)", column: "shard" };
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "s?", targetTable: "s", extractTable }];
+  await expect(catchUp({ ...config, routes, shardMode })).rejects.toThrow(/code=36140.*cannot move shard \S*`s1`/s);
+  expect(await target.sql("SELECT shard FROM d.s ORDER BY 1")).toEqual([{ shard: "1" }, { shard: "2" }]);
+});
+
+test("a statement that removes rows does not run while no master says which sources there are", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
+    logged: "TRUNCATE t",
+  });
+  const { ended } = start(config, "w1", world, null, () => Promise.reject(metastoreErrors.unavailable(["no leader"])));
+  expect(await ended).toMatchObject({ error: { code: 36152 } });
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+  await catchUp(config);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([]);
+});
+
+test("a tool may widen a merged table and drop its own, though the route matches their names", async () => {
+  const run = `CREATE /* gh-ost */ TABLE e._u_gho LIKE e.u; ALTER TABLE e._u_gho MODIFY id BIGINT;
+    RENAME TABLE e.u TO e._u_del, e._u_gho TO e.u; DROP TABLE e._u_del`;
+  await replicate(run, { routes: [{ ...merged, tablePattern: "*" }] });
+  expect(await target.sql("SHOW COLUMNS FROM d.t")).toMatchObject([{ Type: "bigint(20)" }]);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }, { id: "2" }]);
 });
 
 test("a routed table that is not merged is emptied", async () => {

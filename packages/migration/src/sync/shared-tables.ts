@@ -1,35 +1,82 @@
 /**
  * Routes and further sources can bring several schemas or tables together in the target. Without `shard-mode` nothing records that, so
- * the sources are asked before a statement removes rows wholesale.
+ * the sources are asked before a statement removes rows or values wholesale.
  */
-import { type QueryEvent, quoteTable, type StatementOutline } from "@skein/mysql";
+import { type DdlStatement, type QueryEvent, quoteTable, type StatementOutline, splitStatement } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
+import { valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
+import { sessionFacts } from "./core/ddl-session.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import { isLetPass } from "./logged-ddl.ts";
+import { nullWhenClosed } from "./read-back.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
 export async function refuseSharedRemoval(
-  { taskTables, tables, router, online }: DdlHandlerOptions,
-  outline: StatementOutline,
+  options: DdlHandlerOptions,
+  action: string,
   names: readonly PlaceName[],
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
-  const action = removalOf(outline, event.sql);
-  const removed = names.filter(({ schema, name }) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end));
-  const isTools = (table: string) => (online?.classify(table).kind ?? "real") !== "real";
   // A tool's swap counts as an ALTER.
-  if (action === null || removed.length === 0 || (action === "move" && names.some(({ name }) => isTools(name)))) return;
+  if (action === "move" && isSwap(options, names)) return;
+  const merged = await firstMerged(options, names, event, signal);
+  if (merged !== null) throw dmErrors.shardRowsMixed([action, merged.shard, merged.target]);
+}
+
+/** Throws 36151 if the ALTER would destroy or change the values of another source table. `statements` is null if the text does not parse. */
+export async function refuseSharedAlter(
+  options: DdlHandlerOptions,
+  table: PlaceName,
+  statements: readonly DdlStatement[] | null,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { shards, tables, router, flavor, collationNames } = options;
+  if (shards !== null) return;
+  const route = router.route(table.schema, table.name);
+  // Another source may have changed the table since it was read.
+  tables.forget();
+  const there = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there === null) return;
+  const parts = statements?.flatMap(splitStatement).filter((part) => isLetPass(options, part, event));
+  const loss =
+    parts === undefined ? "cannot be parsed, and may change values" : valueLoss(parts, there, flavor, sessionFacts(event, collationNames));
+  if (loss === null) return;
+  const merged = await firstMerged(options, [table], event, signal);
+  if (merged !== null) throw dmErrors.shardValuesMixed([merged.shard, loss, merged.target]);
+}
+
+/** The first of the tables whose target has a source table besides them. Earlier rows are then applied, for the operator to work on. */
+async function firstMerged(options: DdlHandlerOptions, names: readonly PlaceName[], event: QueryEvent, signal: AbortSignal) {
+  const { shards, taskTables, tables, router, online, beforeExecute } = options;
+  const followed = names.filter(
+    ({ schema, name }) =>
+      tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end) && online?.isToolTable(schema, name) !== true,
+  );
+  if (shards !== null || followed.length === 0) return null;
   const isNamed = ({ isOwnSource, schema, table }: TaskTable) =>
     isOwnSource && names.some((each) => each.schema === schema && each.name === table);
-  const others = (await taskTables(signal)).filter((each) => !isNamed(each) && !isTools(each.table));
-  for (const { schema, name } of removed) {
+  const others = (await taskTables(signal)).filter((each) => !isNamed(each) && (online?.classify(each.table).kind ?? "real") === "real");
+  for (const { schema, name } of followed) {
     const target = tableName(router.route(schema, name));
-    if (others.some(({ route }) => tableName(route) === target)) throw dmErrors.shardRowsMixed([action, quoteTable(schema, name), target]);
+    if (!others.some(({ route }) => tableName(route) === target)) continue;
+    await beforeExecute();
+    return { shard: quoteTable(schema, name), target };
   }
+  return null;
+}
+
+/** A name like a tool's is not enough: without a run that was seen, the rename reaches the target. */
+function isSwap({ online }: DdlHandlerOptions, names: readonly PlaceName[]): boolean {
+  if (online === null) return false;
+  return names.some(
+    ({ schema, name }, at) => online.isToolTable(schema, name) || online.isToolRename(schema, name, names[at + 1]?.name ?? ""),
+  );
 }
 
 export function removalOf({ what, orReplace, names }: StatementOutline, sql: string): string | null {

@@ -50,7 +50,7 @@ function clausesOf(statement: DdlStatement): readonly AlterChange[] {
   return statement.kind === "alterTable" ? statement.changes : [];
 }
 
-function retiredBy(clause: AlterChange): string[] {
+export function retiredBy(clause: AlterChange): string[] {
   if (clause.kind === "dropColumn") return [nameOf(clause)];
   if (clause.kind !== "renameColumn" && clause.kind !== "changeColumn") return [];
   const [from, to] = [clause.from.toLowerCase(), clause.kind === "renameColumn" ? clause.to.toLowerCase() : nameOf(clause.column)];

@@ -126,15 +126,13 @@ function circleOf(path: readonly Link[], rules: Rules): Circle {
       `in ${lockId(rules.task, group)}, ${shardName(waiter)} waits at ${textOf(request)} for ${shardName(late)}`,
   );
   const error = dmErrors.shardCircle([sides.join("; ")]);
-  const [way] = ways
-    .flatMap((advise) => links.map((link) => ({ link, advice: advise(link, rules) })))
-    .filter(({ advice }) => advice !== null);
-  const yielding = way?.link ?? (links[0] as (typeof links)[number]);
+  const options = [...ways, () => error.workaround].flatMap((advise) => links.map((link) => ({ link, advice: advise(link, rules) })));
+  const { link: yielding, advice } = options.find((option) => option.advice !== null) as { link: Link; advice: string };
   return {
     groups,
     yielding,
     conflict: {
-      error: error.with({ workaround: way?.advice ?? error.workaround }),
+      error: error.with({ workaround: advice }),
       shard: yielding.waiter,
       statements: statementsOf(yielding.request),
       others: statementsOf(yielding.next.request),

@@ -5,6 +5,7 @@ import type { DatabaseServer } from "@skein/servers";
 import { expect } from "vitest";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { endpointOf } from "../../endpoint.ts";
+import type { TaskSubtasks } from "../../shard/key-collisions.ts";
 import { plainStart } from "../../testing/subtask.ts";
 import { createSyncUnit, type SyncUnit } from "../sync-unit.ts";
 import type { CopyWatermarks } from "../tables.ts";
@@ -18,9 +19,15 @@ export interface Running {
   readonly kill: () => Promise<void>;
 }
 
-export function start(config: SubtaskConfig, worker = "w1", inWorld: World = world, copy: CopyWatermarks | null = null): Running {
+export function start(
+  config: SubtaskConfig,
+  worker = "w1",
+  inWorld: World = world,
+  copy: CopyWatermarks | null = null,
+  subtasks?: TaskSubtasks,
+): Running {
   const killer = new AbortController();
-  const unit = createSyncUnit({ world: inWorld, config, start: plainStart, worker, signal: never, copy });
+  const unit = createSyncUnit({ world: inWorld, config, start: plainStart, worker, signal: never, copy, subtasks });
   const ended = unit.run(killer.signal).then(
     () => ({ error: null }),
     (error: unknown) => ({ error }),

@@ -1,0 +1,37 @@
+import { parseCreateTable, parseStatement, splitStatement } from "@skein/mysql";
+import { expect, test } from "vitest";
+import { valueLoss } from "./value-loss.ts";
+
+const flavor = "mariadb";
+const columns = "id BIGINT PRIMARY KEY, n INT, s VARCHAR(9), b BINARY(2), at DATETIME(3)";
+const target = parseCreateTable(`CREATE TABLE t (${columns}) CHARSET utf8mb4`, { flavor, schema: "merged" });
+const lossOf = (sql: string) => valueLoss(splitStatement(parseStatement(sql, { flavor })), target, flavor, {});
+const converts = (name: string) => `may convert the values of column \`${name}\``;
+
+test.each([
+  ["DROP n", "drops column `n`"],
+  ["ADD m INT, DROP N, ADD n INT", "drops column `n`"],
+  ["RENAME COLUMN n TO m", "renames column `n`"],
+  ["CHANGE n s INT, CHANGE s n VARCHAR(9)", "renames column `n`"],
+  ["MODIFY id INT", converts("id")],
+  ["MODIFY n INT NOT NULL", converts("n")],
+  ["MODIFY n INT AS (id + 1) STORED", converts("n")],
+  ["MODIFY id BIGINT AUTO_INCREMENT", converts("id")],
+  ["CHANGE s s VARCHAR(8)", converts("s")],
+  ["MODIFY b BINARY(4)", converts("b")],
+  ["MODIFY at DATETIME", converts("at")],
+  ["CONVERT TO CHARACTER SET latin1", converts("s")],
+  ["ADD m INT AUTO_INCREMENT UNIQUE", "numbers the rows"],
+  ["ENGINE = BLACKHOLE", "drops the rows"],
+  ["DROP SYSTEM VERSIONING", "drops the history"],
+  ["ADD m INT, MODIFY n BIGINT AFTER m", null],
+  ["MODIFY id BIGINT COMMENT 'key'", null],
+  ["MODIFY s TEXT, ADD UNIQUE (n), ALTER n SET DEFAULT 1, ENGINE = InnoDB", null],
+  ["DROP gone, CHANGE former n INT, MODIFY absent INT", null],
+])("%s: %s", (clauses, loss) => {
+  expect(lossOf(`ALTER TABLE shop.t1 ${clauses}`)).toBe(loss);
+});
+
+test("ALTER IGNORE drops the duplicates of all shards", () => {
+  expect(lossOf("ALTER IGNORE TABLE shop.t1 ADD m INT, ADD UNIQUE (n)")).toBe("may drop rows as duplicates");
+});

@@ -1,0 +1,77 @@
+/** What one shard's ALTER TABLE would do to the values that other shards have in the target. */
+import { isCodedError } from "@skein/base";
+import {
+  type AlterChange,
+  type AlterTable,
+  type ColumnDefinition,
+  createSchemaTracker,
+  type DdlStatement,
+  quoteIdentifier,
+  type SessionFacts,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+import { dropsDuplicates, retiredBy } from "./change.ts";
+import { columnOf, holds, nameOf } from "./structure.ts";
+
+/**
+ * Null if all values stay. `parts`: one clause each. They are measured against the target's table, which may be wider than the shard, or
+ * have the change already.
+ */
+export function valueLoss(
+  parts: readonly DdlStatement[],
+  target: TableDefinition,
+  flavor: "mysql" | "mariadb",
+  session: SessionFacts,
+): string | null {
+  const tracker = createSchemaTracker({ flavor });
+  for (const part of parts) {
+    if (part.kind !== "alterTable") continue;
+    const loss = statedLoss(part, target);
+    if (loss !== null) return loss;
+    const changes = part.changes.flatMap((clause) => conversionOf(clause, target) ?? []);
+    if (changes.length === 0) continue;
+    tracker.setTable(target);
+    try {
+      tracker.apply({ kind: "alterTable", table: { schema: target.schema, name: target.name }, changes }, session);
+    } catch (error) {
+      if (isCodedError(error)) return "may convert values";
+      throw error;
+    }
+    const after = tracker.table(target.schema, target.name) ?? target;
+    const converted = target.columns.find((column) => !keepsValues(column, columnOf(after, nameOf(column))));
+    if (converted !== undefined) return `may convert the values of column ${quoteIdentifier(converted.name)}`;
+  }
+  return null;
+}
+
+/** Null unless the clause gives a column of the target a type. Its position is left out: it may name a column of an earlier clause. */
+function conversionOf(clause: AlterChange, target: TableDefinition): AlterChange | null {
+  if (clause.kind === "convertCharset") return clause;
+  if (clause.kind !== "modifyColumn" && clause.kind !== "changeColumn") return null;
+  return columnOf(target, nameOf(clause.column)) === undefined ? null : { kind: "modifyColumn", column: clause.column };
+}
+
+/** The losses that need no comparison of types. */
+function statedLoss(part: AlterTable, target: TableDefinition): string | null {
+  if (dropsDuplicates(part)) return "may drop rows as duplicates";
+  for (const clause of part.changes) {
+    const [retired] = retiredBy(clause).flatMap((name) => columnOf(target, name) ?? []);
+    if (retired !== undefined) return `${clause.kind === "dropColumn" ? "drops" : "renames"} column ${quoteIdentifier(retired.name)}`;
+    if (clause.kind === "addColumn" && clause.column.autoIncrement === true && columnOf(target, nameOf(clause.column)) === undefined)
+      return "numbers the rows";
+    if (clause.kind === "systemVersioning" && clause.action === "drop") return "drops the history";
+    if (clause.kind === "options" && clause.options.some(({ name, value }) => name === "ENGINE" && rowless.test(value)))
+      return "drops the rows";
+  }
+  return null;
+}
+
+/** Engines that keep no rows of their own. */
+const rowless = /^(?:blackhole|federated|merge|mrg_myisam)$/i;
+
+/** A longer BINARY pads its values, and AUTO_INCREMENT replaces zeros. */
+function keepsValues(was: ColumnDefinition, now: ColumnDefinition | undefined): boolean {
+  if (now === undefined || !holds(now, was) || (now.autoIncrement === true && was.autoIncrement !== true)) return false;
+  return typeFacts[was.type.name].family !== "fixedBytes" || was.type.length === now.type.length;
+}
