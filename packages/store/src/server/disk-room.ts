@@ -7,13 +7,14 @@ export interface RoomOptions {
   readonly reserveBytes: number;
   /** Space that is free only because the store released it. It must be reserved again before writes resume. */
   readonly owedBytes?: () => Promise<number>;
-  /** Called on each poll. */
+  /** Called on each poll that finds or follows a shortage, and on every tenth otherwise. */
   readonly onLook?: (hasRoom: boolean, reservedBytes: number) => Promise<void>;
   /** Called when it changes. */
   readonly onChange: (hasRoom: boolean, availableBytes: number) => void;
 }
 
 const lookMs = 1_000;
+const calmLooks = 10;
 /** Requires more than the reserve, so that the state does not flap. */
 const againFactor = 1.2;
 
@@ -23,18 +24,19 @@ export async function watchRoom({ clock, disk, log }: Pick<World, "clock" | "dis
   if (reserveBytes === 0) return;
   let hasRoom = true;
   let isFirst = true;
-  for (;;) {
+  for (let look = 0; ; look++) {
     try {
       const { totalBytes, availableBytes } = await disk.freeSpace(path);
       const reserved = Math.min(reserveBytes, totalBytes / 20);
       const owed: number = owedBytes === undefined || (hasRoom && !isFirst) ? 0 : await owedBytes();
       isFirst = false;
       const hasNow: boolean = availableBytes - owed >= (hasRoom ? reserved : reserved * againFactor);
+      const isCalm = hasRoom && hasNow && look % calmLooks !== 0;
       if (hasNow !== hasRoom) {
         hasRoom = hasNow;
         onChange(hasRoom, availableBytes);
       }
-      await options.onLook?.(hasRoom, reserved * againFactor);
+      if (!isCalm) await options.onLook?.(hasRoom, reserved * againFactor);
     } catch (error) {
       log.warn("cannot determine the free disk space", { error });
     }
