@@ -153,10 +153,13 @@ export class DdlHandler {
       case "ignore":
         log.debug("skipping a statement", { why: treatment.why, sql });
         return nothingDone;
-      case "refuse":
-        if (isSystemSchema(event.schema) && !qualifiedTables(event.sql).some(({ schema, name }) => tables.isWanted(schema, name)))
-          return nothingDone;
+      case "refuse": {
+        const named = qualifiedTables(event.sql);
+        if (isSystemSchema(event.schema) && !named.some(({ schema, name }) => tables.isWanted(schema, name))) return nothingDone;
+        const { schema, name } = named[0] ?? { schema: event.schema, name: "" };
+        if (this.#options.eventFilter.ignoresText(schema, name, event.sql)) return nothingDone;
         throw dmErrors.statementInBinlog([sql]);
+      }
       case "unknown":
         return await this.#rebuilt.run(logged.statements(), event, signal);
       case "follow":

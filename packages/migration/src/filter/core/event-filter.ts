@@ -30,6 +30,8 @@ export interface EventFilter {
   decide(event: FilteredEvent): FilterDecision;
   /** Judges the whole statement: a Do rule for `alter table` includes ADD COLUMN. `eventType` is the type that decided. */
   decideStatement(statement: FilteredStatement): { readonly decision: FilterDecision; readonly eventType: string };
+  /** Whether the `sql-pattern` of an Ignore rule matches. No other rule can show that a change logged as text is unwanted. */
+  ignoresText(schema: string, table: string, sql: string): boolean;
   readonly isEmpty: boolean;
 }
 
@@ -130,13 +132,15 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     sqlPatterns: rule.sqlPatterns.map((pattern) => safeRegExp(pattern, "is")),
     action: rule.action,
   }));
+  const covers = (rule: (typeof compiled)[number], schema: string, table: string) =>
+    rule.schema.matches(schema) && (rule.isSchemaRule || rule.table.matches(table));
   const decideStatement = (place: { readonly schema: string; readonly table: string }, names: readonly string[], sql?: string) => {
     const types = names.map((name) => aliases[name] ?? name);
     let hasDoRules = false;
     let isDone = false;
     let errorType: string | null = null;
     for (const rule of compiled) {
-      if (!rule.schema.matches(place.schema) || !(rule.isSchemaRule || rule.table.matches(place.table))) continue;
+      if (!covers(rule, place.schema, place.table)) continue;
       const type = types.find((each) => rule.events.has(each));
       const isSqlHit = sql !== undefined && rule.sqlPatterns.some((pattern) => pattern.test(sql));
       if (rule.action === "Do") {
@@ -155,6 +159,8 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
   };
   return {
     isEmpty: compiled.length === 0,
+    ignoresText: (schema, table, sql) =>
+      compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && rule.sqlPatterns.some((each) => each.test(sql))),
     decide: (event) => decideStatement(event, [event.eventType], event.sql).decision,
     decideStatement: (statement) => decideStatement(statement, statement.eventTypes, statement.sql),
   };

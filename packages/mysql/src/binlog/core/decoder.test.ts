@@ -99,7 +99,7 @@ describe("statements that were logged as text are seen and explained", () => {
     [eventType.intvar, Buffer.from([2, 7, 0, 0, 0, 0, 0, 0, 0]), { what: "intvar", detail: "INSERT_ID = 7" }],
     [eventType.rand, Buffer.alloc(16), { what: "rand" }],
     [eventType.userVariable, Buffer.from([1, 0, 0, 0, 118, 1]), { what: "userVariable", detail: "@v" }],
-    [eventType.executeLoadQuery, Buffer.alloc(26), { what: "loadData" }],
+    [eventType.beginLoadQuery, Buffer.alloc(26), { what: "loadData" }],
   ])("event %i", (type, body, expected) => {
     expect(decoder().decode(event(type, body, 100))).toMatchObject({ kind: "statementContext", ...expected });
   });

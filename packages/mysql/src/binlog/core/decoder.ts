@@ -299,6 +299,9 @@ export class BinlogDecoder {
       case eventType.query:
       case eventType.queryCompressed:
         return this.#query(body, context, type === eventType.queryCompressed);
+      case eventType.executeLoadQuery:
+        // A query event with 13 more bytes in its fixed part, which describe the file that the events before it carried.
+        return this.#query(Buffer.concat([body.subarray(0, 13), body.subarray(26)]), context, false);
       case eventType.xid: {
         const xid = body.readBigUInt64LE(0);
         return { kind: "xid", xid, ...this.#facts(context, this.#complete()) };
@@ -357,7 +360,6 @@ export class BinlogDecoder {
       case eventType.execLoad:
       case eventType.deleteFile:
       case eventType.beginLoadQuery:
-      case eventType.executeLoadQuery:
         return { kind: "statementContext", what: "loadData", detail: "LOAD DATA logged as a statement", ...this.#facts(context, false) };
       case eventType.startEncryption:
         if (this.#fromFile) throw new MalformedBinlogError("the binlog file is encrypted: read it through its server");
