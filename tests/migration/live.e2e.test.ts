@@ -48,6 +48,7 @@ test("a throttled task writes nothing, and then ends exactly at --until", async 
   await from.query("INSERT INTO held.a VALUES (1)");
   const [end] = await from.query("SELECT @@gtid_binlog_pos AS gtid");
   await from.query("INSERT INTO held.a VALUES (2)");
+  await expect(must("update-task", throttled, "--until", "other.000001:4")).rejects.toThrow("binlog files have names like");
   await must("update-task", throttled, "--until", end?.["gtid"] ?? "");
   await expect.poll(() => why("held"), patience).toContain("throttled: target-query returned 1");
   expect(await live.ids("held.a")).toEqual([]);

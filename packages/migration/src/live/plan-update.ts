@@ -4,6 +4,7 @@ import type { World } from "@skein/base";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
+import { checkUntil } from "./check-until.ts";
 import { scopeText, splitTables, superseded } from "./core/scopes.ts";
 import { loadScopes } from "./saved-scopes.ts";
 import { connect, metaName } from "./servers.ts";
@@ -54,7 +55,10 @@ export async function planUpdate(world: World, update: Update, signal: AbortSign
   const [refused] = changed(fixed);
   if (refused !== undefined) throw dmErrors.notInPlace([refused]);
   const lines = changed(reported);
-  if (after.until !== before.until) lines.push(after.until === undefined ? "replication has no end" : `replication ends at ${after.until}`);
+  if (after.until !== before.until) {
+    await checkUntil(world, after, signal);
+    lines.push(after.until === undefined ? "replication has no end" : `replication ends at ${after.until}`);
+  }
 
   await using source = await connect(world, after.from, signal);
   await using target = await connect(world, after.to, signal);

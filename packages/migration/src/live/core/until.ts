@@ -1,6 +1,6 @@
 /** The text of `--until`. */
 
-import { comparePositions, type GtidSet, gtidSetHas, type Position, parseGtidSet } from "@skein/mysql";
+import { comparePositions, type GtidSet, gtidSetHas, type Position, parseBinlogFileName, parseGtidSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { parseStartTime } from "../../sync/core/start-time-text.ts";
@@ -26,6 +26,12 @@ export function parseUntil(text: string, config: Pick<SubtaskConfig, "mode" | "f
   if (gtidSet.isEmpty) throw refusal("it is empty");
   if (!config.enableGtid) throw refusal("the source does not have `enable-gtid`");
   return { by: "gtid", position: { file: "", offset: 0, gtidSet } };
+}
+
+/** A file of another name sorts before or after all of the source's, so the task would never end, or at once. Throws 38154. */
+export function refuseForeignFile(text: string, file: string, sourceFile: string): void {
+  if (parseBinlogFileName(file)?.base !== parseBinlogFileName(sourceFile)?.base)
+    throw dmErrors.untilInvalid([text, `the source's binlog files have names like ${sourceFile}`]);
 }
 
 /** The end of each subtask: `text` is a new one, "none" removes it, and "" keeps what they have. */

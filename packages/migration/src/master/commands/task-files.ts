@@ -5,6 +5,7 @@ import { admitTask } from "../../config/admit-task.ts";
 import { subtaskToToml } from "../../config/stored.ts";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
+import { checkUntil } from "../../live/check-until.ts";
 import { withUntil } from "../../live/core/until.ts";
 import { updateInPlace } from "../../live/update-task.ts";
 import { expectSources, hasLocks } from "../../shard/task-locks.ts";
@@ -54,6 +55,7 @@ export function taskFileCommands(
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
           const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, signal });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
+          for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
           const isNew = sourcesOfTask(leader.state, task.name).length === 0;
           if (removesMeta) {
             if (!isNew) {
