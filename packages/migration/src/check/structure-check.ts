@@ -8,7 +8,7 @@ import { rowFilterProblems } from "./core/row-filters.ts";
 import { tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { readTables, routedTables, type Source, unmatchedEntries } from "./source-facts.ts";
-import { leftoverRisks, triggerRisks } from "./target-contents.ts";
+import { leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -20,6 +20,7 @@ export async function structureProblems(
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
+  const written = new Set<string>();
   const prepared = new Set<string>();
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
@@ -42,6 +43,7 @@ export async function structureProblems(
         continue;
       }
       const there = existing[index]?.definition ?? null;
+      written.add(quoteTable(schema, table));
       if (there !== null) prepared.add(quoteTable(schema, table));
       const risks = [
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
@@ -56,7 +58,8 @@ export async function structureProblems(
       );
     }
   }
-  const triggers = prepared.size === 0 ? [] : await triggerRisks(target, prepared, signal);
+  const { sameTables, triggers } = await writtenTableRisks(target, written, signal);
+  for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...triggers, ...(isFresh ? await leftoverRisks(target, prepared, signal) : [])];
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];

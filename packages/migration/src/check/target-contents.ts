@@ -2,22 +2,30 @@
 import type { CodedError } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { readNameFolding } from "../sync/server-defaults.ts";
 
 type Server = Pick<Connection, "query">;
 
-/** `tables`: quoted names. `decode`: for a connection that returns bytes. */
-export async function triggerRisks(
+/**
+ * Triggers on the tables that a task writes, and names among those that mean one table in the target.
+ * `tables`: quoted names. `decode`: for a connection that returns bytes.
+ */
+export async function writtenTableRisks(
   target: Server,
-  tables: Pick<ReadonlySet<string>, "has">,
+  tables: ReadonlySet<string>,
   signal: AbortSignal,
   decode = (text: string) => text,
-): Promise<CodedError[]> {
+): Promise<{ readonly sameTables: CodedError[]; readonly triggers: CodedError[] }> {
+  const fold = await readNameFolding(target, signal);
+  const spellings = Map.groupBy(tables, fold);
+  const sameTables = [...spellings.values()].flatMap((names) => (names.length > 1 ? dmErrors.sameTargetTable([names.toSorted()]) : []));
   const sql = "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS";
-  return (await rowsOrNone(target, sql, signal)).flatMap((row) => {
+  const triggers = (await rowsOrNone(target, sql, signal)).flatMap((row) => {
     const [schema = "", table = "", trigger = ""] = row.map((cell) => decode(cell ?? ""));
     const name = quoteTable(schema, table);
-    return tables.has(name) ? dmErrors.targetTrigger([trigger, name]) : [];
+    return spellings.has(fold(name)) ? dmErrors.targetTrigger([trigger, name]) : [];
   });
+  return { sameTables, triggers };
 }
 
 export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {

@@ -33,7 +33,11 @@ export const databaseKeys = block({
   } satisfies Key<"password", string, Secret>,
   maxAllowedPacket: idle("max-allowed-packet", null),
   session: {
-    ...part("session", Type.Record(Type.String(), Type.String(), { default: {} }), "session variables"),
+    ...part(
+      "session",
+      Type.Record(Type.String(), Type.String(), { default: {} }),
+      "session variables; Skein sets `foreign_key_checks`, `time_zone` and `autocommit` itself",
+    ),
     api: { path: "session" },
   },
   security: maybe("security", withoutDefault(securityKeys), "TLS"),

@@ -148,6 +148,11 @@ export const commonErrors = {
       `${table} already has rows in the target: those that the source lacks will stay, and in a table without a key equal ones will be doubled`,
     "Unless you want to keep them, please empty the table before the start. If the task already runs, stop it first, and start it with --remove-meta.",
   ),
+  sameTargetTable: check(
+    26114,
+    (names: readonly string[]) => `${names.join(" and ")} are one table in the target, which ignores letter case, so their rows would mix`,
+    "Please add a route that gives one of them another name, or leave it out of the task.",
+  ),
 
   metastoreTxn: ha(
     42501,

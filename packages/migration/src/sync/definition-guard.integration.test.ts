@@ -1,6 +1,6 @@
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
 
 let source: DatabaseServer;
@@ -61,4 +61,51 @@ test("a trigger that the target gets while the task runs is a warning", async ()
   } finally {
     await running.kill();
   }
+});
+
+test("a child is compared again when its parent is renamed out of the task", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)",
+    logged: "DO 0",
+  });
+  const running = start({ ...config, blockAllowList: { doDbs: ["d", "skein_mark"], ignoreDbs: [], doTables: [], ignoreTables: [] } });
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await source.sql("CREATE DATABASE archive; RENAME TABLE d.p TO archive.p");
+    await synced(running, config);
+    expect((await comparedWarnings(running)).map(({ code }) => code)).toContain(26111);
+  } finally {
+    await running.kill();
+  }
+});
+
+test("a target that ignores letter case repeats cascades, and reports names that it takes for one", async () => {
+  await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
+  const config = await prepare(source, folding, {
+    copied: `CREATE TABLE User (id INT PRIMARY KEY); CREATE TABLE Post (u INT, FOREIGN KEY (u) REFERENCES User (id) ON DELETE CASCADE);
+      INSERT INTO User VALUES (1), (2); INSERT INTO Post VALUES (1), (2)`,
+    logged: "DELETE FROM User WHERE id = 1; CREATE TABLE IF NOT EXISTS user (id INT PRIMARY KEY)",
+  });
+  const running = start({ ...config, caseSensitive: true, to: { ...config.to, session: { foreign_key_checks: "1" } } });
+  try {
+    await synced(running, config);
+    expect(await folding.sql("SELECT u FROM d.post")).toEqual([{ u: "2" }]);
+    await expect
+      .poll(() => comparedWarnings(running), { timeout: 30_000 })
+      .toMatchObject([{ code: 26114, detail: expect.stringContaining("`d`.`User` and `d`.`user`") }]);
+  } finally {
+    await running.kill();
+  }
+});
+
+test("a change logged as a statement is ignored only if a filter's pattern names it", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE t (a INT)",
+    logged:
+      "CREATE DATABASE percona; CREATE TABLE percona.beat (a INT); SET binlog_format = STATEMENT; INSERT INTO percona.beat VALUES (1)",
+  });
+  const rule = { schemaPattern: "percona", tablePattern: "", events: [], sqlPatterns: ["^INSERT"], action: "Ignore" } as const;
+  await expect(catchUp({ ...config, filters: [{ ...rule, action: "Do" }] })).rejects.toMatchObject({ code: 36014 });
+  await catchUp({ ...config, filters: [rule] });
 });

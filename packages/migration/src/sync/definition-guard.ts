@@ -20,7 +20,7 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
-import { triggerRisks } from "../check/target-contents.ts";
+import { writtenTableRisks } from "../check/target-contents.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -69,7 +69,9 @@ export class DefinitionGuard {
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
   readonly #rowWarnings = new Map<string, CodedError>();
   readonly #known = new Map<string, PlaceName>();
-  #triggerWarnings: readonly CodedError[] = [];
+  /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
+  readonly #children = new Map<string, Map<string, PlaceName>>();
+  #targetWarnings: readonly CodedError[] = [];
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
@@ -81,8 +83,12 @@ export class DefinitionGuard {
 
   /** Call before a statement changes these tables in the target. */
   mark(places: readonly PlaceName[]): void {
-    for (const { schema, name } of places)
-      for (const tables of [this.#marked, this.#known]) tables.set(keyOf(schema, name), { schema, name });
+    for (const { schema, name } of places) {
+      const key = keyOf(schema, name);
+      for (const tables of [this.#marked, this.#known]) tables.set(key, { schema, name });
+      for (const [childKey, child] of this.#children.get(key) ?? []) this.#marked.set(childKey, { ...child });
+      this.#children.delete(key);
+    }
   }
 
   /** Call whenever the applied position has moved. */
@@ -101,7 +107,7 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. */
   status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [...this.#rowWarnings.values(), ...this.#triggerWarnings];
+    const possible = [...this.#rowWarnings.values(), ...this.#targetWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     return {
       warnings: [...all.filter(isCertain), ...possible, ...all.filter((warning) => !isCertain(warning))],
@@ -111,12 +117,12 @@ export class DefinitionGuard {
 
   async watch(replication: Replication, signal: AbortSignal): Promise<never> {
     await using beside = new TaskGroup(signal);
-    beside.spawn((own) => this.#watchTriggers(replication, own));
+    beside.spawn((own) => this.#watchTarget(replication, own));
     return await this.#watchDefinitions(replication, beside.signal);
   }
 
   /** No statement of the source announces a trigger in the target, and it does its harm also while replication is behind. */
-  async #watchTriggers({ target, router, tables }: Replication, signal: AbortSignal): Promise<never> {
+  async #watchTarget({ target, router, tables }: Replication, signal: AbortSignal): Promise<never> {
     const { clock } = this.#world;
     for (let pauseMs = recheckMs; ; ) {
       await clock.sleep(pauseMs, signal);
@@ -127,13 +133,14 @@ export class DefinitionGuard {
         if (tables.isWanted(schema, name)) written.add(quoteTable(route.schema, route.table));
       }
       try {
-        const warnings = await triggerRisks(target, written, signal, textOf);
-        this.#logNew(this.#triggerWarnings, warnings);
-        this.#triggerWarnings = warnings;
+        const { sameTables, triggers } = await writtenTableRisks(target, written, signal, textOf);
+        const warnings = [...sameTables, ...triggers];
+        this.#logNew(this.#targetWarnings, warnings);
+        this.#targetWarnings = warnings;
       } catch (error) {
         signal.throwIfAborted();
         if (!isServerFault(error)) throw error;
-        this.#log.debug("the target's triggers are listed later", { error });
+        this.#log.debug("the target's tables are inspected later", { error });
       }
       const tookMs = clock.monotonicMs() - startedMs;
       pauseMs = Math.min(triggerPauseMsMax, recheckMs + tookMs * triggerPauseFactor);
@@ -171,6 +178,10 @@ export class DefinitionGuard {
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
+      for (const { referencedSchema, referencedTable } of shown?.definition.foreignKeys ?? []) {
+        const parent = keyOf(referencedSchema ?? place.schema, referencedTable);
+        this.#children.set(parent, (this.#children.get(parent) ?? new Map<string, PlaceName>()).set(key, place));
+      }
       this.#note(place, warnings);
     }
   }

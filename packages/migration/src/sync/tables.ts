@@ -45,7 +45,7 @@ import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
+import { hasJsonTable, hasLongTimestamps, readNameFolding } from "./server-defaults.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -118,7 +118,7 @@ export class Tables {
   readonly #unsaved = new Map<string, TableDefinition>();
 
   /** For the target's tables, by `keyOf`; null until queried after the last DDL. */
-  #roles: ReadonlyMap<string, ForeignKeyRole> | null = null;
+  #roles: ((key: string) => ForeignKeyRole) | null = null;
 
   constructor(options: TablesOptions) {
     this.#options = options;
@@ -257,7 +257,7 @@ export class Tables {
     this.#roles ??= await this.#readRoles(signal);
     const copied = copy?.table(schema, table) ?? null;
     const server = this.#options.target;
-    const role = this.#roles.get(keyOf(route.schema, route.table)) ?? "none";
+    const role = this.#roles(keyOf(route.schema, route.table));
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
     const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
       jsonColumns,
@@ -291,21 +291,24 @@ export class Tables {
     return withFoundCharsets(definition, present);
   }
 
-  async #readRoles(signal: AbortSignal): Promise<ReadonlyMap<string, ForeignKeyRole>> {
-    if (await logsCascades(await this.#options.source(), signal)) return new Map();
+  async #readRoles(signal: AbortSignal): Promise<(key: string) => ForeignKeyRole> {
+    if (await logsCascades(await this.#options.source(), signal)) return () => "none";
     const { rows } = await this.#options.target.query(
       "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
       signal,
     );
-    return foreignKeyRoles(
+    if (rows.length === 0) return () => "none";
+    const fold = await readNameFolding(this.#options.target, signal);
+    const roles = foreignKeyRoles(
       rows.map((row) => {
         const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
         return {
-          tables: [keyOf(schema, table), keyOf(parentSchema, parent)],
+          tables: [fold(keyOf(schema, table)), fold(keyOf(parentSchema, parent))],
           cascades: isCascading(rules),
         };
       }),
     );
+    return (key) => roles.get(fold(key)) ?? "none";
   }
 
   async #definitionFor(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {

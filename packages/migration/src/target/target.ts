@@ -452,7 +452,6 @@ class FencedTarget implements Target {
       mode: "bytes",
       signal,
       session: {
-        foreign_key_checks: "0",
         unique_checks: "1",
         ...(this.isTiDB ? { tidb_txn_mode: "pessimistic" } : {}),
         // The source's rows may predate its constraints.
@@ -460,6 +459,8 @@ class FencedTarget implements Target {
         ...this.#config.session,
         sql_mode: `${this.#config.session?.["sql_mode"] ?? strictMode},NO_AUTO_VALUE_ON_ZERO`.replace(/^,/, ""),
         time_zone: "+00:00",
+        // Tables and rows arrive in any order. Replication turns the checks on for the changes that must cascade.
+        foreign_key_checks: "0",
         // Statements are pipelined. If a deadlock aborts the transaction, the remaining ones must not autocommit.
         autocommit: purpose === "ddl" ? "1" : "0",
       },
