@@ -97,4 +97,12 @@ export const metastoreErrors = {
     message: (path: string) => `cannot create the data folder ${path}`,
     workaround: "Set `data-dir` to a folder that this user can write to.",
   }),
+  memberRemoved: define({
+    code: 61018,
+    class: "metastore",
+    scope: "internal",
+    level: "high",
+    message: (name: string) => `the member ${name} was removed from its cluster, and cannot run on its old data`,
+    workaround: "To add it again, empty its `data-dir` or move it away, and start it with `--join` instead of `--initial-cluster`.",
+  }),
 };

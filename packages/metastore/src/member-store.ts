@@ -120,7 +120,7 @@ export async function openMemberStore(world: World, options: MemberStoreOptions)
     return memberStore(store, openEtcdCluster(world, etcd), member);
   } catch (error) {
     await member.stop();
-    throw options.errors.startFailed(error);
+    throw metastoreErrors.memberRemoved.is(error) ? error : options.errors.startFailed(error);
   }
 }
 

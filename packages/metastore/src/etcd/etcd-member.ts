@@ -36,7 +36,7 @@ export interface EtcdMember extends AsyncDisposable {
   readonly pid: number | null;
   /** The number of restarts. */
   readonly restartCount: number;
-  /** Resolves when the member serves and knows a leader. Rejects with `memberFailed` after `timeoutMs`. */
+  /** Resolves when the member serves and knows a leader. Rejects with `memberFailed` after `timeoutMs`, or with `memberRemoved`. */
   waitHealthy(options: { readonly timeoutMs: number; readonly signal?: AbortSignal }): Promise<void>;
   /** Ends etcd: asks it to, and kills it after `graceMs` (default: half a second). */
   stop(graceMs?: number): Promise<void>;
@@ -44,6 +44,7 @@ export interface EtcdMember extends AsyncDisposable {
 
 /** A leadership transfer takes milliseconds, but five seconds or more if the other members are stopping too. Killing etcd loses nothing. */
 const stopGraceMs = 500;
+const logTailBytes = 64 * 1024;
 
 /**
  * `$1` is the log, the rest is the command. Prints etcd's process id first; ends etcd when standard input ends. One whose peers were
@@ -65,7 +66,10 @@ kill "$guard" 2>/dev/null
 exit "$code"
 `;
 
-/** Starts etcd and returns; `waitHealthy` waits until it serves. An etcd that ends is started again, after 0.2 s up to 10 s. */
+/**
+ * Starts etcd and returns; `waitHealthy` waits until it serves. An etcd that ends is started again, after 0.2 s up to 10 s,
+ * unless its cluster has removed it.
+ */
 export async function startEtcdMember(world: World, options: EtcdMemberOptions): Promise<EtcdMember> {
   await world.disk.makeFolder(options.dataDir);
   const log = world.log.with({ component: "etcd-member", member: options.name });
@@ -75,17 +79,22 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
   let child: Child | null = null;
   let pid: number | null = null;
   let restartCount = 0;
+  let isRemoved = false;
   let lastExit = "it was just started";
 
   group.spawn(async (signal) => {
     while (!signal.aborted) {
       const startedMs = world.clock.monotonicMs();
+      const logBytes = (await world.disk.stat(logFile))?.sizeBytes ?? 0;
+      if (signal.aborted) return;
       child = world.processes.spawn("sh", ["-c", guardScript, "sh", logFile, options.binary ?? "etcd", ...etcdArguments(options)]);
       pid = await firstNumber(child);
       const exit = await child.exited.catch((error: unknown) => ({ code: null, signal: String(error) }));
       child = null;
       pid = null;
       if (signal.aborted) return;
+      isRemoved = exit.code === 0 && (await logSince(world, logFile, logBytes)).includes("permanently removed from the cluster");
+      if (isRemoved) return log.error("etcd exited for good", { error: metastoreErrors.memberRemoved([options.name]) });
       lastExit = `it ended with ${exit.signal ?? `code ${exit.code}`}`;
       log.warn("etcd exited; restarting it", { code: exit.code, signal: exit.signal });
       if (world.clock.monotonicMs() - startedMs > 10 * backoff.currentMs) backoff.reset(); // it ran healthily for a while
@@ -131,6 +140,7 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
         for (;;) {
           signal?.throwIfAborted();
           const status = await connection.call({ service: maintenanceService, method: "Status", isRepeatable: true }, {}).catch(() => null); // what it waits for is reported by `lastExit`
+          if (isRemoved) throw metastoreErrors.memberRemoved([options.name]);
           if (status !== null && String(status["leader"]) !== "0") return;
           if (status !== null) lastExit = "no leader is elected";
           if (world.clock.monotonicMs() > endMs) throw metastoreErrors.memberFailed([lastExit]);
@@ -143,6 +153,15 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
     stop,
     [Symbol.asyncDispose]: () => stop(),
   };
+}
+
+/** The end of what was written after `offset`. etcd exits with code 0 when it is removed, so only its log tells. */
+async function logSince({ disk }: World, path: string, offset: number): Promise<string> {
+  const size = (await disk.stat(path))?.sizeBytes ?? 0;
+  const from = Math.max(offset, size - logTailBytes);
+  if (size <= from) return "";
+  await using file = await disk.open(path, { readOnly: true });
+  return new TextDecoder().decode(await file.read(from, size - from));
 }
 
 function etcdArguments(options: EtcdMemberOptions): string[] {

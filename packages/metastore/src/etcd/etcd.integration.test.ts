@@ -128,6 +128,8 @@ test("a member joins, the cluster keeps working when one of three is killed, and
     const gone = (await others.members()).find((member) => member.name === "a");
     await retry(() => others.removeMember(gone?.id ?? 0n));
     expect((await others.members()).map((member) => member.name)).toEqual(["b", "c"]);
+    await using removed = await startEtcdMember(world, options[0]);
+    await expect(removed.waitHealthy({ timeoutMs: 20_000 })).rejects.toSatisfy(metastoreErrors.memberRemoved.is);
   } finally {
     for (const member of joined) await member.stop();
   }
