@@ -11,7 +11,7 @@ import { labelValue } from "../rules/core/store-labels.ts";
 import { refusal } from "../server/http-routes.ts";
 import type { Metadata } from "../server/services.ts";
 import { ruleLines, shortages, withPrimary } from "./core/layouts.ts";
-import { checkAlsoFailed, isCurrent, otherCentre, type Plan, promotionPlan, sidesOf, stepTexts } from "./core/plan.ts";
+import { isCurrent, otherCentre, type Plan, promotionPlan, sidesOf, stepTexts, withOwnFailures } from "./core/plan.ts";
 import {
   type Action,
   type Evidence,
@@ -76,10 +76,11 @@ async function promote(situation: Situation, wanted: FailoverRequest): Promise<P
   const other = otherCentre(layout.config, wanted.centre);
   if (failed === null && wanted.centre === layout.config.primary)
     throw refused(`${wanted.centre} is the primary already; without ${other} it switches to async by itself`);
-  const storeIds = pd.cluster.stores().map(({ meta }) => meta.id);
-  checkAlsoFailed(storeIds, wanted);
+  // Tombstones too, since a repeated command may name a store that the first one removed.
+  const stores = pd.cluster.stores().map((store) => ({ id: store.meta.id, centre: labelValue(store, layout.config.labelKey) }));
+  const { alsoFailed } = withOwnFailures(stores, other, wanted);
   const removed = failed?.alsoFailed.filter((id) => recoveries.journal.removedStores.includes(id)) ?? [];
-  const request = { ...wanted, alsoFailed: [...new Set([...removed, ...wanted.alsoFailed])] };
+  const request = { ...wanted, alsoFailed: [...new Set([...removed, ...alsoFailed])] };
   const sides = sidesOf(addressesOf(pd.cluster.stores(), layout.config.labelKey), other, request);
   await checkSides(pd.world, sides, []);
   // After a quorum recovery, the metadata has only the last state that reached this member.

@@ -13,7 +13,7 @@ import { leaderKey } from "../server/leadership.ts";
 import { clusterIdKey, u64Bytes, u64Of } from "../server/metadata.ts";
 import { idKey } from "../tso/id-allocator.ts";
 import { nsPerMs, timestampKey } from "../tso/tso-driver.ts";
-import { checkAlsoFailed, otherCentre, type Plan, promotionPlan, sidesOf } from "./core/plan.ts";
+import { otherCentre, type Plan, promotionPlan, sidesOf, withOwnFailures } from "./core/plan.ts";
 import { type Evidence, evidenceKey, type FailoverRecord, type FailoverRequest, newRecord, nextStep, recordKey } from "./core/record.ts";
 import { evidenceOf, idMargin, type RosterFile, timestampFloorMs } from "./core/roster.ts";
 import { failoverErrors } from "./errors.ts";
@@ -111,7 +111,7 @@ export class QuorumRecovery {
     return await Promise.race([read, late.promise]).finally(() => timer.cancel());
   }
 
-  async #plan(request: FailoverRequest): Promise<{ readonly plan: Plan; readonly intent: Intent }> {
+  async #plan(wanted: FailoverRequest): Promise<{ readonly plan: Plan; readonly intent: Intent }> {
     const { name } = this.#config;
     const known = await this.#lastKnown();
     if (known?.file.members.length === 1) throw refusal(503, `${name} cannot read its metadata yet`);
@@ -120,9 +120,8 @@ export class QuorumRecovery {
         `${name} has no quorum and no record of DR Auto-Sync being on; start the other pd-servers, or restart it once with --force-new-cluster`,
       ]);
     const { file, intent } = known;
-    const other = otherCentre(file, request.centre);
-    const storeIds = file.stores.map(({ id }) => id);
-    checkAlsoFailed(storeIds, request);
+    const other = otherCentre(file, wanted.centre);
+    const request = withOwnFailures(file.stores, other, wanted);
     const sides = sidesOf(file.stores, other, request);
     const lostMembers = file.members.filter((member) => member.name !== name);
     await checkSides(this.#world, sides, lostMembers);

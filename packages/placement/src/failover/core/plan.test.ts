@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dataFindings, isCurrent } from "./plan.ts";
+import { dataFindings, isCurrent, withOwnFailures } from "./plan.ts";
 import { type Evidence, newRecord, storesToRemove } from "./record.ts";
 import { timestampFloorMs } from "./roster.ts";
 
@@ -19,6 +19,13 @@ test.each<[Partial<Evidence>, number[], string]>([
 ])("evidence %j with other failed stores %j: %s", (change, alsoFailed, verdict) => {
   const record = newRecord("promote", { centre: "west", alsoFailed, asPrimary: false }, { ...inSync, ...change }, 0);
   expect(dataFindings(record, "east")[1]).toContain(`Data: ${verdict}`);
+});
+
+test("stores of the lost centre are no further failures, and unknown ones are refused", () => {
+  const stores = ["east", "west"].map((centre, at) => ({ id: at + 1, centre }));
+  const own = (alsoFailed: number[]) => withOwnFailures(stores, "east", { centre: "west", alsoFailed, asPrimary: false }).alsoFailed;
+  expect([own([1]), own([1, 2])]).toEqual([[], [2]]);
+  expect(() => own([3])).toThrow("the cluster has no store 3");
 });
 
 test("a later heartbeat voids the evidence, but not one that a lost leader with a fast clock recorded", () => {

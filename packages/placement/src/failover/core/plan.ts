@@ -55,9 +55,16 @@ export function sidesOf(stores: readonly StoreAddress[], lostCentre: string, { c
   return { lost: stores.filter(isLost), surviving };
 }
 
-export function checkAlsoFailed(known: readonly StoreId[], { alsoFailed }: FailoverRequest): void {
-  const unknown = alsoFailed.filter((id) => !known.includes(id));
+/** Drops the lost centre's stores from `alsoFailed`: they go anyway, and say nothing about the surviving copy. Refuses unknown ids. */
+export function withOwnFailures(
+  stores: readonly Omit<StoreAddress, "address">[],
+  lostCentre: string,
+  request: FailoverRequest,
+): FailoverRequest {
+  const centres = new Map(stores.map(({ id, centre }) => [id, centre]));
+  const unknown = request.alsoFailed.filter((id) => !centres.has(id));
   if (unknown.length > 0) throw failoverErrors.refused([`--also-failed: the cluster has no ${storesText(unknown)}`]);
+  return { ...request, alsoFailed: request.alsoFailed.filter((id) => centres.get(id) !== lostCentre) };
 }
 
 export function promotionPlan(record: FailoverRecord, other: string, { lost, surviving }: Sides): Plan {
