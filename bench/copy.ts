@@ -41,7 +41,6 @@ export const benchmark: Benchmark = {
     };
     try {
       const rows = await fill(source, context);
-      const ceiling = await serverAlone(target, context);
       const missing = async (program: string) =>
         (await findProgram(world, program)) === null ? { missing: `${program} is not installed` } : {};
       const contenders: Contender[] = [
@@ -50,6 +49,7 @@ export const benchmark: Benchmark = {
           isOurs: true,
           run: () => measure(context, source, target, rows, () => ours(context, source, target), true),
         },
+        { name: "the target alone", isOurs: false, run: () => serverAlone(target, context) },
         {
           name: "mydumper + myloader",
           isOurs: false,
@@ -64,19 +64,23 @@ export const benchmark: Benchmark = {
         },
       ];
       return {
-        facts: { rows, scale, threads, server: source.version, "insert rate of the target alone, rows/s (ceiling)": ceiling },
+        facts: { rows, scale, threads, server: source.version },
         cases: [
           {
             name: "full copy",
             metrics: [
-              { name: "wall", unit: "s", better: "lower" },
               { name: "rows", unit: "rows/s", better: "higher" },
+              { name: "wall", unit: "s", better: "lower" },
               { name: "cpu", unit: "s", better: "lower" },
               { name: "rss peak", unit: "MiB", better: "lower" },
               longestTurn,
             ],
             contenders,
-            goals: { "mydumper + myloader": { must: 1, aim: 1.5 }, "mysqldump | mysql": { must: 3 } },
+            goals: {
+              "the target alone": { must: 0.85, aim: 0.9 },
+              "mydumper + myloader": { must: 1, aim: 1.5 },
+              "mysqldump | mysql": { must: 3 },
+            },
             limits: { "rss peak": { must: 400, aim: 250 } },
           },
         ],
@@ -124,8 +128,10 @@ async function fill(source: DatabaseServer, context: BenchContext): Promise<numb
 }
 
 /** The ceiling: how fast two sessions insert such rows when the target generates them itself. */
-async function serverAlone(target: DatabaseServer, context: BenchContext): Promise<number> {
+async function serverAlone(target: DatabaseServer, context: BenchContext): Promise<Record<string, number>> {
   const rows = Math.max(10_000, Math.round(200_000 * context.scale));
+  // Pages that the last contender left would have to be flushed first.
+  await target.sql("DROP DATABASE IF EXISTS bench");
   await target.sql("CREATE DATABASE bench_ceiling CHARACTER SET utf8mb4");
   const names = ["a", "b"];
   for (const name of names)
@@ -142,7 +148,7 @@ async function serverAlone(target: DatabaseServer, context: BenchContext): Promi
   );
   const seconds = (context.world.clock.monotonicMs() - startedMs) / 1000;
   await target.sql("DROP DATABASE bench_ceiling");
-  return Math.round((names.length * rows) / seconds);
+  return { rows: (names.length * rows) / seconds };
 }
 
 /** Starts from an empty target and checks that every row arrived. */
