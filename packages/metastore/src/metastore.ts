@@ -116,6 +116,8 @@ export interface WatchOptions {
   readonly signal: AbortSignal;
   /** Called once the watch is registered: all later writes are delivered. */
   readonly onReady?: (revision: Revision) => void;
+  /** Throws `unavailable` instead of reconnecting. For a watch on behalf of a client, which may know a member that has a quorum. */
+  readonly endsWhenBroken?: boolean;
 }
 
 /** A time to live for keys, which are deleted unless it is renewed. */

@@ -232,6 +232,7 @@ async function* watchBatches(
     if (options.signal.aborted) return;
     if (connection.closing.aborted) throw metastoreErrors.closed([]);
     open.leave();
+    if (options.endsWhenBroken === true) throw metastoreErrors.unavailable([connection.endpoints]);
     open = null;
     await world.clock.sleep(backoff.next(), AbortSignal.any([options.signal, connection.closing])).catch(() => {});
   }

@@ -68,6 +68,27 @@ describe("etcd's services", () => {
     }
   });
 
+  test("end a watch whose own store is gone, so that the client moves on to another member", async () => {
+    const [direct, hidden] = [await serve(), await serve()];
+    await using behind = openEtcdMetastore(world, { endpoints: [`127.0.0.1:${hidden.port}`], deadlineMs: 100 });
+    const services = etcdServices(world, behind, { name: "m2", clientUrls: [] });
+    const member = await createServer(world, { host: "127.0.0.1", port: 0, services });
+    await using client = openEtcdMetastore(world, { endpoints: [member.port, direct.port].map((port) => `127.0.0.1:${port}`) });
+    const ending = new AbortController();
+    try {
+      const ready = Promise.withResolvers<number>();
+      const first = client.watch({ key: "k" }, { signal: ending.signal, onReady: ready.resolve })[Symbol.asyncIterator]().next();
+      await ready.promise;
+      await hidden.close();
+      await direct.embedded.put("k", "order");
+      expect((await first).value).toMatchObject({ events: [{ kind: "put", item: { key: "k" } }] });
+    } finally {
+      ending.abort();
+      await member.close();
+      await direct.close();
+    }
+  });
+
   test("serve etcdctl", async () => {
     const server = await serve();
     const etcdctl = async (...args: string[]) => {

@@ -2,7 +2,7 @@
  * etcd v3's services over any metadata store: what lets workers, etcdctl and TiDB servers use a store that this process
  * embeds, on the process's own client port.
  */
-import { isCodedError, TaskGroup, type World } from "@skein/base";
+import { isCodedError, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { type Message, RpcError, type RpcStatus, type ServerStream, type ServiceRegistration, type UnaryHandler } from "@skein/rpc";
 import { metastoreErrors } from "../errors.ts";
 import type {
@@ -166,9 +166,20 @@ async function serveWatches(
   header: (revision: number) => Message,
 ): Promise<void> {
   await using group = new TaskGroup(signal);
+  // A watch that fails must end the stream, or its client would wait for ever for events that nobody sends.
+  await unlessAborted(takeWatchRequests(store, stream, group, header), group.signal);
+}
+
+async function takeWatchRequests(
+  store: Metastore,
+  stream: ServerStream,
+  group: TaskGroup,
+  header: (revision: number) => Message,
+): Promise<void> {
   const watches = new Map<string, AbortController>();
   let lastId = 0;
   for await (const message of stream.messages as unknown as AsyncIterable<WatchRequestMessage>) {
+    if (group.signal.aborted) return;
     const { create_request: create, cancel_request: cancel } = message;
     if (cancel !== undefined) {
       watches.get(cancel.watch_id)?.abort(new DOMException("the watch is cancelled", "AbortError"));
@@ -205,6 +216,7 @@ async function serveWatch(
     signal,
     previous: create.prev_kv,
     onReady: ready.resolve,
+    endsWhenBroken: true,
     ...(from > 0 ? { fromRevision: from } : {}),
   });
   try {
