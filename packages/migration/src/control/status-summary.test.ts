@@ -16,6 +16,12 @@ test("only a task that runs shows its rates and has nothing in its way", () => {
   expect(linesOf({ stage: "Running" })).toEqual(["task shop: Running, Sync (lag 71 ms, 119 rows/s)", "nothing blocks it"]);
   expect(linesOf({ stage: "Stopped" })).toEqual(["task shop: Stopped, Sync", "blocked: it was stopped", "next: dmctl resume-task shop"]);
   expect(linesOf({ stage: "Finished" }).slice(0, 2)).toEqual(["task shop: Finished, Sync", "it has finished"]);
+  expect(linesOf({ stage: "InvalidStage" })).toContain("blocked: the worker has not started it");
+});
+
+test("an end that was set is shown", () => {
+  const detail = { lagMs: 0, rowsPerSecond: 0, etaSeconds: 0, blockers: [], tables: [], until: "0-1-7" };
+  expect(linesOf({ stage: "Running", detail } as unknown as SubTaskStatusMessage)).toContain("it ends at --until 0-1-7");
 });
 
 test.each([

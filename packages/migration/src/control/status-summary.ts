@@ -85,6 +85,7 @@ const codesWithoutResume: ReadonlySet<number> = new Set([36071, 36140, 36141, 36
 function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
+  if (subtask.detail?.until) lines.push(`    it ends at --until ${subtask.detail.until}`);
   lines.push(...tableLines(subtask), ...warningLines(subtask), ...validationLines(subtask));
   const errors = subtask.result?.errors ?? [];
   for (const error of errors) {
@@ -104,6 +105,11 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
 }
 
 function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
+  if (stage === "InvalidStage")
+    return [
+      "    blocked: the worker has not started it",
+      "    next: if the name is right, read the worker's log, and run dmctl list-member",
+    ];
   if (stage === "Stopped") return ["    blocked: it was stopped", `    next: dmctl resume-task ${name}`];
   // A full copy ends in this unit too, and the status does not tell the two apart.
   if (stage === "Finished" && unit === "Sync")

@@ -73,6 +73,7 @@ export interface SubTaskStatusMessage {
     readonly backlogBytes?: number | string;
     readonly lagHistory?: readonly { readonly time: number; readonly seconds: number }[];
     readonly uncomparedTables?: number;
+    readonly until?: string;
     readonly isAddingTables?: boolean;
     readonly etaSeconds: number | string;
     readonly rowsPerSecond: number;

@@ -152,6 +152,7 @@ message SubTaskDetail {
   bool isAddingTables = 21;
   repeated LagSample lagHistory = 22;
   int32 uncomparedTables = 23;
+  string until = 24;
   // -1 when it is not known.
   int64 etaSeconds = 2;
   double rowsPerSecond = 3;

@@ -27,6 +27,7 @@ export function subtaskStatus(facts: {
   readonly step: StepKind;
   readonly unit: UnitStatus | null;
   readonly epoch: number;
+  readonly until?: string | undefined;
 }): SubTaskStatusMessage {
   const { state, unit } = facts;
   const base = {
@@ -113,6 +114,7 @@ export function subtaskStatus(facts: {
           lagMs: whole(sync.lagMs),
           backlogBytes: sync.backlogBytes ?? 0,
           uncomparedTables: sync.uncomparedTables ?? 0,
+          until: facts.until ?? "",
           lagHistory: sync.lagHistory ?? [],
           isAddingTables: sync.addedTables !== undefined,
           tables: sync.addedTables ?? [],

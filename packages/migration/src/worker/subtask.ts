@@ -114,7 +114,8 @@ export class Subtask {
   status(): SubTaskStatusMessage {
     const unit = this.#unit?.status() ?? this.#lastStatus;
     const epoch = this.#unit?.epoch ?? 0;
-    return subtaskStatus({ name: this.name, state: this.#state, step: this.#steps[this.#step] ?? "sync", unit, epoch });
+    const step = this.#steps[this.#step] ?? "sync";
+    return subtaskStatus({ name: this.name, state: this.#state, step, unit, epoch, until: this.#config?.until });
   }
 
   unitStatus(): UnitStatus | null {
