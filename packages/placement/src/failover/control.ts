@@ -56,7 +56,9 @@ async function run(context: CommandContext, action: Action): Promise<void> {
   const planning = new Session(context, planMsMax, planningAdvice);
   const quorumPlan = action === "promote" ? await planning.call<Plan | null>("dr/quorum/plan", body) : null;
   const plan = quorumPlan ?? (await planning.call<Plan>(`dr/${action}/plan`, body));
-  if (plan.state === "new") context.print([...plan.findings, "Plan:", ...plan.steps.map((step, at) => `  ${at + 1}. ${step}`)].join("\n"));
+  // The quorum comes back before the stored plan begins, whose numbers `dr status` shows.
+  const steps = plan.steps.map((step, at) => `  ${quorumPlan === null ? at + 1 : at}. ${step}`);
+  if (plan.state === "new") context.print([...plan.findings, "Plan:", ...steps].join("\n"));
   else context.print(`${title} was confirmed earlier.`);
   if (context.isSet("dry-run")) return context.print("Dry run: nothing was changed.");
   if (plan.state === "new") await confirm(context, action, plan);

@@ -96,7 +96,7 @@ export class Exchange {
   adviceFor(store: StoreMeta): string {
     const name = `Store ${store.id} (${store.address})`;
     return isDisconnected(store, this.#pd.cluster.nowMs)
-      ? `${name} is disconnected. Start it; if it is lost too, abort any running recovery and add it to the failed stores by id, without --auto-detect.`
+      ? `${name} is disconnected. Start it; if it is lost too, abort any running recovery and add it to the failed stores by id, without --auto-detect (with dr promote: --also-failed ${store.id}).`
       : `${name} has not reported. Check its log, and that it runs the same release as the placement driver.`;
   }
 }
