@@ -5,7 +5,15 @@
  *   <task>_copy_chunk   one row per chunk whose rows are in the target; written in the transaction of its rows
  *   <task>_copy_target  one row per target table and source that writes to it: nobody removes rows of another source
  */
-import { type Connection, type GtidSet, type Position, parseGtidSet, type ResultSet, type TableDefinition } from "@skein/mysql";
+import {
+  type Connection,
+  comparePositions,
+  type GtidSet,
+  type Position,
+  parseGtidSet,
+  type ResultSet,
+  type TableDefinition,
+} from "@skein/mysql";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { Bound, Chunk } from "./core/chunk-plan.ts";
@@ -216,7 +224,7 @@ function tableRow(row: readonly (string | null)[], flavor: "mysql" | "mariadb"):
  */
 export async function loadCopyState(
   reader: Reader | Connection,
-  config: Names,
+  config: Names & { readonly enableGtid?: boolean },
   flavor: "mysql" | "mariadb",
   signal?: AbortSignal,
 ): Promise<CopyState | null> {
@@ -232,9 +240,11 @@ export async function loadCopyState(
   if (begin === null) return null;
   const tables: CopiedTable[] = [];
   let lowest: Position | null = null;
+  // MariaDB's numbers may go back, which must not concern a task that does not use them.
+  const lower = config.enableGtid === false ? (a: Position, b: Position) => (comparePositions(a, b) <= 0 ? a : b) : lowerPosition;
   for (const { schema, table, low, high, definition } of rows) {
     if (schema === "" || low === null) continue;
-    lowest = lowest === null ? low : lowerPosition(low, lowest);
+    lowest = lowest === null ? low : lower(low, lowest);
     tables.push({ schema, table, low, high: high ?? low, definition });
   }
   const byName = new Map(tables.map((one) => [`${one.schema}\u0000${one.table}`, one]));

@@ -215,6 +215,19 @@ export const unitErrors = {
     "Please point the source back to the previous server, or start the task from scratch. A task with `enable-gtid: true` resumes on any server that has its transactions.",
     { scope: "upstream" },
   ),
+  gtidsOutOfOrder: syncUnit(
+    36154,
+    (gtids: string, when: string) => `the source's GTIDs go back from ${gtids} ${when}, because several servers write in one domain`,
+    "Please give each server that is written to its own `gtid_domain_id`, or create the source again with `enable-gtid: false`. Then copy again: `stop-task`, empty the target's tables, and `start-task --remove-meta`.",
+    { scope: "upstream" },
+  ),
+  logReset: syncUnit(
+    36155,
+    (position: string) =>
+      `the source's binlog is no longer the one that had ${position}: it was reset, restored from a backup or cut short by a crash`,
+    "New changes cannot be told from applied ones. Please copy again: `stop-task`, empty the target's tables, and `start-task --remove-meta`.",
+    { scope: "upstream" },
+  ),
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,

@@ -52,13 +52,17 @@ export async function continues(world: World, log: SourceLog, segment: Segment, 
   if (((await world.disk.stat(segment.pathOf(end.file)))?.sizeBytes ?? 0) < end.offset) return false;
   // A reset reuses file names. The time of a file's first event tells them apart.
   await using copy = await world.disk.open(segment.pathOf(end.file), { readOnly: true });
-  const createdSeconds = Buffer.from(await copy.read(firstOffset, 4)).readUInt32LE();
-  const start = { file: end.file, offset: firstOffset, gtidSet: null };
+  return Buffer.from(await copy.read(firstOffset, 4)).readUInt32LE() === (await createdSecondsOf(world, log, end.file, signal));
+}
+
+/** The time of a file's first event; 0 if it has none. */
+export async function createdSecondsOf(world: World, log: SourceLog, file: string, signal: AbortSignal): Promise<number> {
+  const start = { file, offset: firstOffset, gtidSet: null };
   for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal })) {
     const format = events.find(({ kind }) => kind === "format");
-    if (format !== undefined) return format.timestamp === createdSeconds;
+    if (format !== undefined) return format.timestamp;
   }
-  return false;
+  return 0;
 }
 
 /** The file named by the source's settings; null if they name none. */

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
+import { contents, expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 const families = [
   ["mariadb", startMariadb],
@@ -97,4 +97,64 @@ describe.each(families)("%s: the source fails over to a replica with other file 
     const moved = { ...config, from: testSubtask(pair.second, target).from };
     expect((await start(moved).ended).error).toMatchObject({ code: 36102 });
   });
+});
+
+describe.each(families)("%s: the source's binlog is reset", (family, startServer) => {
+  test("a task stops where GTIDs or positions come again, and continues where they are carried over", async () => {
+    await using source = await startServer(world, { gtid: true });
+    await using target = await startMariadb(world);
+    const reset = () => source.sql("RESET MASTER").catch(() => source.sql("RESET BINARY LOGS AND GTIDS"));
+    const config = testSubtask(source, target, { name: "reset", enableGtid: true });
+    await source.sql("FLUSH LOGS; FLUSH LOGS");
+    const before = start(config);
+    await synced(before, config);
+    await before.unit.stop(10_000);
+    const carried = await positionOf(source);
+    await reset();
+    await source.sql(`SET GLOBAL ${family === "mysql" ? "gtid_purged" : "gtid_binlog_state"} = '${carried.gtidSet?.toString()}'`);
+    await source.sql("CREATE DATABASE r; CREATE TABLE r.t (id INT PRIMARY KEY); FLUSH LOGS; FLUSH LOGS");
+    const running = start(config);
+    await synced(running, config);
+    await expectEqual(source, target, "r");
+
+    const low = await positionOf(source);
+    await reset();
+    expect((await running.ended).error).toMatchObject({ code: expect.toBeOneOf([36154, 36155, 36069]) });
+    const copy: CopyWatermarks = { lowest: await positionOf(source), end: low, table: () => null };
+    for (const enableGtid of [true, false])
+      expect((await start({ ...config, name: "copied", enableGtid }, "w1", world, copy).ended).error).toMatchObject({ code: 36155 });
+    await source.sql(Array.from({ length: 30 }, (_, id) => `INSERT INTO r.t VALUES (${id})`).join(";"));
+    for (const enableGtid of [true, false]) expect((await start({ ...config, enableGtid }).ended).error).toMatchObject({ code: 36155 });
+  });
+});
+
+test("where MariaDB's numbers go back, rows arrive once, and a copy that this leaves unordered stops the task", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  for (const server of [source, target]) await server.sql("CREATE DATABASE g; CREATE TABLE g.k (a INT)");
+  const write = (server: number, number: number) =>
+    source.sql(`SET server_id = ${server}; SET gtid_seq_no = ${number}; INSERT INTO g.k VALUES (${number})`);
+  const copyAt = (low: Position, end: Position): CopyWatermarks => ({ lowest: low, end, table: () => null });
+  await write(7, 500);
+  await target.sql("INSERT INTO g.k VALUES (500)");
+  const high = await positionOf(source);
+  const config = testSubtask(source, target, { name: "back", enableGtid: true });
+  const arrived = async () => await expect.poll(() => contents(target, "g.k")).toEqual(await contents(source, "g.k"));
+  for (const [server, ...numbers] of [
+    [8, 100, 101],
+    [8, 102],
+    [9, 102, 103],
+  ] as const) {
+    const running = start(config, "w1", world, copyAt(high, high));
+    for (const number of numbers) await write(server, number);
+    await arrived();
+    await running.kill();
+  }
+  const low = await positionOf(source);
+  expect((await start({ ...config, name: "during" }, "w1", world, copyAt(high, low)).ended).error).toMatchObject({ code: 36154 });
+  await write(8, 600);
+  const again = await positionOf(source);
+  await write(9, 600);
+  const twice = copyAt(again, await positionOf(source));
+  expect((await start({ ...config, name: "twice" }, "w1", world, twice).ended).error).toMatchObject({ code: 36154 });
 });

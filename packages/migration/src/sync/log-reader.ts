@@ -43,6 +43,8 @@ export interface LogReaderOptions {
   readonly operators: Operators;
   readonly history: Pick<LogHistory, "endOf" | "preparedRows">;
   readonly progress: Pick<Progress, "events" | "bytes" | "rows" | "transactions" | "blocker" | "notePending">;
+  /** Called before a transaction whose number goes back, with everything before it applied. */
+  readonly onSetback?: (before: Position, gtid: string) => void;
   readonly limits?: HoldLimits;
 }
 
@@ -184,12 +186,13 @@ export class LogReader {
     switch (event.kind) {
       case "rows":
         return this.#handleRows(event, this.#begin(event), signal);
-      case "gtid":
+      case "gtid": {
         this.#transaction = null;
-        this.#begin(event, event.gtid);
+        const { start } = this.#begin(event, event.gtid);
         this.#committedMs =
           event.originalCommitTimestampUs !== null ? Number(event.originalCommitTimestampUs / 1000n) : event.timestamp * 1000;
-        return null;
+        return event.gtid !== null && this.#options.order.goesBack(start, event.gtid) ? this.#passSetback(start, event.gtid) : null;
+      }
       case "query":
         return this.#handleQuery(event, signal);
       case "xid":
@@ -252,6 +255,14 @@ export class LogReader {
       changes: new ChangeCounts(),
     };
     return this.#transaction;
+  }
+
+  /** The checkpoint is made exact, so that no restart has to order transactions from both sides. */
+  async #passSetback(before: Position, gtid: string): Promise<void> {
+    const { applier, onSetback } = this.#options;
+    await applier.drain();
+    onSetback?.(before, gtid);
+    await applier.flush();
   }
 
   #handleRows(event: RowsEvent, transaction: Transaction, signal: AbortSignal): Promise<void> | null {

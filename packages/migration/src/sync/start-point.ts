@@ -1,6 +1,14 @@
 /** Where replication begins: the checkpoint, a start time, the copy's watermark, the task's `meta`, or the source's end. */
 import type { Logger, World } from "@skein/base";
-import { type Connection, formatPosition, gtidSetAt, type Position, parseGtidSet } from "@skein/mysql";
+import {
+  type Connection,
+  comparePositions,
+  formatPosition,
+  gtidSetAt,
+  mariadbGtidsByReading,
+  type Position,
+  parseGtidSet,
+} from "@skein/mysql";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -42,6 +50,7 @@ export async function findStartPoint(facts: StartPointFacts, signal: AbortSignal
     ? // Rows that an earlier run has applied are met again.
       { position: await timePoint(facts, signal), safeUntil: facts.stored === null ? null : facts.master }
     : knownPoint(facts);
+  if (facts.stored === null && facts.copy !== null) await refuseSetback(facts, facts.copy, signal);
   return { position: await withGtid(facts, position, signal), safeUntil };
 }
 
@@ -52,6 +61,23 @@ export function overlapEndOf(
 ): Position | null {
   if (copy !== null || !(config.syncer.safeMode || options.safeModeDurationMs !== null || safeUntil !== null)) return null;
   return stored === null || isAtStartTime(options, copy) ? master : (stored.overlapEnd ?? null);
+}
+
+/** Every position that the copy has recorded. */
+export function watermarksOf(copy: CopyWatermarks | null): Position[] {
+  if (copy === null) return [];
+  const tables = (copy.tables ?? []).flatMap(({ schema, table }) => copy.table(schema, table) ?? []);
+  return [copy.lowest, copy.end, ...tables.flatMap(({ low, high }) => [low, high])];
+}
+
+/** If the lowest GTIDs are not the first in the files, the source has failed over during the copy, or its numbers have gone back. */
+async function refuseSetback({ order, flavor, source }: StartPointFacts, copy: CopyWatermarks, signal: AbortSignal): Promise<void> {
+  if (order.by === "file" || flavor !== "mariadb") return;
+  const [first = copy.lowest, ...later] = watermarksOf(copy).sort(comparePositions);
+  const isHere = async (mark: Position) => (await mariadbGtidsByReading(source, mark, signal)).toString() === mark.gtidSet?.toString();
+  const second = later.find((mark) => !order.reaches(mark, first));
+  if (second !== undefined && (await isHere(first)) && (await isHere(second)))
+    throw dmErrors.gtidsOutOfOrder([`${first.gtidSet?.toString()} to ${second.gtidSet?.toString()}`, "during the copy"]);
 }
 
 async function timePoint({ world, log, config, source, options }: StartPointFacts, signal: AbortSignal): Promise<Position> {

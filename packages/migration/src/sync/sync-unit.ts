@@ -5,6 +5,7 @@
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
+ *   log-watch: a binlog that was reset
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -23,6 +24,7 @@ import {
 } from "@skein/mysql";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
+import { dmErrors } from "../errors.ts";
 import { createExpressionFilter } from "../expression/core/expression-filter.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, OnlineDdl } from "../filter/core/online-ddl.ts";
@@ -44,13 +46,14 @@ import { DefinitionGuard } from "./definition-guard.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
+import { LogWatch } from "./log-watch.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
 import { differInDefaults, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
 import { SourceLink, sourceSeconds } from "./source-link.ts";
-import { findStartPoint, isAtStartTime, overlapEndOf } from "./start-point.ts";
+import { findStartPoint, isAtStartTime, overlapEndOf, watermarksOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
@@ -235,6 +238,7 @@ class Syncer implements SyncUnit {
     const store = createCheckpointStore(target, flavor, server);
     const stored = await store.load(signal);
     const isAnew = isAtStartTime(startOptions, copy);
+    order.setback = isAnew ? null : (stored.global?.setback ?? null);
     const structures = new Structures(store, order, isAnew ? { global: null, tables: [] } : stored);
     const onlineTables = config.onlineDdl ? createOnlineTables(config.shadowTableRules, config.trashTableRules) : null;
     const online = onlineTables === null ? null : new OnlineDdl(onlineTables, []);
@@ -246,7 +250,18 @@ class Syncer implements SyncUnit {
     );
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
-    store.keepOverlap(overlapEnd);
+    store.keep({ overlapEnd, setback: order.setback });
+    const watermarks = watermarksOf(copy);
+    const logWatch = new LogWatch({
+      world,
+      endpoint: endpointOf(config.from),
+      source: this.#source,
+      order,
+      landmark: isAnew ? null : (stored.global?.landmark ?? null),
+      keep: (landmark) => store.keep({ landmark }),
+      applied: () => this.#applier?.applied ?? start,
+    });
+    await logWatch.check(watermarks, signal);
     const guard = new PositionGuard({
       order,
       overlapEnd,
@@ -348,7 +363,7 @@ class Syncer implements SyncUnit {
     this.#reader = new LogReader({
       log,
       clock: world.clock,
-      open: (s) => gate(this.#openStream(start, server, s), start, s),
+      open: (s) => gate(logWatch.checked(this.#openStream(start, server, logWatch, s), s), start, s),
       start,
       order,
       applier,
@@ -361,6 +376,12 @@ class Syncer implements SyncUnit {
       operators,
       history,
       progress: this.#progress,
+      onSetback: (before, gtid) => {
+        const gtids = `${before.gtidSet?.toString()} to ${gtid}`;
+        if (shards?.holds.isEmpty === false) throw dmErrors.gtidsOutOfOrder([gtids, "while shards wait for each other"]);
+        if (!order.goBack(before, gtid, watermarks)) throw dmErrors.gtidsOutOfOrder([gtids, "during the copy"]);
+        store.keep({ setback: order.setback });
+      },
     });
     if (this.#isStopAsked) this.#reader.stop();
     await applier.flush(isAnew ? [store.clearStatement(), ...(shards === null ? [] : [shards.holdsStatement()])] : []);
@@ -369,7 +390,8 @@ class Syncer implements SyncUnit {
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const compare = (s: AbortSignal) => this.#definitions.watch({ target, router, tables, hasApplied }, s);
-    if (shards === null) return await this.#work(reader, [compare], signal).then(() => false);
+    const beside = [compare, (s: AbortSignal) => logWatch.watch(s)];
+    if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;
     const stream = {
@@ -381,7 +403,7 @@ class Syncer implements SyncUnit {
         reader.stop();
       },
     };
-    await this.#work(reader, [compare, (s) => shards.watch(stream, s)], signal);
+    await this.#work(reader, [...beside, (s) => shards.watch(stream, s)], signal);
     if (config.until !== undefined) await shards.untilReleased(() => this.#isStopAsked, signal);
     return !this.#isStopAsked && ((await shards.goBack(store, signal)) || wasStopped);
   }
@@ -401,11 +423,12 @@ class Syncer implements SyncUnit {
     }
   }
 
-  #openStream(start: Position, owner: string, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
+  #openStream(start: Position, owner: string, logWatch: LogWatch, signal: AbortSignal): Stream {
     return openRelayedStream(this.#world, endpointOf(this.#config.from), {
       owner,
       relay: this.#options.relay,
       onSwitch: (type) => {
+        if (type === "remote" && this.#progress.binlogType === "local") logWatch.noteReconnect();
         this.#progress.binlogType = type;
       },
       serverId: this.#config.serverId,
@@ -413,6 +436,7 @@ class Syncer implements SyncUnit {
       by: this.#order.by === "gtid" && start.gtidSet !== null ? "gtid" : "position",
       signal,
       onReconnect: (error, from) => {
+        logWatch.noteReconnect();
         this.#progress.blocker = {
           what: `the source's binlog connection was lost: ${error.message}`,
           nextStep: "The worker reconnects automatically. If this persists, check that the source is running and reachable.",

@@ -11,14 +11,30 @@ import { dmErrors } from "../errors.ts";
 import { createCheckpointTables, metaTable, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
 
-export interface GlobalCheckpoint {
+/** Tells the source's binlog from one that has taken its place on the same server. */
+export interface Landmark {
+  /** As `logOwner` names it. */
+  readonly owner: string;
+  readonly file: string;
+  readonly sizeBytes: number;
+  readonly createdSeconds: number;
+}
+
+/** What the global row holds besides its positions. */
+export interface KeptFacts {
+  /** The source's end when the task first started in safe mode: the target may have contained earlier changes already. */
+  readonly overlapEnd?: Position | null;
+  /** See `LogOrder`. */
+  readonly setback?: Position | null;
+  readonly landmark?: Landmark;
+}
+
+export interface GlobalCheckpoint extends KeptFacts {
   readonly position: Position;
   /** Null if nothing after `position` was applied. */
   readonly horizon: Position | null;
   /** The server that the positions refer to; null if it was not recorded. */
   readonly server: string | null;
-  /** The source's end when the task first started in safe mode: the target may have contained earlier changes already. */
-  readonly overlapEnd?: Position;
 }
 
 export interface TableCheckpoint {
@@ -50,14 +66,22 @@ export interface CheckpointStore {
   clearStatement(): string;
   /** Whether the global row is at this position, or the table's at this one with this rows event: for a COMMIT without an answer. */
   isRecorded(connection: Connection, at: { readonly position: Position } | Omit<TableCheckpoint, "tableInfo">): Promise<boolean>;
-  /** Stores `overlapEnd` with every later global checkpoint. */
-  keepOverlap(end: Position | null): void;
+  /** Stores these, and those given before, with every later global checkpoint. */
+  keep(facts: KeptFacts): void;
   save(global: Omit<GlobalCheckpoint, "server"> | null, statements: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
+type StoredPosition = readonly [file: string, offset: string, gtids: string];
+
 interface StoredFacts {
   readonly server?: string;
-  readonly overlap?: readonly [file: string, offset: string, gtids: string] | undefined;
+  readonly overlap?: StoredPosition | undefined;
+  readonly setback?: StoredPosition | undefined;
+  readonly landmark?: Landmark | undefined;
+}
+
+function storedPosition(position: Position | null = null): StoredPosition | undefined {
+  return position === null ? undefined : [position.file, String(position.offset), position.gtidSet?.toString() ?? ""];
 }
 
 /** `server`: the source at hand, to be kept with its positions. */
@@ -89,11 +113,11 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     return { file: textOf(file ?? ""), offset: Number(offset ?? 0), gtidSet };
   };
 
-  let overlap: StoredFacts["overlap"];
+  let kept: KeptFacts = {};
 
   const store: CheckpointStore = {
-    keepOverlap(end) {
-      overlap = end === null ? undefined : [end.file, String(end.offset), end.gtidSet?.toString() ?? ""];
+    keep(facts) {
+      kept = { ...kept, ...facts };
     },
     async load(signal) {
       await target.ensure(createCheckpointTables(target.metaSchema, target.task), signal);
@@ -114,6 +138,8 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             horizon,
             server: facts?.server ?? null,
             ...(facts?.overlap && { overlapEnd: positionOf(...facts.overlap) }),
+            ...(facts?.setback && { setback: positionOf(...facts.setback) }),
+            ...(facts?.landmark && { landmark: facts.landmark }),
           };
         } else {
           const text = info === null || info === undefined || info === "null" ? null : textOf(info);
@@ -133,7 +159,8 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     },
     globalStatement: ({ position, horizon }) => {
       const safe = horizon === null ? { file: "", offset: 0, gtid: "" } : { ...horizon, gtid: horizon.gtidSet?.toString() ?? "" };
-      return upsert("", "", position, safe, server === null ? null : JSON.stringify({ server, overlap }), true);
+      const facts = { server, overlap: storedPosition(kept.overlapEnd), setback: storedPosition(kept.setback), landmark: kept.landmark };
+      return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);
     },
     tableStatement: ({ schema, table: name, position, rowsEvent, gtid, changes, tableInfo }) =>
       upsert(schema, name, position, { file: "", offset: rowsEvent, gtid: gtid === null ? "" : `${gtid}#${changes}` }, tableInfo, false),

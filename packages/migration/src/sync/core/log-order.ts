@@ -2,6 +2,8 @@
  * All comparisons of binlog positions go through here. GTIDs mean the same on every server of a topology, so they survive a failover that
  * changes the file names. Files and offsets are comparable only within one server's binlog; a task that uses them stops if the server
  * changes.
+ *
+ * MariaDB's numbers go back where two servers write in one domain. Positions before such a *setback* cover nothing that follows it.
  */
 import {
   comparePositions,
@@ -34,15 +36,32 @@ const committingMax = 1000n;
 
 export class LogOrder {
   readonly by: "gtid" | "file";
+  /** The last setback that the stream has reached, with the highest numbers before it. */
+  setback: Position | null = null;
 
   constructor(by: "gtid" | "file") {
     this.by = by;
   }
 
+  /** Whether the transaction that follows `before` has a number that its domain has already reached. */
+  goesBack(before: Position, gtid: string): boolean {
+    return this.by === "gtid" && before.gtidSet?.flavor === "mariadb" && before.gtidSet.hasGtid(gtid);
+  }
+
+  /** Notes a setback. False if one of `marks` lies after it and has a number that was passed before it, so that it orders nothing. */
+  goBack(before: Position, gtid: string, marks: readonly Position[]): boolean {
+    const highest = union(this.setback?.gtidSet ?? null, before.gtidSet);
+    this.setback = { ...before, gtidSet: highest };
+    return marks.every((mark) => {
+      if (this.#isBeforeSetback(mark) || mark.gtidSet === null || highest === null || !has(mark, gtid)) return true;
+      return gtidSetHas(gtidSetSubtract(mark.gtidSet, highest), gtid);
+    });
+  }
+
   /** The event's transaction is complete at `position`, which is an end of a transaction. */
   isCovered({ end, gtid }: EventPlace, position: Position): boolean {
     if (this.by === "file") return comparePositions(end, position) <= 0;
-    return gtid === null ? contains(position, end) : has(position, gtid);
+    return (gtid === null ? contains(position, end) : has(position, gtid)) && !this.#isBeforeSetback(position);
   }
 
   /** The event is before `until`, which may be within a transaction or guessed ahead. */
@@ -73,7 +92,7 @@ export class LogOrder {
   /** With the event's own transaction complete. */
   through({ end, gtid }: Omit<EventPlace, "start">): Position {
     if (this.by === "file" || gtid === null || end.gtidSet === null) return end;
-    return { ...end, gtidSet: gtidSetAhead(end.gtidSet, gtid, 0n) };
+    return { ...end, gtidSet: end.gtidSet.add(gtid) };
   }
 
   /** An upper bound on the transactions that were visible in the source when its binlog ended at `position`. */
@@ -111,7 +130,12 @@ export class LogOrder {
     // Checkpoints of earlier versions have a horizon without GTIDs.
     const had = this.seenUntil(master).gtidSet;
     const until = { ...horizon, gtidSet: horizon.gtidSet === null || had === null ? had : gtidSetIntersect(horizon.gtidSet, had) };
-    return contains(position, until) ? null : until;
+    return contains(position, until) && !this.#isBeforeSetback(position) ? null : until;
+  }
+
+  /** Files alone do not tell, since a position may be another server's. */
+  #isBeforeSetback(position: Position): boolean {
+    return this.setback !== null && comparePositions(position, this.setback) <= 0 && contains(this.setback, position);
   }
 }
 

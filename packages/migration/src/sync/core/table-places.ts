@@ -60,7 +60,7 @@ export class TablePlaces {
       return 0;
     }
     if (event.gtid === place.gtid) return Math.min(count, Math.max(0, place.changes - before));
-    return this.#order.isCovered(event, place.position) ? count : 0;
+    return this.#order.isCovered(event, this.#order.through({ end: place.position, gtid: place.gtid })) ? count : 0;
   }
 
   /** The table's checkpoint row for a global checkpoint at `position`. It never moves backwards. */

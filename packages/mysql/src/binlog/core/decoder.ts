@@ -597,7 +597,7 @@ function supportsChecksums(serverVersion: string): boolean {
   return major > 5 || minor > 6 || (minor === 6 && patch >= 1);
 }
 
-/** count u32 (upper 4 bits: flags) · { domain u32 · server u32 · sequence u64 } … */
+/** count u32 (upper 4 bits: flags) · { domain u32 · server u32 · sequence u64 } …; a domain's newest comes last. */
 function parseGtidList(body: Buffer): MariadbGtidSet {
   const reader = new ByteReader(body);
   const count = reader.u32() & 0x0fff_ffff;
@@ -606,7 +606,7 @@ function parseGtidList(body: Buffer): MariadbGtidSet {
   for (let index = 0; index < count; index++) {
     const domain = reader.u32();
     const server = reader.u32();
-    set = set.union(new MariadbGtidSet().add({ domain, server, sequence: reader.u64() }));
+    set = set.add({ domain, server, sequence: reader.u64() });
   }
   return set;
 }

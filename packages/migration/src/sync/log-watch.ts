@@ -1,0 +1,148 @@
+/**
+ * Notices that the source has reset its binlog or lost its end (SPEC.md S29). It then uses positions and GTIDs again, and new transactions
+ * would pass for applied ones.
+ */
+import { isCodedError, type World } from "@skein/base";
+import {
+  type BinlogEvent,
+  type Connection,
+  compareBinlogFiles,
+  comparePositions,
+  firstOffset,
+  formatPosition,
+  type GtidSet,
+  gtidSetSubtract,
+  logStatus,
+  MysqlConnectionError,
+  type MysqlEndpoint,
+  MysqlServerError,
+  mariadbGtidsByReading,
+  type Position,
+  parseGtidSet,
+} from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { createdSecondsOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
+import type { LogOrder } from "./core/log-order.ts";
+import type { SourceLink } from "./source-link.ts";
+
+export interface LogWatchOptions {
+  readonly world: World;
+  readonly endpoint: MysqlEndpoint;
+  readonly source: SourceLink;
+  readonly order: LogOrder;
+  /** Of an earlier run. */
+  readonly landmark: Landmark | null;
+  readonly keep: (landmark: Landmark) => void;
+  readonly applied: () => Position;
+}
+
+type Stream = AsyncIterable<readonly BinlogEvent[]>;
+
+const pollMs = 1000;
+
+export class LogWatch {
+  readonly #options: LogWatchOptions;
+  #landmark: Landmark | null;
+  #isUnchecked = false;
+
+  constructor(options: LogWatchOptions) {
+    this.#options = options;
+    this.#landmark = options.landmark;
+  }
+
+  /** Throws 36155 unless the source's binlog continues the one that was last seen, and has the copy's `watermarks`. */
+  async check(watermarks: readonly Position[], signal: AbortSignal): Promise<void> {
+    const { world, endpoint, order } = this.#options;
+    const known = this.#landmark;
+    const log = await readSourceLog(world, endpoint, signal);
+    const last = log.files.at(-1);
+    if (last === undefined) return;
+    const createdSeconds = await createdSecondsOf(world, log, last.file, signal);
+    const now = { owner: log.owner, ...last, createdSeconds };
+    if (known?.owner === log.owner && !(await this.#continues(log, known, now, signal))) {
+      const applied = this.#options.applied();
+      // A binlog may be reset safely if the GTIDs are carried over.
+      if (order.by === "file" || (await this.#reuses([applied], log, "before", signal))) throw dmErrors.logReset([formatPosition(applied)]);
+    }
+    const beyond = watermarks.filter((mark) => comparePositions(mark, { file: last.file, offset: last.sizeBytes, gtidSet: null }) > 0);
+    if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
+      throw dmErrors.logReset([formatPosition(beyond[0])]);
+    this.#note(now);
+  }
+
+  /** Call when the stream opens another connection to the source. */
+  noteReconnect(): void {
+    this.#isUnchecked = true;
+  }
+
+  /** Holds back the events of a new connection until the binlog is checked. */
+  async *checked(stream: Stream, signal: AbortSignal): Stream {
+    for await (const events of stream) {
+      if (this.#isUnchecked) {
+        this.#isUnchecked = false;
+        await this.check([], signal);
+      }
+      yield events;
+    }
+  }
+
+  /** Keeps the landmark near the end of the binlog. */
+  async watch(signal: AbortSignal): Promise<never> {
+    const { world, source } = this.#options;
+    for (;;) {
+      await world.clock.sleep(pollMs, signal);
+      try {
+        const status = await logStatus(await source.get(signal), signal);
+        const [known, sizeBytes] = [this.#landmark, Number(status?.["Position"])];
+        if (known !== null && known.file === status?.["File"] && known.sizeBytes <= sizeBytes) this.#note({ ...known, sizeBytes });
+        else await this.check([], signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        // The stream decides whether the source is lost.
+        const isFault = isCodedError(error) || error instanceof MysqlConnectionError || error instanceof MysqlServerError;
+        if (!isFault || dmErrors.logReset.is(error)) throw error;
+        world.log.debug("the source's binlog is checked later", { error });
+      }
+    }
+  }
+
+  #note(landmark: Landmark): void {
+    this.#landmark = landmark;
+    this.#options.keep(landmark);
+  }
+
+  async #continues(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<boolean> {
+    const same = log.files.find(({ file }) => file === known.file);
+    if (same === undefined) return compareBinlogFiles(now.file, known.file) > 0; // purged
+    if (same.sizeBytes < known.sizeBytes) return false;
+    const createdSeconds =
+      same.file === now.file ? now.createdSeconds : await createdSecondsOf(this.#options.world, log, same.file, signal);
+    return createdSeconds === known.createdSeconds;
+  }
+
+  /**
+   * Whether the positions have GTIDs of the source's own that are not among those before or through its present binlog. GTIDs of other
+   * servers keep their meaning.
+   */
+  async #reuses(positions: readonly Position[], log: SourceLog, part: "before" | "through", signal: AbortSignal): Promise<boolean> {
+    const source = await this.#options.source.get(signal);
+    // The nodes of a Galera cluster may share a server id, and each has its own files.
+    if ((await source.query("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'", signal)).rows[0]?.[1] === "ON") return false;
+    const spent = await spentGtids(source, log, part, signal);
+    return positions.some(({ gtidSet }) => gtidSet !== null && hasOwn(gtidSetSubtract(gtidSet, spent), log.owner));
+  }
+}
+
+async function spentGtids(source: Connection, { flavor, files }: SourceLog, part: "before" | "through", signal: AbortSignal) {
+  if (flavor === "mariadb" && part === "before")
+    return await mariadbGtidsByReading(source, { file: files[0]?.file ?? "", offset: firstOffset }, signal);
+  const name = flavor === "mariadb" ? "gtid_binlog_state" : part === "before" ? "gtid_purged" : "gtid_executed";
+  return parseGtidSet((await source.query(`SELECT @@GLOBAL.${name}`, signal)).rows[0]?.[0] ?? "", flavor);
+}
+
+function hasOwn(set: GtidSet, owner: string): boolean {
+  return set.flavor === "mysql"
+    ? set.sources.some((source) => source.startsWith(owner))
+    : set.gtids.some(({ server }) => `${server}` === owner);
+}
