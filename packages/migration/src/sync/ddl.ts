@@ -14,7 +14,6 @@ import {
   schemaOfName,
   type TableDefinition,
 } from "@skein/mysql";
-import { createSchema } from "../copy/structures.ts";
 import { dmErrors } from "../errors.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
@@ -216,7 +215,6 @@ export class DdlHandler {
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
     if (runs && outline.what === "alter table" && table !== undefined)
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
-    if (runs) await this.#createRoutedSchemas(names, logged, signal);
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -253,17 +251,6 @@ export class DdlHandler {
         return await this.#asWritten(outline, names, logged, signal);
       default:
         return way satisfies never;
-    }
-  }
-
-  /** Table rules can spread a schema over several of the target, and CREATE DATABASE makes only one of them. */
-  async #createRoutedSchemas(names: readonly PlaceName[], logged: LoggedDdl, signal: AbortSignal): Promise<void> {
-    const { router, tables, target, flavor, online } = this.#options;
-    for (const { schema, name } of names) {
-      if (router.schemasOf(schema).length === 1 || online?.isToolTable(schema, name) === true) continue;
-      if (!tables.isWanted(schema, name) || !logged.isLetPass()) continue;
-      const defaults = await this.#charsets.source(schema, signal);
-      await createSchema(target, router.route(schema, name).schema, defaults && { ...defaults, create: "" }, flavor, signal);
     }
   }
 
@@ -317,6 +304,8 @@ export class DdlHandler {
     };
     const [subject] = outline.names;
     const schemaOf = subject?.schema ?? event.schema;
+    for (const { schema, name } of names) await this.#charsets.createRouted(schema, route(schema, name).schema, signal);
+    if (outline.what === "alter database") await this.#charsets.createRouted(schemaOf, router.routeSchema(schemaOf), signal);
     const saysNone = outline.what === "create table" && outline.optionsStart !== null && !outline.saysCharset;
     const charset = saysNone ? await this.#charsets.difference(schemaOf, route(schemaOf, subject?.name ?? "").schema, signal) : null;
     const written = writtenStatement(

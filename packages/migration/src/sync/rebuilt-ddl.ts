@@ -295,6 +295,7 @@ export class RebuiltDdl {
       return { schema: route.schema, name: route.table };
     });
     await this.#options.beforeExecute();
+    await this.#createSchemas(statement, event, signal);
     const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
@@ -322,6 +323,16 @@ export class RebuiltDdl {
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  async #createSchemas(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<void> {
+    const { router, charsets } = this.#options;
+    if (statement.kind === "alterDatabase") {
+      const schema = statement.name ?? event.schema;
+      await charsets.createRouted(schema, router.routeSchema(schema), signal);
+    }
+    for (const { schema = event.schema, name } of statement.kind === "dropTables" ? [] : statementTables(statement))
+      await charsets.createRouted(schema, router.route(schema, name).schema, signal);
   }
 
   #trackOnly(statement: DdlStatement, event: QueryEvent): DdlOutcome {

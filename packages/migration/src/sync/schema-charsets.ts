@@ -1,6 +1,7 @@
 /** The character set that a table of the source gets when its statement says none: that of its schema, which the target's need not share. */
 
 import { type Connection, quoteText } from "@skein/mysql";
+import { createSchema } from "../copy/structures.ts";
 import type { Router } from "../filter/core/router.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
@@ -12,6 +13,7 @@ export interface Charset {
 }
 
 export interface SchemaCharsetsOptions {
+  readonly flavor: "mysql" | "mariadb";
   readonly source: () => Promise<Connection>;
   readonly pending: PendingAlters;
   readonly router: Router;
@@ -35,7 +37,9 @@ export class SchemaCharsets {
     if (followed !== undefined) return followed;
     const { pending, router } = this.#options;
     const present = await this.#ofSource(schema, signal);
-    const there = await this.#ofTarget(router.routeSchema(schema), signal);
+    // The copy creates only the schemas that get tables.
+    let there: Charset | null = null;
+    for (const to of router.schemasOf(schema)) there ??= await this.#ofTarget(to, signal);
     if (present === null || there === null || present.collation === there.collation) return present;
     // Until a pending ALTER DATABASE is replicated, the target still has the source's old defaults.
     const isAlteredLater = (await pending.list(signal)).some(
@@ -50,6 +54,14 @@ export class SchemaCharsets {
     const source = await this.source(schema, signal);
     if (source === null) return null;
     return (await this.#ofTarget(to, signal))?.collation === source.collation ? null : source;
+  }
+
+  /** Gives the target `to`, if it lacks it. Table rules spread a schema over several, of which CREATE DATABASE makes only one. */
+  async createRouted(schema: string, to: string, signal: AbortSignal): Promise<void> {
+    const { router, target, flavor } = this.#options;
+    if (router.schemasOf(schema).length === 1) return;
+    const defaults = await this.source(schema, signal);
+    await createSchema(target, to, defaults && { ...defaults, create: "" }, flavor, signal);
   }
 
   /** After CREATE, ALTER or DROP DATABASE ran as it was written; `to` is null if the target's schema may be an older one. */

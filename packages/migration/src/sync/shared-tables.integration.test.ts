@@ -122,3 +122,22 @@ test("tables that a table rule leaves in their schema, and those that it takes o
     { u: "2", stays: "3", late: "4", v: null },
   ]);
 });
+
+test("DROP DATABASE stops the task if a table rule has put rows elsewhere", async () => {
+  await expect(replicate("DROP DATABASE e", { routes: [merged] })).rejects.toThrow(/code=36061.*would leave its rows in `d`.`t`/s);
+});
+
+test.each([
+  ["as written", {}],
+  ["with shard-mode", { shardMode: "pessimistic" }],
+] satisfies [string, Partial<SubtaskConfig>][])("ALTER DATABASE leaves the schema of a table rule alone, %s", async (_, change) => {
+  const config = await prepare(source, target, {
+    copied: "",
+    logged: "ALTER DATABASE d CHARSET ascii; CREATE TABLE u (s CHAR(1)); CREATE TABLE stays (s CHAR(1))",
+  });
+  await target.sql("DROP DATABASE d; DROP DATABASE IF EXISTS g; CREATE DATABASE g CHARSET latin2");
+  await catchUp({ ...config, routes: [{ ...merged, schemaPattern: "d", targetSchema: "g" }], ...change });
+  const found = await target.sql(`SELECT CONCAT_WS(' ', SCHEMA_NAME, DEFAULT_CHARACTER_SET_NAME, TABLE_NAME, TABLE_COLLATION) r
+    FROM information_schema.SCHEMATA JOIN information_schema.TABLES ON TABLE_SCHEMA = SCHEMA_NAME WHERE SCHEMA_NAME IN ('d', 'g') ORDER BY 1`);
+  expect(found.map(({ r }) => r)).toEqual(["d ascii stays ascii_general_ci", "g latin2 t ascii_general_ci"]);
+});

@@ -94,17 +94,15 @@ export async function refuseSharedSchema(
   signal: AbortSignal,
 ): Promise<void> {
   const others = (await taskTables(signal)).filter((each) => !each.isOwnSource || each.schema !== schema);
-  const claimed = new Set(others.map(({ route }) => tableName(route)));
   const dropped = router.routeSchema(schema);
   // Not by table: the source may be ahead, and have other names by now.
   const sharer = others.find(({ route }) => route.schema === dropped);
-  const reached = router.schemasOf(schema);
   const advice = `remove the data of ${schema} there by hand or leave it, and use \`binlog skip\`. Do not drop a table that other shards share`;
   await beforeExecute();
   for (const there of await listTables(target, signal)) {
     const name = tableName(there);
     let problem: string | null = null;
-    if (there.schema !== dropped) problem = !claimed.has(name) && reached.includes(there.schema) ? `it would leave ${name}` : null;
+    if (there.schema !== dropped) problem = router.mayFill(schema, there) ? `it would leave its rows in ${name}` : null;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
     if (problem === null) continue;

@@ -106,6 +106,12 @@ describe("routes", () => {
     expect(routes.routeSchema("shop_2")).toBe("shop");
   });
 
+  test("a table rule does not route its schema", () => {
+    const routes = router(rule({ schemaPattern: "shop*", tablePattern: "ord_*", targetSchema: "all", targetTable: "ord" }));
+    expect(routes.routeSchema("shop_1")).toBe("shop_1");
+    expect(["ord", "cust"].map((table) => routes.mayFill("shop_1", { schema: "all", table }))).toEqual([true, false]);
+  });
+
   test("two table rules on one table are 40080", () => {
     const routes = router(
       rule({ schemaPattern: "a", tablePattern: "t*", targetSchema: "x" }),

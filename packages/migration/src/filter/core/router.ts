@@ -19,9 +19,12 @@ export interface Route {
 export interface Router {
   /** Throws 40080 when more than one table rule matches. */
   route(schema: string, table: string): Route;
+  /** For statements about the schema itself. Table rules play no part. */
   routeSchema(schema: string): string;
   /** Every schema of the target that a table of this one can go to. */
   schemasOf(schema: string): string[];
+  /** Whether a table rule can send a table of this schema to `target`. */
+  mayFill(schema: string, target: Pick<Route, "schema" | "table">): boolean;
 }
 
 export function createRouter(rules: readonly RouteRule[], options: { readonly caseSensitive: boolean; readonly sourceId: string }): Router {
@@ -41,10 +44,11 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   });
   const tableRules = compiled.filter(({ table }) => table !== null);
   const schemaRules = compiled.filter(({ table }) => table === null);
-  const routeSchema = (schema: string) => schemaRules.find((rule) => rule.schema.matches(schema))?.targetSchema ?? schema;
+  const routeSchema = (schema: string) => schemaRules.find((rule) => rule.schema.matches(schema))?.targetSchema || schema;
+  const tableRulesOf = (schema: string) => tableRules.filter((rule) => rule.schema.matches(schema));
 
   const decide = (schema: string, table: string): Route => {
-    const matching = tableRules.filter((rule) => rule.schema.matches(schema) && rule.table?.matches(table) === true);
+    const matching = tableRulesOf(schema).filter((rule) => rule.table?.matches(table) === true);
     if (matching.length > 1) throw dmErrors.routeConflict([schema, table]);
     const rule = matching[0] ?? schemaRules.find((candidate) => candidate.schema.matches(schema));
     if (rule === undefined) return { schema, table, extracted: [] };
@@ -61,16 +65,14 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   };
   return {
     route: memoizePair(decide),
-    schemasOf: (schema) => [
-      routeSchema(schema),
-      ...tableRules.filter((rule) => rule.schema.matches(schema)).map((rule) => rule.targetSchema || schema),
-    ],
-    /** A schema that only table rules name is created under their target's name. */
-    routeSchema: (schema) => {
-      const bySchema = routeSchema(schema);
-      if (bySchema !== schema) return bySchema;
-      return tableRules.find((rule) => rule.schema.matches(schema) && rule.targetSchema !== "")?.targetSchema ?? schema;
-    },
+    routeSchema,
+    schemasOf: (schema) => [routeSchema(schema), ...tableRulesOf(schema).map((rule) => rule.targetSchema || schema)],
+    mayFill: (schema, target) =>
+      tableRulesOf(schema).some(
+        (rule) =>
+          (rule.targetSchema || schema) === target.schema &&
+          (rule.targetTable === "" ? rule.table?.matches(target.table) === true : rule.targetTable === target.table),
+      ),
   };
 }
 

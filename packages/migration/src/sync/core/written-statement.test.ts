@@ -45,6 +45,19 @@ describe("the text for the target", () => {
     expect(written("alter table c add foreign key (p) references par (id)").schema).toBe("store");
   });
 
+  test.each([
+    ["create table t (p int references p (id))", "create table `all`.`t` (p int references `shop`.`p` (id))", ""],
+    ["create table shop.t (p int references p (id))", "create table `all`.`t` (p int references `shop`.`p` (id))", ""],
+    ["create table p (t int references t (id))", "create table p (t int references `all`.`t` (id))", "shop"],
+    ["create table t like p", "create table `all`.`t` like p", "shop"],
+  ])("a table rule takes one table out of its schema: %s", (sql, text, schema) => {
+    const spread = {
+      schema: (name: string) => name,
+      table: (from: string, name: string) => ({ schema: name === "t" ? "all" : from, name }),
+    };
+    expect(writtenStatement(sql, outlined(sql), "shop", spread)).toMatchObject({ text, schema });
+  });
+
   test("time limits are dropped, and other settings are passed on", () => {
     expect(written("set statement lock_wait_timeout=5 for alter table t add a int").text).toBe("alter table t add a int");
     expect(written("set statement max_statement_time=5, sort_buffer_size=99 for alter table old add a int").text).toBe(

@@ -51,12 +51,8 @@ export function writtenStatement(
   tableCharset: { readonly charset: string; readonly collation: string } | null = null,
 ): WrittenStatement {
   const subjects = outline.names.filter(({ role }) => role === "subject");
-  // Unqualified references from a qualified table resolve to that table's schema, not the session's.
-  const isOwn = ({ role }: NameInText) => subjects[0]?.schema !== undefined && (role === "referenced" || role === "qualifier");
-  // Table rules can spread a schema over several, and only one with a table of the statement is sure to exist.
-  const anchor = outline.names.find((name) => name.schema === undefined && name.name !== "" && !isOwn(name));
-  const schema =
-    defaultSchema === "" ? "" : anchor === undefined ? routes.schema(defaultSchema) : routes.table(defaultSchema, anchor.name).schema;
+  const schema = defaultSchema === "" ? "" : routes.schema(defaultSchema);
+  const routed = (name: NameInText) => routes.table(schemaOfName(name, outline, defaultSchema), name.name);
   // A source that stores names in lower case accepts any case. The target may not.
   const isAsStored = (name: NameInText) => sql.slice(name.start, name.end).includes(name.name === "" ? (name.schema ?? "") : name.name);
   const rename = (name: NameInText): string | null => {
@@ -65,10 +61,9 @@ export function writtenStatement(
       return to === name.schema && isAsStored(name) ? null : quoteIdentifier(to);
     }
     if (name.role === "qualifier") return qualifier(name, subjects, defaultSchema, routes);
-    const from = schemaOfName(name, outline, defaultSchema);
-    const to = routes.table(from, name.name);
-    // The schema to which an unqualified name would resolve in the target.
-    const own = from === defaultSchema ? schema : (subjects[0]?.schema ?? schema);
+    const to = routed(name);
+    // An unqualified parent resolves to the schema of its child, not the session's.
+    const own = name.role === "referenced" && subjects[0] !== undefined ? routed(subjects[0]).schema : schema;
     const isSame = isAsStored(name) && to.name === name.name && to.schema === (name.schema ?? own);
     return isSame ? null : quoteTable(to.schema, to.name);
   };
@@ -94,7 +89,10 @@ export function writtenStatement(
   }
   // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
   text = outline.what === "create table" ? text.replace(/\s+START\s+TRANSACTION\s*$/i, "") : text;
-  const needsSchema = outline.names.length === 0 || outline.names.some((name) => name.schema === undefined && !isOwn(name));
+  // The target may lack the schema if table rules send all the statement's tables elsewhere.
+  const isInSchema = (name: NameInText) =>
+    name.schema === undefined && name.role !== "referenced" && name.role !== "qualifier" && routed(name).schema === schema;
+  const needsSchema = outline.names.length === 0 || outline.names.some(isInSchema);
   return { text, isAsLogged: text === sql, schema: needsSchema ? schema : "" };
 }
 
