@@ -19,6 +19,7 @@ import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
@@ -27,7 +28,7 @@ import { untestedVersion } from "./core/tested-versions.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
-import { open, readGrants, readSource, routedTables, type Source, variable } from "./source-facts.ts";
+import { open, readGrants, readSource, type Source, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
 
 export interface CheckOutcome {
@@ -211,7 +212,7 @@ function targetItems(sources: readonly Source[], target: Connection, signal: Abo
       instruction: grantAdvice(sources.map(({ subtask }) => subtask.to)),
       run: async () => {
         const grants = await readGrants(target, signal);
-        const schemas = new Set(sources.flatMap((source) => routedTables(source).map(({ schema }) => schema)));
+        const schemas = new Set(sources.flatMap((source) => routedTables(source).map(({ route }) => route.schema)));
         for (const { metaSchema } of subtasks) schemas.add(metaSchema);
         const lacking = [...schemas].flatMap((schema) => {
           const names = targetPrivileges.filter((name) => !grants.has(name, schema));
@@ -414,10 +415,10 @@ function structureItems(sources: readonly Source[], target: Connection, removesM
   if (first === undefined) return [];
   const { shardMode } = first.subtask;
   const groups = new Map<string, TableDefinition[]>();
-  for (const { source, schema, table } of sources.flatMap(routedTables)) {
-    if (source.definition === null) continue;
-    const key = quoteTable(schema, table);
-    groups.set(key, [...(groups.get(key) ?? []), source.definition]);
+  for (const { definition, route } of sources.flatMap(routedTables)) {
+    if (definition === null) continue;
+    const key = quoteTable(route.schema, route.table);
+    groups.set(key, [...(groups.get(key) ?? []), definition]);
   }
   const items: Item[] = [
     {

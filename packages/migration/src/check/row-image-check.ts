@@ -2,9 +2,10 @@
 import { type Connection, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { leanestRowImage } from "../copy/source.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowImageProblems, type TablePair } from "./core/row-images.ts";
-import { readTables, routedTables, type Source, variable } from "./source-facts.ts";
+import { readTables, type Source, variable } from "./source-facts.ts";
 
 /** `readPairs` is called only if the images are partial. */
 export async function checkRowImages(
@@ -30,8 +31,12 @@ export async function checkRowImages(
 
 export async function readTablePairs(source: Source, target: Connection, signal: AbortSignal): Promise<TablePair[]> {
   const routed = routedTables(source);
-  const existing = await readTables(target, routed, signal);
-  return routed.flatMap(({ source: { definition }, extracted }, at) =>
+  const existing = await readTables(
+    target,
+    routed.map(({ route }) => route),
+    signal,
+  );
+  return routed.flatMap(({ definition, route: { extracted } }, at) =>
     definition === null
       ? []
       : { source: definition, target: existing[at]?.definition ?? null, extracted: extracted.map(({ column }) => column) },

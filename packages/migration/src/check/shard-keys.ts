@@ -1,8 +1,9 @@
 /** Finds shards that use the same key for different rows, of which the copy would keep only one. */
 import { type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { routedTables } from "../filter/core/table-selection.ts";
 import { columnOf, nameOf } from "../shard/core/structure.ts";
 import type { CheckProblem } from "./core/report.ts";
-import { readTables, routedTables, type Source } from "./source-facts.ts";
+import { readTables, type Source } from "./source-facts.ts";
 
 /** From each end of every shard's key. Counters that start at the same value collide at once. */
 const rowsSampled = 100;
@@ -10,22 +11,20 @@ const rowsSampled = 100;
 export async function collidingKeys(sources: readonly Source[], target: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
   const shards = sources.flatMap((source) => routedTables(source).map((routed) => ({ ...routed, from: source })));
   const problems: CheckProblem[] = [];
-  for (const [name, group] of Map.groupBy(shards, ({ schema, table }) => quoteTable(schema, table))) {
+  for (const [name, group] of Map.groupBy(shards, ({ route }) => quoteTable(route.schema, route.table))) {
     const [first, second] = group;
     if (first === undefined || second === undefined) continue;
-    const [there] = await readTables(target, [first], signal);
-    const key = primaryKeyOf(there?.definition ?? first.source.definition);
-    const columns = (first.source.definition?.columns ?? []).map(nameOf);
-    const shared = columns.filter((column) =>
-      group.every(({ source }) => source.definition !== null && columnOf(source.definition, column)),
-    );
+    const [there] = await readTables(target, [first.route], signal);
+    const key = primaryKeyOf(there?.definition ?? first.definition);
+    const columns = (first.definition?.columns ?? []).map(nameOf);
+    const shared = columns.filter((column) => group.every(({ definition }) => definition !== null && columnOf(definition, column)));
     // A key with a column that the route adds is meant to tell the shards apart; any other key would need a scan.
-    const isOwnKey = group.every(({ source }) => primaryKeyOf(source.definition).join() === key.join());
+    const isOwnKey = group.every(({ definition }) => primaryKeyOf(definition).join() === key.join());
     if (key.length === 0 || !isOwnKey) continue;
     const seen = new Map<string, { readonly shard: string; readonly row: string }>();
-    for (const { from, source } of group) {
-      const shard = `${from.subtask.sourceId}-${quoteTable(source.schema, source.table)}`;
-      const rows = await sample(from.connection, source.definition as TableDefinition, key, shared, signal);
+    for (const { from, schema, table, definition } of group) {
+      const shard = `${from.subtask.sourceId}-${quoteTable(schema, table)}`;
+      const rows = await sample(from.connection, definition as TableDefinition, key, shared, signal);
       const clash = [...rows].find(([value, row]) => (seen.get(value)?.row ?? row) !== row);
       if (clash !== undefined) {
         const short_error = `${seen.get(clash[0])?.shard} and ${shard} have different rows with key (${clash[0]}), and ${name} can keep only one`;

@@ -13,7 +13,6 @@ import type { DbConfig, SubtaskConfig, TableFilterRules } from "../config/subtas
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
-import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
 
@@ -136,9 +135,4 @@ export async function readGrants(connection: Connection, signal: AbortSignal): P
 
 export async function variable(connection: Connection, name: string, signal: AbortSignal): Promise<string> {
   return (await connection.query(`SHOW GLOBAL VARIABLES LIKE '${name}'`, signal)).rows[0]?.[1] ?? "";
-}
-
-export function routedTables({ subtask, tables }: Source) {
-  const router = createRouter(subtask.routes, { caseSensitive: subtask.caseSensitive, sourceId: subtask.sourceId });
-  return tables.map((source) => ({ source, ...router.route(source.schema, source.table) }));
 }

@@ -1,14 +1,14 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 import { type Connection, quoteTable } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
-import { selectionOf } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
-import { readTables, routedTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { leftoverRisks, writtenTableRisks } from "./target-contents.ts";
+import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -32,12 +32,17 @@ export async function structureProblems(
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
     const routed = routedTables(source);
-    const existing = await readTables(target, routed, signal);
+    const existing = await readTables(
+      target,
+      routed.map(({ route }) => route),
+      signal,
+    );
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const missesCascades = replicates && !(await logsCascades(connection, signal));
     const { filter } = selectionOf(subtask);
-    for (const [index, { source: own, schema, table, extracted }] of routed.entries()) {
+    for (const [index, own] of routed.entries()) {
+      const { schema, table, extracted } = own.route;
       if (own.definition === null) {
         problems.push({ severity: "fail", short_error: `structure of ${quoteTable(own.schema, own.table)}: ${own.problem}` });
         continue;

@@ -9,7 +9,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { listTables, openSource, sourceTable } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
-import { selectionOf } from "../filter/core/table-selection.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
 import { shardName, type TableRef } from "./core/group.ts";
 import { type KeyValues, rowsNotIn, selectByKey, shownKey } from "./core/key-values.ts";
 
@@ -27,13 +27,6 @@ export interface Occupants {
   readonly hasStrangers: boolean;
   /** Why a source could not be asked about those; null if all were, or none had to be. */
   readonly doubt: string | null;
-}
-
-export async function routedShards(subtask: SubtaskConfig, source: Connection, signal: AbortSignal): Promise<RoutedShard[]> {
-  const { filter, router } = selectionOf(subtask);
-  return (await listTables(source, signal))
-    .filter(({ schema, table }) => filter.tableAllowed(schema, table))
-    .map(({ schema, table }) => ({ schema, table, route: router.route(schema, table) }));
 }
 
 /** Unless the task file says what to do with duplicates. */
@@ -126,7 +119,7 @@ export class KeyCollisions implements Disposable {
   async #shardsOf(subtask: SubtaskConfig): Promise<readonly RoutedShard[]> {
     const known = this.#shards.get(subtask.sourceId);
     if (known !== undefined) return known;
-    const shards = await routedShards(subtask, await this.#connect(subtask), this.#signal);
+    const shards = routedTables({ subtask, tables: await listTables(await this.#connect(subtask), this.#signal) });
     this.#shards.set(subtask.sourceId, shards);
     return shards;
   }

@@ -2,9 +2,10 @@
 import type { World } from "@skein/base";
 import { metastoreErrors } from "@skein/metastore";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { openSource } from "../copy/source.ts";
+import { listTables, openSource } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
-import { addressOf, type RoutedShard, routedShards, type TaskSubtasks } from "./key-collisions.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
+import { addressOf, type RoutedShard, type TaskSubtasks } from "./key-collisions.ts";
 
 export interface TaskTable extends RoutedShard {
   readonly source: string;
@@ -26,7 +27,7 @@ export async function readTaskTables(
   const tables: TaskTable[][] = [];
   for (const subtask of [config, ...others]) {
     await using connection = await openSource(world, subtask.from, signal);
-    const shards = await routedShards(subtask, connection, signal);
+    const shards = routedTables({ subtask, tables: await listTables(connection, signal) });
     tables.push(shards.map((shard) => ({ ...shard, source: subtask.sourceId, isOwnSource: subtask === config })));
   }
   return tables.flat();
