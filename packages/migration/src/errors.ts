@@ -8,6 +8,7 @@ import { MysqlConnectionError } from "@skein/mysql";
 import { commonErrors } from "./errors/common.ts";
 import { comparisonErrors } from "./errors/comparison.ts";
 import { configErrors } from "./errors/config.ts";
+import type { Handling } from "./errors/error-class.ts";
 import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
 import { relayErrors } from "./errors/relay.ts";
@@ -28,6 +29,13 @@ export const dmErrors = {
   ...workerErrors,
   ...schedulerErrors,
 } as const;
+
+const handlings = new Map(Object.values(dmErrors).flatMap((error) => ("handling" in error ? [[error.code, error.handling] as const] : [])));
+
+/** By code, since a status has no more of the definition. */
+export function handlingOf(code: number): Handling {
+  return handlings.get(code) ?? { needsResume: true, adviceAt: null };
+}
 
 /** Any thrown value as a coded error: an unreachable server is always 10001, and anything else without a code is 50000. */
 export function asCodedError(error: unknown): CodedError {

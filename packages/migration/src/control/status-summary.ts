@@ -1,4 +1,5 @@
 /** The short status of all tasks, and the status in words. Pure. */
+import { handlingOf } from "../errors.ts";
 import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
 export interface StatusSummary {
@@ -79,9 +80,6 @@ export function whyText(status: QueryStatusListMessage): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** Their advice ends in `binlog skip`, which resumes by itself, or in a new start. */
-const codesWithoutResume: ReadonlySet<number> = new Set([36071, 36140, 36141, 36142, 36144]);
-
 function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
@@ -99,7 +97,7 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   if (subtask.msg !== undefined && subtask.msg !== "") lines.push(`    ${subtask.msg}`);
   if (subtask.stage === "Paused") {
     if (errors.length === 0) lines.push("    blocked: it was paused", `    next: dmctl resume-task ${subtask.name}`);
-    else if (!errors.some(({ ErrCode }) => codesWithoutResume.has(ErrCode))) lines.push(`    then: dmctl resume-task ${subtask.name}`);
+    else if (errors.every(({ ErrCode }) => handlingOf(ErrCode).needsResume)) lines.push(`    then: dmctl resume-task ${subtask.name}`);
   } else if (errors.length === 0 && blockers.length === 0) lines.push(...unblockedLines(subtask));
   return lines;
 }

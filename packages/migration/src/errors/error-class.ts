@@ -2,16 +2,28 @@ import { define, type ErrorLevel, type ErrorScope } from "@skein/base";
 
 export type Text = string | number;
 
+interface ErrorOptions {
+  readonly level?: ErrorLevel;
+  readonly scope?: ErrorScope;
+  readonly class?: string;
+  /** False if the advice ends in `binlog skip`, which resumes by itself, or in a new start. */
+  readonly needsResume?: boolean;
+}
+
+/** Advice with a `binlog` command, given the arguments that aim it at the statement. */
+type StatementAdvice = (where: string) => string;
+
 /** Returns a function that defines errors of one class. */
 export const errorClass =
   (className: string, defaultLevel: ErrorLevel, defaultScope: ErrorScope = "internal") =>
   <const Args extends readonly unknown[]>(
     code: number,
     message: (...args: Args) => string,
-    workaround = "",
-    options: { readonly level?: ErrorLevel; readonly scope?: ErrorScope; readonly class?: string } = {},
-  ) =>
-    define<Args>({
+    advice: string | StatementAdvice = "",
+    options: ErrorOptions = {},
+  ) => {
+    const workaround = typeof advice === "string" ? advice : advice("<task> -s <source> -b <position>");
+    const error = define<Args>({
       code,
       class: options.class ?? className,
       scope: options.scope ?? defaultScope,
@@ -19,6 +31,15 @@ export const errorClass =
       message,
       ...(workaround === "" ? {} : { workaround }),
     });
+    const handling: Handling = { needsResume: options.needsResume ?? true, adviceAt: typeof advice === "string" ? null : advice };
+    return Object.assign(error, { handling });
+  };
+
+/** What an operator does about an error that has stopped a task. */
+export interface Handling {
+  readonly needsResume: boolean;
+  readonly adviceAt: StatementAdvice | null;
+}
 
 /** Lists as TiDB DM prints them: `[a b c]`. */
 export const list = (items: readonly Text[]): string => `[${items.join(" ")}]`;

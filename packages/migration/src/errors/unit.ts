@@ -200,6 +200,7 @@ export const unitErrors = {
     36071,
     () => "your `safe-mode-duration` in task.yaml is set to 0s, but the task needs safe mode to resume",
     "Please stop the task, set `safe-mode-duration` to more than 0s, and start it again.",
+    { needsResume: false },
   ),
   /** Not an upstream code: the fence refused a worker that lost its source. */
   fenced: syncUnit(

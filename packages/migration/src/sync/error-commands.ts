@@ -2,7 +2,7 @@
 import { isCodedError, type World } from "@skein/base";
 import { formatPosition, type Position, parseStatements, type QueryEvent, statementSchema, statementTables } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { asCodedError, dmErrors } from "../errors.ts";
+import { asCodedError, dmErrors, handlingOf } from "../errors.ts";
 import { binlogWords } from "../shard/core/verdict.ts";
 import { Operators, operatorPosition } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -84,7 +84,7 @@ export function withPlace(error: unknown, current: StatementAtHand | null, subta
   // Without a source, the command would also skip what holds up the task's other sources.
   const where = binlogWords(subtask.name, subtask.sourceId, `${current.start.file}:${current.start.offset}`);
   return error.with({
-    workaround: error.workaround.replace("<task> -s <source> -b <position>", () => where),
+    workaround: handlingOf(error.code).adviceAt?.(where) ?? error.workaround,
     annotate: `startLocation: ${place(current.start)}, endLocation: ${place(current.event.end)}, origin SQL: [${current.event.sql.slice(0, 500)}]`,
   });
 }
