@@ -68,7 +68,7 @@ describe("etcd's services", () => {
     }
   });
 
-  test("end a watch whose own store is gone, so that the client moves on to another member", async () => {
+  test.each([{}, { fromRevision: 1 }])("end a watch %j whose store is gone, so that the client moves to another member", async (start) => {
     const [direct, hidden] = [await serve(), await serve()];
     await using behind = openEtcdMetastore(world, { endpoints: [`127.0.0.1:${hidden.port}`], deadlineMs: 100 });
     const services = etcdServices(world, behind, { name: "m2", clientUrls: [] });
@@ -77,7 +77,10 @@ describe("etcd's services", () => {
     const ending = new AbortController();
     try {
       const ready = Promise.withResolvers<number>();
-      const first = client.watch({ key: "k" }, { signal: ending.signal, onReady: ready.resolve })[Symbol.asyncIterator]().next();
+      const first = client
+        .watch({ key: "k" }, { ...start, signal: ending.signal, onReady: ready.resolve })
+        [Symbol.asyncIterator]()
+        .next();
       await ready.promise;
       await hidden.close();
       await direct.embedded.put("k", "order");

@@ -223,6 +223,7 @@ async function serveWatch(
     const iterator = batches[Symbol.asyncIterator]();
     const first = iterator.next();
     first.catch(ready.reject);
+    ready.promise.catch(() => {}); // with a start revision, only `first` is awaited
     await stream.send({ header: header(from > 0 ? (await store.status()).revision : await ready.promise), watch_id: id, created: true });
     for (let step = await first; step.done !== true; step = await iterator.next()) {
       const events = step.value.events
