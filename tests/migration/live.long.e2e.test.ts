@@ -282,3 +282,33 @@ test("--start-time without a zone is the source's local time", async () => {
   await live.applied("zone");
   expect(await live.ids("zone.a")).toEqual([2]);
 });
+
+test("tables that come in with `stop-task` and `start-task` are copied, or get a warning if the target has rows", async () => {
+  await using live = await startLiveFixture();
+  const { from, to, file, must, why } = live;
+  const restart = async (tables: readonly string[]) => {
+    await must("stop-task", "edit");
+    await must("start-task", await file("edit", tables));
+    await live.applied("edit");
+  };
+  await from.query("CREATE DATABASE edit; USE edit; CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b LIKE a; INSERT INTO b VALUES (1)");
+  await must("start-task", await file("edit", ["a"]));
+  await live.applied("edit");
+  await restart(["a", "b"]);
+  await live.expectEqual("edit");
+  await restart(["a"]);
+  await from.query("INSERT INTO edit.b VALUES (2)");
+  await live.applied("edit");
+  await restart(["a", "b"]);
+  expect(await why("edit")).toContain("`edit`.`b` came into the task after its copy");
+  await must("pause-task", "edit");
+  await to.query("TRUNCATE edit.b");
+  await must("resume-task", "edit");
+  await live.applied("edit");
+  await live.expectEqual("edit");
+  await restart(["a"]);
+  await restart(["a", "b"]);
+  await must("update-task", await file("edit", ["a", "b"]), "--no-history");
+  await live.applied("edit");
+  expect(await why("edit")).not.toContain("came into the task");
+});

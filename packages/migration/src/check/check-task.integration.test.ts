@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseSource } from "../config/source-yaml.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
 import { logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { checkTask } from "./check-task.ts";
@@ -128,6 +129,21 @@ describe.each([
       (await problemsOf(subtask({ mode: "full", blockAllowList: { ...only("shop"), doTables } }, { user: "few", password: "few" }))).join();
     expect(await problems([])).toContain("tables that the account cannot see are not copied");
     expect(await problems([{ schema: "shop", table: "ord" }])).toBe("");
+    const byPattern = subtask({ mode: "full", blockAllowList: only("shop*") }, { user: "few", password: "few" });
+    expect((await problemsOf(byPattern)).join()).toContain("databases that the account cannot see are not copied");
+  });
+
+  test("a task that keeps the records of an earlier copy says what it will not copy", async () => {
+    await server.sql("CREATE DATABASE once; CREATE TABLE once.t (id INT PRIMARY KEY); INSERT INTO once.t VALUES (1)");
+    const task = subtask({ name: "once", blockAllowList: only("once"), routes: [{ ...route("t", "once"), targetTable: "once" }] });
+    await using copy = createCopyUnit(world, task, { worker: "w" });
+    await copy.run(new AbortController().signal);
+    const codes = async (mode: "all" | "full", removesMeta = false) =>
+      (await checkTask(world, [{ ...task, mode }], { removesMeta })).text.match(/(?<=code=)\d+/g) ?? [];
+    expect(await codes("full")).toEqual(["26117"]);
+    await server.sql("TRUNCATE target_db.once");
+    expect(await codes("all")).toEqual(["26116"]);
+    expect(await codes("all", true)).toEqual([]);
   });
 
   test("a misspelt table gets a warning", async () => {

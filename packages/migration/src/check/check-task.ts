@@ -14,7 +14,7 @@ import {
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import type { SubtaskConfig, TablePattern } from "../config/subtask-config.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -387,12 +387,19 @@ async function dumpPrivilegeProblems(
   const lacking = lackingForCopy(grants, facts);
   if (lacking.length > 0) return fail(lacking.join(""));
   // Servers do not list the tables that an account has no privilege on.
-  const isListed = ({ table }: TablePattern) => /^[^*?~[]+$/.test(table);
-  const { doTables } = subtask.blockAllowList;
-  if (doTables.length > 0 && doTables.every(isListed)) return [];
-  return [...new Set(tables.map(({ schema }) => schema))].flatMap((schema) =>
-    grants.has("SELECT", schema) ? [] : warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`),
-  );
+  const areListed = (names: readonly string[]) => names.length > 0 && names.every((name) => /^[^*?~[]+$/.test(name));
+  const { doDbs, doTables } = subtask.blockAllowList;
+  const seesSchemas = grants.has("SELECT") || areListed(doDbs) || areListed(doTables.map(({ schema }) => schema));
+  const problems = seesSchemas
+    ? []
+    : warn(
+        "without SELECT on *.*, databases that the account cannot see are not copied; list them by name in `do-dbs` to have them checked",
+      );
+  if (areListed(doTables.map(({ table }) => table))) return problems;
+  for (const schema of new Set(tables.map((table) => table.schema)))
+    if (!grants.has("SELECT", schema))
+      problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`));
+  return problems;
 }
 
 async function binlogSchemaProblems({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
@@ -429,7 +436,8 @@ function structureItems(sources: readonly Source[], target: Connection, removesM
         "Follow the advice of each problem. If a table has no key, add a primary key or a NOT NULL unique key, or it replicates more slowly.",
       run: async () => {
         const isFresh = doesLoad(first.subtask) && (removesMeta || !(await hasCheckpoint(first.subtask, target, signal)));
-        const problems = await structureProblems(sources, target, { isFresh, replicates: doesSync(first.subtask) }, signal);
+        const continues = doesLoad(first.subtask) && !removesMeta;
+        const problems = await structureProblems(sources, target, { isFresh, continues, replicates: doesSync(first.subtask) }, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));

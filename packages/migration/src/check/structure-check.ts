@@ -1,22 +1,23 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
 import { type Connection, quoteTable } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
+import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
-import { leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
+import { earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
-/** `isFresh`: the task is about to copy its tables from the beginning. */
+/** `isFresh`: the task is about to copy its tables from the beginning. `continues`: it keeps what an earlier run has copied. */
 export async function structureProblems(
   sources: readonly Source[],
   target: Connection,
-  { isFresh, replicates }: { readonly isFresh: boolean; readonly replicates: boolean },
+  { isFresh, continues, replicates }: { readonly isFresh: boolean; readonly continues: boolean; readonly replicates: boolean },
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
@@ -65,7 +66,10 @@ export async function structureProblems(
   }
   const { sameTables, triggers } = await writtenTableRisks(target, written, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
-  const contents = [...triggers, ...(isFresh ? await leftoverRisks(target, prepared, signal) : [])];
+  const contents = [...triggers];
+  for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
+  if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
+    contents.push(...(await leftoverRisks(target, prepared, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
 }

@@ -1,8 +1,11 @@
 /** What the target's existing tables bring with them that would make their rows differ from the source's. */
 import type { CodedError } from "@skein/base";
-import { type Connection, MysqlServerError, quoteTable } from "@skein/mysql";
+import { type Connection, MysqlServerError, quoteTable, quoteText } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
+import { rowsIfThere } from "../live/servers.ts";
 import { readNameFolding } from "../sync/server-defaults.ts";
+import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
 
@@ -29,12 +32,48 @@ export async function writtenTableRisks(
 }
 
 export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
-  // A locked table must not hold up the prechecks.
-  await rowsOrNone(target, "SET SESSION lock_wait_timeout = 1", signal);
+  await limitLockWaits(target, signal);
   const risks: CodedError[] = [];
-  for (const name of tables)
-    if ((await rowsOrNone(target, `SELECT 1 FROM ${name} LIMIT 1`, signal)).length > 0) risks.push(dmErrors.targetNotEmpty([name]));
+  for (const name of tables) if ((await hasRows(target, name, signal)) === true) risks.push(dmErrors.targetNotEmpty([name]));
   return risks;
+}
+
+/** What the records of an earlier copy keep the task from copying. */
+export async function earlierCopyRisks(origin: Source, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+  const { subtask, connection } = origin;
+  const { metaSchema, name, sourceId, mode } = subtask;
+  const meta = (suffix: string) => quoteTable(metaSchema, `${name}_${suffix}`);
+  const own = `id = ${quoteText(sourceId)}`;
+  const states = await rowsOrNone(target, `SELECT DISTINCT state FROM ${meta("copy_table")} WHERE ${own} AND cp_table <> ''`, signal);
+  if (states.length === 0 || states.some(([state]) => state !== "finished" && state !== "gone")) return [];
+  if (mode === "full") return [dmErrors.copyFinished([sourceId])];
+  const filled = await rowsOrNone(
+    target,
+    `SELECT DISTINCT cp_schema, cp_table FROM ${meta("copy_chunk")} WHERE ${own} AND row_count > 0`,
+    signal,
+  );
+  const copied = new Set(filled.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
+  for (const server of [connection, target]) await limitLockWaits(server, signal);
+  const risks: CodedError[] = [];
+  for (const { schema, table, route } of routedTables(origin)) {
+    const [from, to] = [quoteTable(schema, table), quoteTable(route.schema, route.table)];
+    if (copied.has(from) && (await hasRows(target, to, signal)) === false && (await hasRows(connection, from, signal)) === true)
+      risks.push(dmErrors.emptiedTable([to]));
+  }
+  return risks;
+}
+
+/** A locked table must not hold up the prechecks. */
+const limitLockWaits = (server: Server, signal: AbortSignal) => rowsOrNone(server, "SET SESSION lock_wait_timeout = 1", signal);
+
+/** Null if the server does not tell. */
+async function hasRows(server: Connection, table: string, signal: AbortSignal): Promise<boolean | null> {
+  try {
+    return ((await rowsIfThere(server, `SELECT 1 FROM ${table} LIMIT 1`, signal)) ?? []).length > 0;
+  } catch (error) {
+    if (error instanceof MysqlServerError) return null;
+    throw error;
+  }
 }
 
 /** Missing privileges are another check's subject. */

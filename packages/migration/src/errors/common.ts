@@ -148,6 +148,23 @@ export const commonErrors = {
       `${table} already has rows in the target: those that the source lacks will stay, and in a table without a key equal ones will be doubled`,
     "Unless you want to keep them, please empty the table before the start. If the task already runs, stop it first, and start it with --remove-meta.",
   ),
+  uncopiedTable: check(
+    26115,
+    (table: string, obstacle: string) =>
+      `${table} came into the task after its copy, so the target may lack earlier changes. It was not copied: ${obstacle}`,
+    "To have it copied, remove that cause (empty the table in the target), then `pause-task` and `resume-task`; with `shard-mode`, start from scratch. If its rows are up to date, `update-task --no-history` removes this warning.",
+  ),
+  emptiedTable: check(
+    26116,
+    (table: string) =>
+      `${table} is empty or missing in the target, but an earlier run of the task has copied it, so it is not copied again`,
+    "To copy it again, empty all of the task's tables in the target, and use `start-task --remove-meta`.",
+  ),
+  copyFinished: check(
+    26117,
+    (source: string) => `an earlier run of the task has finished the copy of ${source}, so changes since then are not copied`,
+    "To copy again, empty the task's tables in the target, and use `start-task --remove-meta`.",
+  ),
   sameTargetTable: check(
     26114,
     (names: readonly string[]) => `${names.join(" and ")} are one table in the target, which ignores letter case, so their rows would mix`,

@@ -68,7 +68,7 @@ export async function planUpdate(world: World, update: Update, signal: AbortSign
 }
 
 async function planTables(servers: Servers, { before, after, wantsHistory, isStopped, wasRestarted }: Update): Promise<UpdatePlan> {
-  const saved = await loadScopes(servers.target, before, servers.signal);
+  const saved = await loadScopes(servers.target, before, "former_scope", servers.signal);
   if (after.until !== undefined && superseded(saved, before).length > 0) throw dmErrors.tablesBeingAdded(["--until"]);
   if (scopeText(before) === scopeText(after)) return { lines: [], copiesHistory: false };
   if (isStopped && !(await hasRows(servers, metaName(before, "fence"))))

@@ -5,10 +5,9 @@ import type { SyncUnit } from "../sync/sync-unit.ts";
 import { codedTargetError } from "../target/target.ts";
 import type { Unit } from "../unit.ts";
 import { Addition, type ReplicationOptions } from "./addition.ts";
-import { superseded } from "./core/scopes.ts";
+import { type ScopeChanges, settleScope } from "./changed-scope.ts";
 import { createGate } from "./gate.ts";
 import { runUntil } from "./run-until.ts";
-import { loadScopes, type SavedScope } from "./saved-scopes.ts";
 import { connect } from "./servers.ts";
 import { UnitRunner } from "./unit-runner.ts";
 
@@ -19,7 +18,8 @@ export interface Replication extends Unit {
 
 export async function openReplication(given: ReplicationOptions, opening: AbortSignal): Promise<Replication> {
   const { world, config, throttle } = given;
-  const former = await formerScopes(given, opening);
+  const { former, warnings } = await scopeChanges(given, opening);
+  for (const error of warnings) world.log.warn("rows may differ in the target", { task: config.name, source: config.sourceId, error });
   if (former.length > 0 && config.until !== undefined) throw dmErrors.tablesBeingAdded(["--until"]);
   const whole = { gate: createGate(throttle, null) };
   // A stream holds nothing until it runs, so this one can answer for status even if another takes its place.
@@ -54,17 +54,23 @@ export async function openReplication(given: ReplicationOptions, opening: AbortS
     },
     status: () => {
       const status = main.status();
-      return addition === null || status.kind !== "Sync" ? status : { ...status, sync: addition.amend(status.sync) };
+      if (status.kind !== "Sync") return status;
+      const sync = { ...status.sync, warnings: [...warnings, ...(status.sync.warnings ?? [])] };
+      return { ...status, sync: addition?.amend(sync) ?? sync };
     },
     [Symbol.asyncDispose]: () => main[Symbol.asyncDispose](),
   };
 }
 
-async function formerScopes({ world, config }: ReplicationOptions, signal: AbortSignal): Promise<SavedScope[]> {
-  if (config.mode === "incremental") return [];
+async function scopeChanges({ world, config }: ReplicationOptions, signal: AbortSignal): Promise<ScopeChanges> {
+  if (config.mode === "incremental") return { former: [], warnings: [] };
+  await using source = await connect(world, config.from, signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    throw dmErrors.databaseDriver([], error).with({ scope: "upstream" });
+  });
   try {
     await using target = await connect(world, config.to, signal);
-    return superseded(await loadScopes(target, config, signal), config);
+    return await settleScope({ source, target, config, signal });
   } catch (error) {
     signal.throwIfAborted();
     throw codedTargetError(error, "the list of added tables");

@@ -16,7 +16,7 @@ import type { CommonWorkerResponse } from "../wire/messages.ts";
 import { stepsOf } from "../worker/core/subtask.ts";
 import { withUntil } from "./core/until.ts";
 import { planUpdate } from "./plan-update.ts";
-import { saveScope } from "./saved-scopes.ts";
+import { acceptScope, loadScopes, saveScope } from "./saved-scopes.ts";
 import { connect } from "./servers.ts";
 
 export interface Leading {
@@ -58,9 +58,11 @@ export async function updateInPlace(leading: Leading, admitted: AdmittedTask, re
   );
   const isReal = request["dryRun"] !== true;
   if (isReal) {
-    for (const { before, after } of plans.filter(({ copiesHistory }) => copiesHistory)) {
+    for (const { before, after, copiesHistory, wantsHistory } of plans) {
+      if (wantsHistory && !copiesHistory) continue;
       await using target = await connect(context.world, after.to, signal);
-      await saveScope(target, before, signal);
+      if (copiesHistory) await saveScope(target, before, "former_scope", signal);
+      else if ((await loadScopes(target, after, "used_scope", signal)).length > 0) await acceptScope(target, after, signal);
     }
     await leader.apply({ kind: "updateSubtasks", subtasks: plans.map(({ source, toml }) => ({ source, task, toml })) });
   }

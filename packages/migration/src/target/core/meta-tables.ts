@@ -15,6 +15,7 @@ export const metaTableSuffixes = [
   "copy_chunk",
   "copy_target",
   "former_scope",
+  "used_scope",
   "copy_state",
   "copy_progress",
   "validator_checkpoint",

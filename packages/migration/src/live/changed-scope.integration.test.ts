@@ -1,0 +1,26 @@
+import { nodeWorld } from "@skein/base";
+import { startMariadb } from "@skein/servers";
+import { expect, test } from "vitest";
+import { testSubtask } from "../testing/subtask.ts";
+import { settleScope } from "./changed-scope.ts";
+import { connect } from "./servers.ts";
+
+test("a table that comes into a stopped task is added if it is empty in the target, and has a warning until then", async () => {
+  const [world, { signal }] = [nodeWorld(), new AbortController()];
+  await using server = await startMariadb(world);
+  const route = { schemaPattern: "d", tablePattern: "", targetSchema: "e", targetTable: "" };
+  const routes = [{ ...route, extractTable: null, extractSchema: null, extractSource: null }];
+  const task = testSubtask(server, server, { name: "edit", mode: "all", routes });
+  await server.sql(`CREATE DATABASE d; CREATE DATABASE e; CREATE DATABASE dm_meta; CREATE TABLE d.b (id INT); CREATE TABLE e.b SELECT 1 id;
+    CREATE TABLE dm_meta.edit_syncer_checkpoint SELECT '${task.sourceId}' id, '' cp_schema, '' cp_table, 1 is_global`);
+  await using connection = await connect(world, task.to, signal);
+  const startWith = async (...tables: string[]) => {
+    const blockAllowList = { ...task.blockAllowList, doDbs: ["d"], doTables: tables.map((table) => ({ schema: "d", table })) };
+    const { former, warnings } = await settleScope({ source: connection, target: connection, config: { ...task, blockAllowList }, signal });
+    return { isAdding: former.length > 0, codes: warnings.map(({ code }) => code) };
+  };
+  for (const tables of [["a", "b"], ["a"]]) expect(await startWith(...tables)).toEqual({ isAdding: false, codes: [] });
+  for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
+  await server.sql("TRUNCATE e.b");
+  for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: true, codes: [] });
+});

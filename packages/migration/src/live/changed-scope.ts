@@ -1,0 +1,55 @@
+/**
+ * A task that is stopped and started with another file keeps its checkpoint, so tables that are new to it would get only later changes.
+ * They are copied as after `update-task` where that is possible. Otherwise the user may have loaded them, and gets a warning.
+ */
+import { type CodedError } from "@skein/base";
+import { dmErrors } from "../errors.ts";
+import { type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
+import { acceptScope, loadScopes, type SavedScope, saveScope } from "./saved-scopes.ts";
+import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
+
+export interface ScopeChanges {
+  /** Tables that one of these lacks must get their history. */
+  readonly former: readonly SavedScope[];
+  readonly warnings: readonly CodedError[];
+}
+
+export async function settleScope(servers: Servers): Promise<ScopeChanges> {
+  const { target, config, signal } = servers;
+  const loadFormer = async () => superseded(await loadScopes(target, config, "former_scope", signal), config);
+  const former = await loadFormer();
+  const used = await loadScopes(target, config, "used_scope", signal);
+  const others = used.filter((scope) => scopeText(scope) !== scopeText(config));
+  if (used.length > 0 && others.length === 0) return { former, warnings: [] };
+
+  const split = splitTables(others, config);
+  const updated = splitTables(former, config).added;
+  const tableAllowed = (schema: string, table: string) =>
+    split.added.filter.tableAllowed(schema, table) && !updated.filter.tableAllowed(schema, table);
+  const unannounced = { ...split.added, filter: { ...split.added.filter, tableAllowed } };
+  const added = others.length > 0 && (await hasCheckpoint(servers, config.sourceId)) ? await tablesOf(servers, unannounced) : [];
+  if (added.length > 0) {
+    const obstacle = former.length > 0 ? "other tables are being added" : await obstacleTo(servers, split);
+    if (obstacle !== null) {
+      if (others.length === used.length) await saveScope(target, config, "used_scope", signal);
+      return { former, warnings: added.map(({ from }) => dmErrors.uncopiedTable([from, obstacle])) };
+    }
+    for (const scope of others) await saveScope(target, { ...config, ...scope }, "former_scope", signal);
+  }
+  await acceptScope(target, config, signal);
+  return { former: await loadFormer(), warnings: [] };
+}
+
+/** Why the added tables cannot be copied now; null if they can. */
+async function obstacleTo(servers: Servers, split: Split): Promise<string | null> {
+  const { shardMode, until } = servers.config;
+  if (shardMode !== "") return "a task with `shard-mode` cannot add tables";
+  if (until !== undefined) return "the task has an --until";
+  try {
+    await surveyAdded(servers, split);
+    return null;
+  } catch (error) {
+    if (dmErrors.addedTableHasRows.is(error) || dmErrors.addedTableCascades.is(error)) return error.detail;
+    throw error;
+  }
+}
