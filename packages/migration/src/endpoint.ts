@@ -2,7 +2,7 @@ import type { MysqlEndpoint } from "@skein/mysql";
 import type { DbConfig } from "./config/subtask-config.ts";
 
 /** Settings that change what a query returns or when it commits. Neither a server's defaults nor the user's session may decide them. */
-const fixedSession: Readonly<Record<string, string>> = {
+export const fixedSession: Readonly<Record<string, string>> = {
   sql_mode: "STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION",
   autocommit: "1",
   completion_type: "NO_CHAIN",

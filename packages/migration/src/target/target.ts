@@ -19,6 +19,7 @@ import {
   openConnection,
   type ResultSet,
 } from "@skein/mysql";
+import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
@@ -457,6 +458,7 @@ class FencedTarget implements Target {
         // The source's rows may predate its constraints.
         ...(this.flavor === "mariadb" ? { check_constraint_checks: "0" } : {}),
         ...this.#config.session,
+        ...fixedSession,
         sql_mode: `${this.#config.session?.["sql_mode"] ?? strictMode},NO_AUTO_VALUE_ON_ZERO`.replace(/^,/, ""),
         time_zone: "+00:00",
         // Tables and rows arrive in any order. Replication turns the checks on for the changes that must cascade.

@@ -147,7 +147,9 @@ export class SocketConnection implements Connection {
   }
 
   async prepareSession(session: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void> {
-    const assignments = Object.entries(session).map(([name, value]) => `SESSION ${quoteIdentifier(name)} = ${sessionValue(value)}`);
+    const assignments = Object.entries(session)
+      .filter(([name]) => !encodingVariable.test(name))
+      .map(([name, value]) => `SESSION ${quoteIdentifier(name)} = ${sessionValue(value)}`);
     const sqls = [this.mode === "text" ? "SET NAMES utf8mb4" : "SET NAMES binary"];
     if (assignments.length > 0) sqls.push(`SET ${this.mode === "text" ? assignments.join(", ") : latin1Of(assignments.join(", "))}`);
     // The binlog has generated primary keys even if the server is set to hide them.
@@ -392,6 +394,9 @@ function executeResult(ok: OkPacket | null): ExecuteResult {
   if (ok === null) return { affectedRows: 0, insertId: 0n, warnings: 0, info: "" };
   return { affectedRows: ok.affectedRows, insertId: ok.insertId, warnings: ok.warnings, info: ok.info };
 }
+
+/** The mode decides these. With other values the server would misread the text that is sent. */
+const encodingVariable = /^(?:character_set_(?:client|connection|results)|collation_connection)$/i;
 
 function sessionValue(value: string): string {
   return /^-?\d+(\.\d+)?$/.test(value) ? value : quoteText(value);
