@@ -56,6 +56,15 @@ describe("an online schema change", () => {
     check(source, target, { copied, logged: toolRun("ADD n INT DEFAULT 1", old) }),
   );
 
+  const dropFirst = (next: string) =>
+    toolRun("ADD n INT DEFAULT 1").replace(/RENAME .*/, `SET foreign_key_checks = 0; DROP TABLE IF EXISTS t; ${next}`);
+
+  test("may drop the table before it renames the shadow", () =>
+    check(source, target, { copied, logged: dropFirst("RENAME TABLE _t_new TO t") }));
+
+  test("that was given up does not keep the table from being dropped", () =>
+    check(source, target, { copied, logged: dropFirst("CREATE TABLE t (a INT); INSERT INTO t VALUES (1); DROP TABLE _t_new") }));
+
   test("stops the task if it keeps a column that its ALTER would empty", () =>
     check(source, target, { copied, logged: toolRun("DROP at, ADD at DATETIME(3)"), stopsWith: 36061 }));
 

@@ -130,6 +130,11 @@ const withinMariadb: Record<string, History> = {
     logged: "ALTER TABLE t ADD id INT AUTO_INCREMENT UNIQUE",
     stopsWith: 36061,
   },
+  "CREATE TABLE … SELECT logged as a statement": {
+    copied: twoRows,
+    logged: "SET binlog_format = STATEMENT; CREATE TABLE n AS SELECT k, UUID() u FROM t",
+    stopsWith: 36014,
+  },
   "LOAD DATA logged as a statement": {
     copied: "CREATE TABLE t (a INT)",
     logged: "SELECT 7 INTO OUTFILE './seven'; SET binlog_format = STATEMENT; LOAD DATA INFILE './seven' INTO TABLE t",

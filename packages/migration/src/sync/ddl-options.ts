@@ -1,6 +1,6 @@
 /** Options and results shared by the DDL handlers. */
 
-import type { Logger } from "@skein/base";
+import type { Logger, World } from "@skein/base";
 import type { Connection, Position, SchemaTracker, TrackedChange } from "@skein/mysql";
 import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
@@ -44,6 +44,7 @@ export interface DdlHandlerOptions {
   /** The task's time zone, for statements logged without one. */
   readonly timezone: string;
   readonly log: Logger;
+  readonly clock: Pick<World["clock"], "sleep">;
   /** Makes a saved or forgotten record of an online tool durable. */
   readonly saveOnline: (record: OnlineDdlRecord, isForgotten: boolean) => Promise<void>;
   /** Applies everything before the statement and records in the checkpoint that it may have started. */

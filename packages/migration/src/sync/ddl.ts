@@ -30,6 +30,7 @@ import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { DdlSteps, wasThereErrors } from "./ddl-steps.ts";
+import { isDroppedForSwap } from "./drop-swap.ts";
 import { watchDroppedRows } from "./dropped-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { LoggedDdl } from "./logged-ddl.ts";
@@ -198,6 +199,9 @@ export class DdlHandler {
       if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
       if (isDropped && logged.isLetPass()) await refuseSharedSchema(this.#options, schema, event, signal);
     }
+    const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
+    if (outline.hasQuery && names.some(isDue) && logged.isLetPass()) throw dmErrors.statementInBinlog([sql]);
+    if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {

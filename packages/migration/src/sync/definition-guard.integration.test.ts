@@ -109,3 +109,14 @@ test("a change logged as a statement is ignored only if a filter's pattern names
   await expect(catchUp({ ...config, filters: [{ ...rule, action: "Do" }] })).rejects.toMatchObject({ code: 36014 });
   await catchUp({ ...config, filters: [rule] });
 });
+
+test("the target's time zone and the session's character set make no difference", async () => {
+  const history = {
+    copied: "CREATE TABLE t (at TIMESTAMP NULL DEFAULT '2020-01-01', s TEXT) CHARSET utf8mb4",
+    logged: "INSERT INTO t (s) VALUES ('é')",
+  };
+  const config = await prepare(source, target, history);
+  const session = { time_zone: "-05:00", character_set_client: "latin1", CHARACTER_SET_CONNECTION: "utf8mb4" };
+  expect(await warningsOf({ ...config, to: { ...config.to, session: { ...session, character_set_results: "latin1" } } })).toEqual([]);
+  expect(await target.sql("SELECT s FROM d.t")).toEqual([{ s: "é" }]);
+});

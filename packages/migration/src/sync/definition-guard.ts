@@ -43,6 +43,8 @@ export interface Replication {
 
 type Server = Pick<Connection, "query" | "flavor">;
 
+type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
+
 interface Shown {
   readonly definition: TableDefinition;
   /** Null if the server does not tell. */
@@ -63,7 +65,7 @@ const triggerPauseMsMax = 300_000;
 export class DefinitionGuard {
   readonly #world: World;
   readonly #log: Logger;
-  readonly #endpoint: MysqlEndpoint;
+  readonly #endpoints: Endpoints;
   /** All by `keyOf`. Each mark is a new object, which tells a comparison that it is out of date. */
   readonly #marked = new Map<string, PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
@@ -75,10 +77,10 @@ export class DefinitionGuard {
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
-  constructor(world: World, log: Logger, source: MysqlEndpoint) {
+  constructor(world: World, log: Logger, endpoints: Endpoints) {
     this.#world = world;
     this.#log = log;
-    this.#endpoint = source;
+    this.#endpoints = endpoints;
   }
 
   /** Call before a statement changes these tables in the target. */
@@ -169,10 +171,11 @@ export class DefinitionGuard {
   async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
     const { read, end, flavor, hasCascades } = await this.#readSource(replication, withWarned, signal);
     await this.#untilApplied(replication, end, signal);
+    await using target = await this.#connect("target", signal);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(replication, shown, flavor, signal);
+      const warnings = shown === null ? [] : await warningsOf(target, replication.router, shown, flavor, signal);
       if (shown !== null && !hasCascades)
         warnings.push(...cascadeRisks(shown.definition, (schema, table) => replication.tables.isWanted(schema, table)));
       if (this.#marked.get(key) !== mark) continue;
@@ -201,7 +204,7 @@ export class DefinitionGuard {
 
   /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
   async #readSource({ tables }: Replication, withWarned: boolean, signal: AbortSignal) {
-    await using source = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
+    await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
       if (kind !== "sequence" && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
     this.#isListed = true;
@@ -213,6 +216,11 @@ export class DefinitionGuard {
       read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await show(source, place, signal) : null });
     }
     return { read, hasCascades: await logsCascades(source, signal), end: await currentPosition(source, signal), flavor: source.flavor };
+  }
+
+  /** Servers print the default of a TIMESTAMP in the session's zone. */
+  #connect(server: keyof Endpoints, signal: AbortSignal): Promise<Connection> {
+    return openConnection(this.#world, this.#endpoints[server], { mode: "bytes", signal, session: { time_zone: "+00:00" } });
   }
 
   #note(place: PlaceName, warnings: readonly CodedError[]): void {
@@ -233,7 +241,8 @@ function isServerFault(error: unknown): boolean {
 }
 
 async function warningsOf(
-  { target, router }: Replication,
+  target: Connection,
+  router: Router,
   own: Shown,
   flavor: Server["flavor"],
   signal: AbortSignal,

@@ -142,7 +142,7 @@ class Syncer implements SyncUnit {
     this.#source = new SourceLink(world, config);
     this.#order = new LogOrder(config.enableGtid ? "gtid" : "file");
     this.#progress = new Progress(world, this.#log, this.#source, this.#order);
-    this.#definitions = new DefinitionGuard(world, this.#log, endpointOf(config.from));
+    this.#definitions = new DefinitionGuard(world, this.#log, { source: endpointOf(config.from), target: endpointOf(config.to) });
   }
 
   /** The fence's epoch; 0 before the take-over. */
@@ -351,6 +351,7 @@ class Syncer implements SyncUnit {
         collationNames,
         timezone: config.timezone,
         log,
+        clock: world.clock,
         saveOnline: (record, isForgotten) => saveOnline(target, record, isForgotten, signal),
       },
       order,

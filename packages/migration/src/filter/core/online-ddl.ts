@@ -121,15 +121,16 @@ export class OnlineDdl {
     if (record !== undefined) return !record.isGuess;
     // Older releases kept a record of the shadow alone; gh-ost's changelog keeps getting rows.
     const { kind, realTable } = this.#tables.classify(table);
-    return kind === "trash" && table.endsWith("_ghc") && this.#hasShadow(schema, realTable);
+    return kind === "trash" && table.endsWith("_ghc") && this.hasShadow(schema, realTable);
   }
 
   /** The first half of a tool's swap: the real table makes room for the shadow. Tools may add a time or underscores to the old name. */
   isToolRename(schema: string, from: string, to: string): boolean {
-    return this.#tables.classify(to).kind === "trash" && this.#hasShadow(schema, from);
+    return this.#tables.classify(to).kind === "trash" && this.hasShadow(schema, from);
   }
 
-  #hasShadow(schema: string, realTable: string): boolean {
+  /** Whether a tool is at work on this table. */
+  hasShadow(schema: string, realTable: string): boolean {
     return this.records.some(({ isGuess, ghostSchema, ghostTable }) => {
       const ghost = this.#tables.classify(ghostTable);
       return !isGuess && ghostSchema === schema && ghost.kind === "shadow" && ghost.realTable === realTable;

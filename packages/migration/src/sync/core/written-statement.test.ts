@@ -132,6 +132,16 @@ test("values that each server makes up for itself", () => {
   expect(valueOfItsOwn(outlined("alter table t add b text default database()"), true)).toBe("DATABASE()");
   expect(valueOfItsOwn(outlined("alter table t add w int default (week(made))"))).toBe("WEEK()");
   expect(outlined("alter table t add id serial").saysAutoIncrement).toBe(true);
+});
+
+test.each([
+  ["create table t (select 1)", true],
+  ["create table t table u", true],
+  ["create table t as values (1)", true],
+  ["create table d.select (`table` int default 'select') partition by list (a) (partition p values in (1))", false],
+  ["create table t (a int) partition by list (a) (partition p values (1))", false],
+])("%s has a query: %s", (sql, hasQuery) => {
+  expect(outlined(sql).hasQuery).toBe(hasQuery);
   expect(valueOfItsOwn(outlined("alter table t add made datetime default now()"))).toBeNull();
   expect(valueOfItsOwn(outlined("create table t (token char(36) default uuid())"))).toBeNull();
 });

@@ -64,6 +64,8 @@ export interface StatementOutline {
   readonly defaultCalls: ReadonlySet<string>;
   /** Whether a column is declared AUTO_INCREMENT. */
   readonly saysAutoIncrement: boolean;
+  /** CREATE TABLE with a query that fills it. */
+  readonly hasQuery: boolean;
 }
 
 const tableObjects = new Set(["TABLE", "TABLES", "DATABASE", "SCHEMA", "SEQUENCE", "INDEX"]);
@@ -160,6 +162,7 @@ class Outliner {
       optionsStart,
       saysCharset: optionsStart !== null && this.#saysCharset(optionsStart),
       defaultCalls: this.#defaultCalls(),
+      hasQuery: what === "create table" && this.#hasQuery(head?.next ?? first),
       saysAutoIncrement: this.#tokens.some(
         ({ kind, keyword }, at) =>
           kind === "word" && (keyword === "SERIAL" || (keyword === "AUTO_INCREMENT" && this.#keyword(at + 1) !== "=")),
@@ -321,6 +324,15 @@ class Outliner {
       else if (hasArguments || keyword === "CURRENT_USER" || keyword === "CURRENT_ROLE") calls.add(keyword);
       if (depth <= 0 && openCases <= 0 && !hasArguments) return;
     }
+  }
+
+  /** `SELECT …`, `TABLE t`, and `VALUES` with rows rather than a partition's bounds. These words are reserved, but may follow a dot. */
+  #hasQuery(from: number): boolean {
+    return this.#tokens.some(({ kind, keyword }, at) => {
+      if (at < from || kind !== "word" || this.#keyword(at - 1) === ".") return false;
+      if (keyword !== "VALUES") return keyword === "SELECT" || keyword === "TABLE";
+      return this.#keyword(at - 2) !== "PARTITION" && (this.#keyword(at + 1) === "(" || this.#keyword(at + 1) === "ROW");
+    });
   }
 
   #saysCharset(from: number): boolean {
