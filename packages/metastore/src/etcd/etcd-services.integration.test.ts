@@ -68,21 +68,20 @@ describe("etcd's services", () => {
     }
   });
 
-  test.each([{}, { fromRevision: 1 }])("end a watch %j whose store is gone, so that the client moves to another member", async (start) => {
+  test.each(["before", "after"])("end a watch whose store went away %s its start, so that the client moves on", async (when) => {
     const [direct, hidden] = [await serve(), await serve()];
-    await using behind = openEtcdMetastore(world, { endpoints: [`127.0.0.1:${hidden.port}`], deadlineMs: 100 });
+    await using behind = openEtcdMetastore(world, { endpoints: [`127.0.0.1:${hidden.port}`], deadlineMs: 2000 });
     const services = etcdServices(world, behind, { name: "m2", clientUrls: [] });
     const member = await createServer(world, { host: "127.0.0.1", port: 0, services });
     await using client = openEtcdMetastore(world, { endpoints: [member.port, direct.port].map((port) => `127.0.0.1:${port}`) });
     const ending = new AbortController();
     try {
+      if (when === "before") await hidden.close();
       const ready = Promise.withResolvers<number>();
-      const first = client
-        .watch({ key: "k" }, { ...start, signal: ending.signal, onReady: ready.resolve })
-        [Symbol.asyncIterator]()
-        .next();
+      const batches = client.watch({ key: "k" }, { fromRevision: 1, signal: ending.signal, onReady: ready.resolve });
+      const first = batches[Symbol.asyncIterator]().next();
       await ready.promise;
-      await hidden.close();
+      if (when === "after") await hidden.close();
       await direct.embedded.put("k", "order");
       expect((await first).value).toMatchObject({ events: [{ kind: "put", item: { key: "k" } }] });
     } finally {
