@@ -46,11 +46,13 @@ function step(task: string, state: Cutover, back: boolean): Step {
 
 function outcome({ phase, verdict, lines, error, rows_compared, read_only_ms }: Cutover): Content {
   const isGood = verdict === "ready" || verdict === "equal";
+  // Only the run itself has its figures. A stored outcome has zeros, and the time in its lines.
+  const hasFigures = rows_compared > 0 || read_only_ms > 0;
   return [
     facts({
       State: verdict === "" ? badge("warn", phase) : badge(isGood ? "good" : "bad", verdict),
-      "Rows compared": count(rows_compared),
-      "Writes wait": isGood && `about ${duration(read_only_ms / 1000)}`,
+      "Rows compared": hasFigures && count(rows_compared),
+      "Writes wait": hasFigures && isGood && `about ${duration(read_only_ms / 1000)}`,
     }),
     list(lines),
     error !== "" && problem(error),

@@ -20,13 +20,13 @@ export function tasksView({ sources, locks }: Overview): Content {
       taskCard(
         name,
         sources.filter(({ tasks }) => tasks.includes(name)),
-        locks.some(({ task }) => task === name),
+        { hasLock: locks.some(({ task }) => task === name), isWayBack: names.some((other) => name === `${other}-back`) },
       ),
     ),
   ];
 }
 
-function taskCard(name: string, sources: readonly Source[], hasLock: boolean): Content {
+function taskCard(name: string, sources: readonly Source[], { hasLock, isWayBack }: Record<"hasLock" | "isWayBack", boolean>): Content {
   const parts = sources.map((source) => ({ source, subtask: source.subtasks.find((each) => each.name === name) }));
   const lags = parts.flatMap(({ source, subtask }) => {
     const samples = subtask?.detail?.lagHistory.map(({ time, seconds }) => [time, seconds < 0 ? null : seconds] as const) ?? [];
@@ -39,7 +39,7 @@ function taskCard(name: string, sources: readonly Source[], hasLock: boolean): C
         name,
         parts.map(({ subtask }) => subtask),
       ),
-      parts.some(({ subtask }) => subtask?.unit === "Sync") && button("Cutover", () => void openCutover(name)),
+      !isWayBack && parts.some(({ subtask }) => subtask?.unit === "Sync") && button("Cutover", () => void openCutover(name)),
     ),
     hasLock && text(tag("a", { href: "#ddl-locks" }, "A DDL lock is open.")),
     parts.map(({ source, subtask }) =>

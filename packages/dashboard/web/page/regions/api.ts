@@ -30,5 +30,6 @@ export interface DrStatus {
   readonly reason: string;
   readonly next: string;
   readonly warnings: readonly string[];
+  readonly stores: readonly { readonly health: string }[];
   readonly failures: readonly { readonly of: string; readonly writes: string; readonly may_lose_data: boolean }[];
 }

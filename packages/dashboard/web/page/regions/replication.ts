@@ -31,7 +31,7 @@ export async function loadReplication(dr: DrStatus): Promise<Content> {
         "DR copy": dr.acid_consistent ? "consistent" : "not consistent",
       }),
       graph("Recovery point", [{ label: "Behind by", samples }]),
-      notice(tone, `Reason: ${dr.reason}`, dr.next),
+      notice(dr.stores.every(({ health }) => health === "up") ? tone : "warn", `Reason: ${dr.reason}`, dr.next),
       dr.warnings.map((warning) => notice("warn", warning)),
     ),
     card("One more failure", null, table(["If you lose", "Acknowledged writes", "New writes"], failures)),
