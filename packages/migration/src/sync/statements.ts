@@ -34,12 +34,12 @@ export class Statements {
   }
 
   async handle(event: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<void> {
-    const { applier, guard, progress } = this.#options;
+    const { applier, guard, order, progress } = this.#options;
     const { start } = place;
     guard.observe(place, event.timestamp);
     this.#current = { event, start, place };
     progress.executingDdl = event.sql.slice(0, 500);
-    const outcome = await this.#ddl.handle(event, place, signal);
+    const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
     if (outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
@@ -81,4 +81,13 @@ export class Statements {
         return [];
     }
   }
+}
+
+/**
+ * The end that tells a statement from the one before it. CREATE TABLE … SELECT is logged before its transaction is complete, and the GTIDs
+ * of a source that has none stay the same.
+ */
+function ownEnd({ end, gtid }: EventPlace, order: LogOrder): Position {
+  if (gtid === null) return order.by === "file" ? { ...end, gtidSet: null } : end;
+  return { ...end, gtidSet: end.gtidSet?.add(gtid) ?? null };
 }
