@@ -110,7 +110,7 @@ export {
   schemaOfName,
 } from "./ddl/core/outline.ts";
 export { type ParseOptions, parseStatement, parseStatements } from "./ddl/core/parser.ts";
-export { type PrintOptions, printStatement } from "./ddl/core/printer.ts";
+export { needsExpression, type PrintOptions, printStatement } from "./ddl/core/printer.ts";
 export {
   createSchemaTracker,
   type ParseCreateTableOptions,

@@ -232,6 +232,14 @@ describe("definitions", () => {
     server.sql(`SELECT TABLE_NAME t, INDEX_NAME i, COLUMN_NAME c FROM information_schema.STATISTICS
       WHERE TABLE_SCHEMA = 'd' ORDER BY CONCAT(TABLE_NAME, ' ', LOWER(INDEX_NAME)), SEQ_IN_INDEX`);
 
+  test("a default is given to a TEXT column, and a column's check outlives its definition in MySQL", async () => {
+    const withDefault = { copied: oneRow, logged: "ALTER TABLE t ADD x TEXT COMMENT 'c'; ALTER TABLE t ALTER x SET DEFAULT 'é'" };
+    expect(await reportedDifferences(mariadb10, mysql9, withDefault)).toEqual([]);
+    const added = "ALTER TABLE t ADD n INT CHECK (n >= 0), ADD m INT CHECK (m >= 0), ADD o INT CHECK (o >= 0)";
+    const logged = `${added}; ALTER TABLE t MODIFY n BIGINT; ALTER TABLE t DROP CHECK t_chk_2; ALTER TABLE t DROP o`;
+    expect(await reportedDifferences(mysql8, mariadb10, { copied: oneRow, logged })).toEqual([]);
+  });
+
   test("an index that came with a foreign key gives way as it did in the source", async () => {
     const child = "(a INT, b INT, FOREIGN KEY (a) REFERENCES p (id))";
     const history = {

@@ -4,8 +4,19 @@ import type { AlteredTable } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
 
+export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
+  return withoutConvertedJson({ ...statement, changes: statement.changes.flatMap(withChecksApart) }, table);
+}
+
+/** A check that is written with a column belongs to the table in MySQL. In MariaDB it would end with the column's next definition. */
+function withChecksApart(change: Change): Change[] {
+  if (!("column" in change) || change.column.checks === undefined) return [change];
+  const { checks, ...column } = change.column;
+  return [{ ...change, column }, ...checks.map((check): Change => ({ kind: "addCheck", check }))];
+}
+
 /** MariaDB stores JSON as text, so CONVERT TO would recode the documents too. The other columns are converted one by one instead. */
-export function alterForMariadb(statement: AlterTable, { after }: AlteredTable): AlterTable {
+function withoutConvertedJson(statement: AlterTable, { after }: AlteredTable): AlterTable {
   const converts = statement.changes.some(({ kind }) => kind === "convertCharset");
   if (!converts || !after.columns.some(({ type }) => type.name === "json")) return statement;
   const others = statement.changes.filter(({ kind }) => kind !== "convertCharset");

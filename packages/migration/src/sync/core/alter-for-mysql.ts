@@ -1,6 +1,13 @@
 /** What MariaDB does implicitly when it changes a table, written out for a MySQL target. */
 
-import { type AlterTable, quoteIdentifier, type TableDefinition, withHashedParts } from "@skein/mysql";
+import {
+  type AlterTable,
+  definitionToStatement,
+  needsExpression,
+  quoteIdentifier,
+  type TableDefinition,
+  withHashedParts,
+} from "@skein/mysql";
 import { type AlteredTable, bare } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
@@ -8,8 +15,19 @@ type Change = AlterTable["changes"][number];
 export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
   return {
     ...statement,
-    changes: statement.changes.flatMap((change) => [...checkChanges(change, table), ...withHashedKey(change, table.after)]),
+    changes: statement.changes.flatMap((change) => [
+      ...checkChanges(change, table),
+      ...withHashedKey(withLongDefault(change, table.target), table.after),
+    ]),
   };
+}
+
+/** MySQL gives a TEXT or BLOB a default only together with its whole definition. */
+function withLongDefault(change: Change, target: TableDefinition): Change {
+  if (change.kind !== "alterColumnDefault" || change.defaultSql === undefined) return change;
+  const column = definitionToStatement(target).columns.find(({ name }) => name.toLowerCase() === change.name.toLowerCase());
+  if (column === undefined || !needsExpression(column.type.name)) return change;
+  return { kind: "modifyColumn", column: { ...column, defaultSql: change.defaultSql } };
 }
 
 function withHashedKey(change: Change, table: TableDefinition): Change[] {

@@ -550,7 +550,7 @@ function partitions(names: readonly string[]): string {
 }
 
 /** MySQL takes no literal default of a type whose values are kept outside of the row. */
-function needsExpression(name: TypeName): boolean {
+export function needsExpression(name: TypeName): boolean {
   const { family, bytesMax } = typeFacts[name];
   return bytesMax !== undefined || family === "json" || family === "geometry" || family === "xml";
 }
