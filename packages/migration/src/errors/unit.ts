@@ -260,6 +260,12 @@ export const unitErrors = {
     "Please use `validation repair` to find and mend such rows. With `online-ddl: false` the tool's own rows are replicated.",
     { level: "medium", scope: "upstream" },
   ),
+  leftoverRows: syncUnit(
+    36156,
+    (table: string) => `${table} already had rows in the target when the source created it, and they stay there`,
+    "Unless you want to keep them, please use `validation repair` to find and remove such rows.",
+    { level: "medium", scope: "downstream" },
+  ),
   rowImageLacking: syncUnit(
     36107,
     (table: string, problem: string) => `the binlog has too few columns for a change of ${table}: ${problem}`,

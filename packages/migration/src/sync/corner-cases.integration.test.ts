@@ -1,7 +1,7 @@
 /** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
 
 import { type Logger, silentLogger } from "@skein/base";
-import { openConnection } from "@skein/mysql";
+import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { loadCopyState } from "../copy/copy-store.ts";
@@ -135,6 +135,11 @@ const withinMariadb: Record<string, History> = {
     logged: "SET binlog_format = STATEMENT; CREATE TABLE n AS SELECT k, UUID() u FROM t",
     stopsWith: 36014,
   },
+  "a temporary table with the name of a real one is emptied and altered": {
+    copied: `${twoRows}; CREATE TABLE u SELECT * FROM t`,
+    logged: `SET binlog_format = MIXED; CREATE TEMPORARY TABLE t (k INT, a INT); TRUNCATE t; ALTER TABLE t DROP a; CREATE INDEX i ON t (k);
+      ALTER TABLE t RENAME u; TRUNCATE u; DROP TABLE u; TRUNCATE u`,
+  },
   "LOAD DATA logged as a statement": {
     copied: "CREATE TABLE t (a INT)",
     logged: "SELECT 7 INTO OUTFILE './seven'; SET binlog_format = STATEMENT; LOAD DATA INFILE './seven' INTO TABLE t",
@@ -262,6 +267,32 @@ test("from MySQL: a hidden generated key is migrated", async () => {
   } finally {
     await mysql.sql("SET GLOBAL show_gipk_in_create_table_and_information_schema = DEFAULT");
   }
+});
+
+test("a new table that has rows in the target is reported", async () => {
+  const history = {
+    prepared: "CREATE TABLE n SELECT 5 a; CREATE TABLE e (a INT)",
+    copied: twoRows,
+    logged: "CREATE TABLE n SELECT 1 a; CREATE TABLE e (a INT)",
+  };
+  expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([{ code: 36156, detail: expect.stringContaining("`n`") }]);
+});
+
+test("CREATE TABLE … SELECT is told from the transaction before it", async () => {
+  const config = { ...(await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" })), enableGtid: true, meta: null };
+  await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
+  const end = await currentPosition(connection);
+  await mariadb.sql("CREATE OR REPLACE TABLE d.t (k INT PRIMARY KEY) SELECT 7 k");
+  await catchUp(config, world, { lowest: end, end, table: () => null });
+  await expectEqual(mariadb, other, "d");
+});
+
+test("from MySQL without GTIDs: a statement is told from the last one of the previous run", async () => {
+  const config = await prepare(mysql8, other, { copied: `${twoRows}; ${parent}`, logged: "FLUSH LOGS; ALTER TABLE t ADD b INT" });
+  await catchUp(config);
+  await mysql8.sql("FLUSH LOGS; ALTER TABLE d.p ADD c INT DEFAULT 3");
+  await catchUp(config);
+  await expectEqual(mysql8, other, "d");
 });
 
 test("from MySQL 8.0: functional indexes", () =>

@@ -26,6 +26,7 @@ import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
+import { TemporaryTables } from "./core/temporary-tables.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
@@ -40,7 +41,7 @@ import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShift
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion, readSessionDefaults, supportedEngine } from "./server-defaults.ts";
-import { refuseSharedAlter, refuseSharedRemoval, refuseSharedSchema, removalOf } from "./shared-tables.ts";
+import { refuseSharedAlter, refuseSharedRemoval, refuseSharedSchema, removalOf, warnOfLeftovers } from "./shared-tables.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
 import { ToolRuns } from "./tool-runs.ts";
@@ -55,6 +56,7 @@ export class DdlHandler {
   readonly #charsets: SchemaCharsets;
   readonly #rebuilt: RebuiltDdl;
   readonly #readBack: ReadBack;
+  readonly #temporary = new TemporaryTables();
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
 
@@ -85,6 +87,7 @@ export class DdlHandler {
     const logged = new LoggedDdl(this.#options, event);
     this.#isReady = false;
     const { outline } = logged;
+    if (outline !== null && this.#temporary.changes(outline, event)) return nothingDone;
     // Also if a filter or an operator keeps the statement from the target.
     if (outline !== null && treatmentOf(outline).kind === "follow") definitions.mark(concernedNames(outline, event.schema));
     await this.#steps.begin(event, signal);
@@ -217,6 +220,8 @@ export class DdlHandler {
     }
     const [table] = names;
     const runs = way.kind === "rebuilt" || way.kind === "asWritten";
+    if (runs && table !== undefined && !this.#steps.isRepeat && logged.isLetPass())
+      await warnOfLeftovers(this.#options, outline, table, event, signal);
     if (runs && outline.what === "alter table" && table !== undefined)
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
     switch (way.kind) {

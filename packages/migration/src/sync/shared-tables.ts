@@ -8,6 +8,7 @@ import { dmErrors } from "../errors.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
 import { valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -49,6 +50,24 @@ export async function refuseSharedAlter(
   if (loss === null) return;
   const merged = await firstMerged(options, [table], event, signal);
   if (merged !== null) throw dmErrors.shardValuesMixed([merged.shard, loss, merged.target]);
+}
+
+/** A table that the source creates may have rows in the target already, as after a trial run. */
+export async function warnOfLeftovers(
+  options: DdlHandlerOptions,
+  { what, orReplace }: StatementOutline,
+  table: PlaceName,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { shards, tables, router, target, definitions } = options;
+  if (!what.startsWith("create table") || orReplace || shards !== null || !tables.isWanted(table.schema, table.name)) return;
+  const route = router.route(table.schema, table.name);
+  if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
+  const name = tableName(route);
+  const first = await target.query(`SELECT 1 FROM ${bytesOf(name)} LIMIT 1`, signal).catch(nullWhenClosed);
+  if (first?.rows.length === 1 && (await firstMerged(options, [table], event, signal)) === null)
+    definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
 }
 
 /** The first of the tables whose target has a source table besides them. Earlier rows are then applied, for the operator to work on. */

@@ -78,6 +78,7 @@ export const eventType = {
   deleteRowsCompressedV2: 171,
 } as const;
 
+const threadSpecificFlag = 0x04;
 const artificialFlag = 0x20;
 const ignorableFlag = 0x80;
 /** Table id of a rows event that only ends a statement. */
@@ -469,6 +470,7 @@ export class BinlogDecoder {
       kind: "query",
       ...fields,
       insertId,
+      ...((context.flags & threadSpecificFlag) === 0 ? {} : { isThreadSpecific: true }),
       ...this.#facts(context, endsTransaction),
     });
     switch (fields.role) {

@@ -48,6 +48,8 @@ export interface QueryEvent extends EventFacts {
   readonly errorCode: number;
   readonly executionSeconds: number;
   readonly threadId: number;
+  /** Set if the statement, or the routine that ran it, used a temporary table or the connection's id. */
+  readonly isThreadSpecific?: boolean;
   /** Bits; `sqlModeNames` names them. Null when the log does not say. */
   readonly sqlMode: bigint | null;
   /** Collation ids of the session; null when the log does not say. */
