@@ -9,7 +9,7 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, check, dumpAndLoad, type History, prepare, warningsOf } from "./testing/history.ts";
-import { contents, expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
+import { contents, expectEqual, expectSameStructures, never, start, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -139,6 +139,10 @@ const withinMariadb: Record<string, History> = {
     copied: `${twoRows}; CREATE TABLE u SELECT * FROM t`,
     logged: `SET binlog_format = MIXED; CREATE TEMPORARY TABLE t (k INT, a INT); TRUNCATE t; ALTER TABLE t DROP a; CREATE INDEX i ON t (k);
       ALTER TABLE t RENAME u; TRUNCATE u; DROP TABLE u; TRUNCATE u`,
+  },
+  "an invalid ENUM value is not the member 0": {
+    copied: "CREATE TABLE t (id INT, e ENUM('', '0'), PRIMARY KEY (id, e)); CREATE TABLE k (e ENUM('', '0'))",
+    logged: "SET sql_mode = ''; INSERT INTO t VALUES (1, 'bad'), (1, '0'); INSERT INTO k VALUES ('bad'), ('0')",
   },
   "LOAD DATA logged as a statement": {
     copied: "CREATE TABLE t (a INT)",
@@ -289,7 +293,9 @@ test("CREATE TABLE … SELECT is told from the transaction before it", async () 
 
 test("from MySQL without GTIDs: a statement is told from the last one of the previous run", async () => {
   const config = await prepare(mysql8, other, { copied: `${twoRows}; ${parent}`, logged: "FLUSH LOGS; ALTER TABLE t ADD b INT" });
-  await catchUp(config);
+  const running = start(config);
+  await expect.poll(() => other.sql("SHOW COLUMNS FROM d.t"), { timeout: 30_000 }).toHaveLength(3);
+  await running.unit.stop(10_000);
   await mysql8.sql("FLUSH LOGS; ALTER TABLE d.p ADD c INT DEFAULT 3");
   await catchUp(config);
   await expectEqual(mysql8, other, "d");

@@ -210,7 +210,7 @@ export function planTable(
       target.partitioning === undefined &&
       !hasPeriodKey &&
       uniques.length === 0,
-    image: imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0)),
+    image: withNumbersApart(source, imageOf(columns.map(({ sourceIndex }) => sourceIndex).filter((index) => index >= 0))),
     counterIndex,
     isTransactional: !ignoresSnapshots(target),
     hasSavepoints: dialect !== "tidb" && target.engine?.toLowerCase() === "innodb",
@@ -223,7 +223,7 @@ export function planTable(
       ? () => 0
       : keyColumns === null || keepsOrder
         ? null
-        : identityOf(keyColumns.map((part) => columns[part] as PlanColumn)),
+        : withNumbersApart(source, identityOf(keyColumns.map((part) => columns[part] as PlanColumn))),
     keys: uniques.map(({ parts }) => knownParts(parts)),
     uniques: uniques.flatMap((unique) => {
       const folds = unique.parts.map((part, at) => {
@@ -250,6 +250,13 @@ function isRewritable(target: TableDefinition, planned: ReadonlyMap<string, numb
 
 function isPeriodKey({ options }: IndexDefinition): boolean {
   return options?.some((option) => option.startsWith("WITHOUT OVERLAPS")) === true;
+}
+
+/** Some values of an ENUM or SET with the member '' are decoded as numbers, which must not pass for members of the same digits. */
+function withNumbersApart<T>({ columns }: TableDefinition, nameOf: (row: Row) => T): (row: Row) => T {
+  const mixed = columns.map(({ type: { members = [] } }) => members.includes("") && members.some((member) => /^\d+$/.test(member)));
+  if (!mixed.includes(true)) return nameOf;
+  return (row) => nameOf(row.map((value, at) => (mixed[at] === true && typeof value === "string" ? `'${value}` : value)));
 }
 
 /** A number or a text that names the row. Parts are joined with their lengths, so that no two different keys give one text. */
