@@ -117,7 +117,11 @@ function jointVerdict(group: Group, member: Waiter, request: AlterRequest, rules
   if (outdated !== null) return waitFor([], conflictWith("the target", [outdated.statement.text]));
   const awaited = awaitedBy(group, request);
   if (awaited.length === 0) return jointRun(request);
-  const rival = rivalsOf(group, member).find(({ waiting }) => waiting.turn < member.waiting.turn);
+  // The statement that came first stands, also for a shard that an operator has since given it.
+  const turn = group.members
+    .filter(sameAs(request))
+    .reduce((first, { waiting }) => Math.min(first, waiting?.turn ?? first), member.waiting.turn);
+  const rival = rivalsOf(group, member).find(({ waiting }) => waiting.turn < turn);
   return waitFor(awaited.map(shardName), rival === undefined ? null : conflictWith(shardName(rival), statementsOf(rival.waiting.request)));
 }
 
