@@ -28,7 +28,8 @@ export function createMetadata(
     try {
       if ((await store.txn({ compare: [own.guard, ...compare], success })).succeeded) return true;
     } catch (error) {
-      if (metastoreErrors.outcomeUnknown.is(error) || metastoreErrors.storageFailed.is(error)) onUncertain(error);
+      // The guard keeps a write of an earlier term from taking effect once a new term has read the metadata.
+      if ((metastoreErrors.outcomeUnknown.is(error) && lead() === own) || metastoreErrors.storageFailed.is(error)) onUncertain(error);
       throw error;
     }
     if (compare.length > 0) {

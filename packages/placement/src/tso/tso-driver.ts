@@ -139,6 +139,7 @@ class DrivenOracle implements TsoSource {
       },
       (error: unknown) => {
         this.#isMoving = false;
+        if (this.#isClosed) return; // the term is over, and the next one is not concerned
         this.#isClosed = true;
         this.#options.log.error("cannot save the timestamp window", { error });
         this.#options.onBroken(error);
