@@ -1,7 +1,7 @@
 /** Membership of an etcd cluster: what joining and scaling in need. */
 import type { World } from "@skein/base";
 import { EtcdConnection, type EtcdConnectionOptions } from "./etcd-connection.ts";
-import { clusterService, type MemberMessage } from "./schema.ts";
+import { clusterService, type MemberMessage, maintenanceService } from "./schema.ts";
 
 /** A member as etcd knows it. */
 export interface ClusterMember {
@@ -19,6 +19,10 @@ export interface EtcdCluster extends Disposable {
   addMember(peerUrls: readonly string[]): Promise<{ readonly added: ClusterMember; readonly members: readonly ClusterMember[] }>;
   removeMember(id: bigint): Promise<void>;
   setPeerUrls(id: bigint, peerUrls: readonly string[]): Promise<void>;
+  /** The member that leads etcd, as far as the one that is asked knows; 0 for none. */
+  leaderId(): Promise<bigint>;
+  /** Only the leader can do this. It accepts no writes until the other member has taken over, or an election timeout has passed. */
+  moveLeader(id: bigint): Promise<void>;
   close(): void;
 }
 
@@ -39,6 +43,11 @@ export function openEtcdCluster(world: World, options: EtcdConnectionOptions): E
     },
     setPeerUrls: async (id, peerURLs) => {
       await connection.call({ service: clusterService, method: "MemberUpdate", isRepeatable: true }, { ID: id.toString(), peerURLs });
+    },
+    leaderId: async () =>
+      BigInt(String((await connection.call({ service: maintenanceService, method: "Status", isRepeatable: true }, {}))["leader"])),
+    moveLeader: async (id) => {
+      await connection.call({ service: maintenanceService, method: "MoveLeader", isRepeatable: false }, { targetID: id.toString() });
     },
     close,
     [Symbol.dispose]: close,

@@ -72,6 +72,8 @@ message MemberUpdateRequest { uint64 ID = 1; repeated string peerURLs = 2; }
 message MemberUpdateResponse { ResponseHeader header = 1; repeated Member members = 2; }
 message MemberListRequest { bool linearizable = 1; }
 message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
+message MoveLeaderRequest { uint64 targetID = 1; }
+message MoveLeaderResponse { ResponseHeader header = 1; }
 message StatusRequest {}
 message StatusResponse {
   ResponseHeader header = 1; string version = 2; int64 dbSize = 3; uint64 leader = 4; uint64 raftIndex = 5; uint64 raftTerm = 6;
@@ -99,7 +101,10 @@ service Cluster {
   rpc MemberUpdate (MemberUpdateRequest) returns (MemberUpdateResponse);
   rpc MemberList (MemberListRequest) returns (MemberListResponse);
 }
-service Maintenance { rpc Status (StatusRequest) returns (StatusResponse); }
+service Maintenance {
+  rpc Status (StatusRequest) returns (StatusResponse);
+  rpc MoveLeader (MoveLeaderRequest) returns (MoveLeaderResponse);
+}
 `);
 
 export const kvService = etcdSchema.service("etcdserverpb.KV");

@@ -87,12 +87,13 @@ function memberRoutes({ pd, members, resign, isHealthy }: ApiOptions): readonly 
       handle: async () => {
         const list = await members.list();
         const leader = list.find(({ member_id }) => member_id === members.leader?.member_id) ?? members.leader;
-        const shown = leader === null ? undefined : memberJson(leader);
+        const etcdLeaderId = await members.etcdLeaderId();
+        const etcdLeader = list.find(({ member_id }) => member_id === etcdLeaderId);
         return json({
           header: { cluster_id: pd.clusterId },
           members: list.map((member) => memberJson(member)),
-          leader: shown,
-          etcd_leader: shown,
+          leader: leader === null ? undefined : memberJson(leader),
+          etcd_leader: etcdLeader && memberJson(etcdLeader),
         });
       },
     },

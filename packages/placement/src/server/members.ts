@@ -127,6 +127,10 @@ export class Members {
     });
   }
 
+  async etcdLeaderId(): Promise<bigint> {
+    return (await this.#options.cluster?.leaderId()) ?? this.selfId;
+  }
+
   forgetList(): void {
     this.#list = null;
   }

@@ -219,6 +219,18 @@ describe("three members on etcd", () => {
     expect((await client.getStores()).map(({ id }) => id)).toEqual([1]);
   }, 120_000);
 
+  test("etcd's leader follows the leader that has a priority", async () => {
+    const all = await startThree();
+    const asked = await leaderOf(all);
+    const etcdLeader = async () =>
+      (JSON.parse((await http(asked, "/members")).text) as { etcd_leader?: { name: string } }).etcd_leader?.name;
+    const before = await etcdLeader();
+    const next = all.find(({ name }) => name !== before) as Member;
+    await http(asked, `/members/name/${next.name}`, { method: "POST", body: '{"leader-priority":5}' });
+    await http(asked, `/leader/transfer/${next.name}`, { method: "POST" });
+    await expect.poll(etcdLeader, { timeout: 30_000, interval: 200 }).toBe(next.name);
+  }, 120_000);
+
   test("members stopped together exit within two seconds, although none can take over", async () => {
     const all = await startThree();
     await leaderOf(all);

@@ -14,6 +14,7 @@ import { QuorumRecovery } from "../failover/quorum-recovery.ts";
 import { releaseVersion } from "../version.ts";
 import type { PdComponent } from "./component.ts";
 import { type PdConfig, warningOf } from "./config/process-config.ts";
+import { alignEtcdLeader } from "./etcd-leader.ts";
 import { processRoutes } from "./http-api.ts";
 import { createHttpRouter } from "./http-router.ts";
 import { campaignForLead, type Leadership, leaderKey } from "./leadership.ts";
@@ -231,6 +232,9 @@ class PdProcess implements PdServer {
     this.#listeners = await listen(world, config, tls, { services, http: withPage("regions", router.listener) });
     this.#log.info("the placement driver is listening", { urls: config.clientUrls.join(","), cluster: String(clusterId), port: this.port });
     this.#group.spawn((signal) => this.#campaignOn(parts.store, pd, members, signal));
+    const { cluster } = parts;
+    const isHealthy = (member: Member) => this.#isHealthy(members, member);
+    if (cluster !== null) this.#group.spawn((signal) => alignEtcdLeader({ world, log: this.#log, cluster, members, isHealthy }, signal));
     void this.#group.join().then(
       () => this.#settle.resolve(),
       (error: unknown) => (isAbort(error) ? this.#settle.resolve() : this.#settle.reject(error)),
