@@ -263,8 +263,14 @@ export const unitErrors = {
   leftoverRows: syncUnit(
     36156,
     (table: string) => `${table} already had rows in the target when the source created it, and they stay there`,
-    "Unless you want to keep them, please use `validation repair` to find and remove such rows.",
+    "Unless you want to keep them, please use `validation repair --all-rows` to find and remove such rows.",
     { level: "medium", scope: "downstream" },
+  ),
+  lostInFailover: syncUnit(
+    36157,
+    (gtids: string) => `the server that has taken the source's place lacks transactions that the target already has: ${gtids}`,
+    "If that server does not catch up, please use `validation repair --all-rows` to make the target equal to it.",
+    { level: "medium", scope: "upstream" },
   ),
   rowImageLacking: syncUnit(
     36107,

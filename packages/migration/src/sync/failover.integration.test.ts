@@ -128,6 +128,29 @@ describe.each(families)("%s: the source's binlog is reset", (family, startServer
   });
 });
 
+test("a MySQL server that takes the source's place is reported while it lacks applied transactions", async () => {
+  await using first = await startMysql(world, { gtid: true });
+  await using second = await startMysql(world, { gtid: true });
+  await using target = await startMariadb(world);
+  const config = testSubtask(first, target, { name: "behind", enableGtid: true });
+  await second.sql("RESET BINARY LOGS AND GTIDS").catch(() => second.sql("RESET MASTER"));
+  const before = start(config);
+  await synced(before, config);
+  await before.unit.stop(10_000);
+  const after = start({ ...config, from: testSubtask(second, target).from });
+  const codes = () => {
+    const status = after.unit.status();
+    return status.kind === "Sync" ? status.sync.warnings?.map(({ code }) => code) : null;
+  };
+  try {
+    await expect.poll(codes, { timeout: 30_000 }).toEqual([36157]);
+    await second.sql(`SET GLOBAL gtid_purged = '+${(await positionOf(first)).gtidSet?.toString()}'`);
+    await expect.poll(codes, { timeout: 30_000 }).toEqual([]);
+  } finally {
+    await after.kill();
+  }
+});
+
 test("where MariaDB's numbers go back, rows arrive once, and a copy that this leaves unordered stops the task", async () => {
   await using source = await startMariadb(world);
   await using target = await startMariadb(world);

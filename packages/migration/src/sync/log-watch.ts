@@ -1,8 +1,8 @@
 /**
  * Notices that the source has reset its binlog or lost its end (SPEC.md S29). It then uses positions and GTIDs again, and new transactions
- * would pass for applied ones.
+ * would pass for applied ones. Also notices a failover to a MySQL server that is behind, which streams without complaint.
  */
-import { isCodedError, type World } from "@skein/base";
+import { type CodedError, isCodedError, type World } from "@skein/base";
 import {
   type BinlogEvent,
   type Connection,
@@ -45,10 +45,17 @@ export class LogWatch {
   readonly #options: LogWatchOptions;
   #landmark: Landmark | null;
   #isUnchecked = false;
+  /** Applied before another server took the source's place, and not yet seen there. */
+  #unconfirmed: GtidSet | null = null;
+  #warnings: readonly CodedError[] = [];
 
   constructor(options: LogWatchOptions) {
     this.#options = options;
     this.#landmark = options.landmark;
+  }
+
+  get warnings(): readonly CodedError[] {
+    return this.#warnings;
   }
 
   /** Throws 36155 unless the source's binlog continues the one that was last seen, and has the copy's `watermarks`. */
@@ -68,6 +75,7 @@ export class LogWatch {
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: last.file, offset: last.sizeBytes, gtidSet: null }) > 0);
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
+    if (known !== null && known.owner !== log.owner && log.flavor === "mysql") this.#unconfirmed = this.#options.applied().gtidSet;
     this.#note(now);
   }
 
@@ -94,6 +102,7 @@ export class LogWatch {
       await world.clock.sleep(pollMs, signal);
       try {
         const status = await logStatus(await source.get(signal), signal);
+        this.#confirm(status?.["Executed_Gtid_Set"] ?? "");
         const [known, sizeBytes] = [this.#landmark, Number(status?.["Position"])];
         if (known !== null && known.file === status?.["File"] && known.sizeBytes <= sizeBytes) this.#note({ ...known, sizeBytes });
         else await this.check([], signal);
@@ -105,6 +114,16 @@ export class LogWatch {
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
+  }
+
+  /** A promoted replica may still be applying what it had received. */
+  #confirm(executed: string): void {
+    if (this.#unconfirmed === null) return;
+    const missing = gtidSetSubtract(this.#unconfirmed, parseGtidSet(executed, "mysql"));
+    const error = missing.isEmpty ? undefined : dmErrors.lostInFailover([missing.toString()]);
+    if (error !== undefined && this.#warnings.length === 0) this.#options.world.log.warn("rows may differ in the target", { error });
+    this.#unconfirmed = missing.isEmpty ? null : missing;
+    this.#warnings = error === undefined ? [] : [error];
   }
 
   #note(landmark: Landmark): void {

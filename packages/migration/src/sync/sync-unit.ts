@@ -126,6 +126,7 @@ class Syncer implements SyncUnit {
   #statements: Statements | null = null;
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
+  #logWatch: LogWatch | null = null;
   #isStopAsked = false;
   #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
@@ -195,7 +196,9 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const sync = { ...this.#progress.status(), ...this.#definitions.status() };
+    const compared = this.#definitions.status();
+    const warnings = [...(this.#logWatch?.warnings ?? []), ...(compared.warnings ?? [])];
+    const sync = { ...this.#progress.status(), ...compared, warnings };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -261,6 +264,7 @@ class Syncer implements SyncUnit {
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
     });
+    this.#logWatch = logWatch;
     await logWatch.check(watermarks, signal);
     const guard = new PositionGuard({
       order,
