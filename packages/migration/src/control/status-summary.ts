@@ -1,6 +1,6 @@
 /** The short status of all tasks, and the status in words. Pure. */
 import { handlingOf } from "../errors.ts";
-import type { QueryStatusListMessage, QueryStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
+import type { QueryStatusListMessage, QueryStatusMessage, RelayStatusMessage, SubTaskStatusMessage } from "../wire/messages.ts";
 
 export interface StatusSummary {
   readonly result: boolean;
@@ -73,22 +73,40 @@ export function whyText(status: QueryStatusListMessage): string {
     lines.push(`source ${id}, ${worker === "" ? "no worker" : `worker ${worker}`}`);
     if (!source.result) lines.push(`  blocked: ${source.msg}`, "  next: dmctl list-member --worker");
     for (const blocker of source.blockers ?? []) lines.push(`  blocked: ${blocker.what}`, `  next: ${blocker.nextStep}`);
+    const relay = source.sourceStatus?.relayStatus ?? null;
+    const relayBlockers = relay === null ? [] : relayLines(id, relay);
+    lines.push(...relayBlockers);
     if (source.result && source.subTaskStatus.length === 0) lines.push(`  ${source.msg === "" ? "no subtask" : source.msg}`);
-    for (const subtask of source.subTaskStatus) lines.push(...subtaskLines(subtask));
+    for (const subtask of source.subTaskStatus) lines.push(...subtaskLines(subtask, relayBlockers.length > 0));
   }
   if (status.result && status.sources.length === 0) lines.push("no source is known", "  next: dmctl operate-source create <config-file>");
   return `${lines.join("\n")}\n`;
 }
 
-function subtaskLines(subtask: SubTaskStatusMessage): string[] {
+function relayLines(source: string, { stage, result }: RelayStatusMessage): string[] {
+  if (stage === "Running") return [];
+  const error = result?.errors[0];
+  if (error === undefined || result?.isCanceled === true)
+    return ["  blocked: the relay is paused", `  next: dmctl resume-relay -s ${source}`];
+  return [
+    `  blocked: the relay has failed with ${errorText(error)}`,
+    ...(error.Workaround === "" ? [] : [`  next: ${error.Workaround}`]),
+    `  next: it retries by itself once the cause is gone; check with dmctl query-status -s ${source}`,
+  ];
+}
+
+function errorText({ ErrCode, ErrClass, Message, RawCause }: NonNullable<SubTaskStatusMessage["result"]>["errors"][number]): string {
+  return `error ${ErrCode} (${ErrClass}): ${Message}${RawCause === "" ? "" : `: ${RawCause}`}`;
+}
+
+function subtaskLines(subtask: SubTaskStatusMessage, isRelayBlocked: boolean): string[] {
   const unit = subtask.unit === "InvalidUnit" ? "" : `, ${subtask.unit}`;
   const lines = [`  task ${subtask.name}: ${subtask.stage}${unit}${progressText(subtask)}`];
   if (subtask.detail?.until) lines.push(`    it ends at --until ${subtask.detail.until}`);
   lines.push(...tableLines(subtask), ...warningLines(subtask), ...validationLines(subtask));
   const errors = subtask.result?.errors ?? [];
   for (const error of errors) {
-    const cause = error.RawCause === "" ? "" : `: ${error.RawCause}`;
-    lines.push(`    error ${error.ErrCode} (${error.ErrClass}): ${error.Message}${cause}`);
+    lines.push(`    ${errorText(error)}`);
     if (error.Workaround !== "") lines.push(`    next: ${error.Workaround}`);
   }
   // A paused subtask's blocker repeats its error.
@@ -98,11 +116,11 @@ function subtaskLines(subtask: SubTaskStatusMessage): string[] {
   if (subtask.stage === "Paused") {
     if (errors.length === 0) lines.push("    blocked: it was paused", `    next: dmctl resume-task ${subtask.name}`);
     else if (errors.every(({ ErrCode }) => handlingOf(ErrCode).needsResume)) lines.push(`    then: dmctl resume-task ${subtask.name}`);
-  } else if (errors.length === 0 && blockers.length === 0) lines.push(...unblockedLines(subtask));
+  } else if (errors.length === 0 && blockers.length === 0) lines.push(...unblockedLines(subtask, isRelayBlocked));
   return lines;
 }
 
-function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
+function unblockedLines({ name, stage, unit, sync }: SubTaskStatusMessage, isRelayBlocked: boolean): string[] {
   if (stage === "InvalidStage")
     return [
       "    blocked: the worker has not started it",
@@ -112,6 +130,8 @@ function unblockedLines({ name, stage, unit }: SubTaskStatusMessage): string[] {
   // A full copy ends in this unit too, and the status does not tell the two apart.
   if (stage === "Finished" && unit === "Sync")
     return ["    it has finished", "    next: to go past an --until, dmctl update-task <task-file> --until <later end, or none>"];
+  if (isRelayBlocked && stage === "Running" && unit === "Sync")
+    return [sync?.["binlogType"] === "remote" ? "    it reads from the source instead of the relay" : "    it waits for the relay"];
   return ["    nothing blocks it"];
 }
 
