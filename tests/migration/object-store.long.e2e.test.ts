@@ -49,7 +49,6 @@ test("a dump goes to an object store, and its load continues on another worker a
   await cluster.eventually("the dump ends", async () => (await cluster.subtask("out"))?.stage === "Finished");
   const api = await (await fetch(`http://${cluster.masters[0]?.address}/api/v1/tasks`)).text();
   for (const shown of [api, (await cluster.dmctl("config", "task", "out")).stdout]) expect(shown).toContain("secret-access-key=******");
-  await must("stop-task", "out");
 
   await from.query("INSERT shop.bag VALUES (0, 'after the dump')");
   const load = await file("in", "load&sync", { dir: store.url("dumps/a/out.src"), "import-mode": "physical" });
@@ -58,5 +57,7 @@ test("a dump goes to an object store, and its load continues on another worker a
   await cluster.workers[0]?.kill("SIGKILL");
   await live.applied("in");
   await live.expectEqual("shop");
+  // The dump task has moved too, and a second dump would have the added row.
+  expect(await cluster.subtask("out")).toMatchObject({ stage: "Finished", dump: { finishedRows: 50_001 } });
   expect(await cluster.logs(1000)).not.toContain(secret);
 });

@@ -21,6 +21,7 @@ export const prefixes = {
   cutover: "/dm-master/cutover/",
   cliArgs: "/dm-master/task-cli-args/",
   streamId: "/dm-worker/stream-id/",
+  finished: "/dm-worker/finished/",
   taskTemplate: "/dm-master/openapi-task-template/",
   v1Import: "/dm-master/v1-import/",
   leader: "/dm-master/leader/",
@@ -45,6 +46,7 @@ export const keys = {
   cutover: (task: string) => hexKey(prefixes.cutover, task),
   cliArgs: (task: string, source: string) => hexKey(prefixes.cliArgs, task, source),
   streamId: (source: string, task: string) => hexKey(prefixes.streamId, source, task),
+  finished: (source: string, task: string) => hexKey(prefixes.finished, source, task),
   /** All subtasks, stages, or server ids of streams, of one source. */
   subtasksOf: (source: string) => hexPrefix(prefixes.subtask, source),
   stagesOf: (source: string) => hexPrefix(prefixes.stage, source),

@@ -4,17 +4,18 @@
  */
 
 import { isCodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
-import { decodeHexKey, follow, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
+import { type Comparison, decodeHexKey, follow, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
 import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml } from "../config/stored.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import type { UnitStatus } from "../unit.ts";
 import { SourceValidations } from "../validation/source-validations.ts";
 import { type CliArgsValue, encode, keys, prefixes, type StageValue } from "../wire/keys.ts";
-import { type Stage, type SubTaskStatusMessage, stageOf } from "../wire/messages.ts";
+import { type Stage, type SubTaskStatusMessage, stageNumbers, stageOf } from "../wire/messages.ts";
 import { decideResume, initialResumeState, type ResumeState } from "./core/auto-resume.ts";
 import { createStreamIds, type StreamIds } from "./stream-ids.ts";
-import { Subtask } from "./subtask.ts";
+import { type Finish, Subtask } from "./subtask.ts";
 import type { UnitContext, Units } from "./unit-context.ts";
 
 export interface SourceWorkerOptions {
@@ -47,6 +48,11 @@ interface Entry {
 interface RunConfig {
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+}
+
+interface FinishValue {
+  readonly start: number;
+  readonly status: UnitStatus;
 }
 
 /** A metadata store that is silent for longer does not hold up a subtask that has run before. */
@@ -227,6 +233,7 @@ export class SourceWorker implements AsyncDisposable {
       log,
       loadConfig: () => this.#loadConfig(entry),
       loadFiles: this.#loadFiles(task),
+      finish: this.#finish(task),
       flagsUsed: async () => {
         if (entry.known !== null) entry.known = { ...entry.known, start: startOptions(null) };
         await store.delete({ key: keys.cliArgs(task, source.sourceId) });
@@ -297,17 +304,44 @@ export class SourceWorker implements AsyncDisposable {
     return items.flatMap((item, at) => (item === null ? [] : [readSubtask(textOf(item), sources[at] as SourceConfig)]));
   }
 
-  /** Now, or when the store is back. */
   #saveStreamId(task: string, id: number): Promise<void> {
+    // A task that is removed meanwhile must leave nothing behind.
+    const exists = { key: keys.subtask(this.sourceId, task), target: "version", is: ">", value: 0 } as const;
+    return this.#save(keys.streamId(this.sourceId, task), String(id), [exists]);
+  }
+
+  #finish(task: string): Finish {
+    const { store } = this.#options;
+    const source = this.sourceId;
+    const [key, stageKey] = [keys.finished(source, task), keys.stage(source, task)];
+    // Tells this start of the task from earlier and later ones with the same name.
+    let start = 0;
+    return {
+      read: async () => {
+        const [stage, item] = await Promise.all([store.get(stageKey), store.get(key)]);
+        start = stage?.createRevision ?? 0;
+        const stored = item === null ? null : (JSON.parse(textOf(item)) as FinishValue);
+        return stored?.start === start ? stored.status : null;
+      },
+      save: (last) => {
+        // The list of tables has no limit, and a value in the store has.
+        const status = last.kind === "Load" ? { ...last, load: { ...last.load, tables: [] } } : last;
+        return this.#save(key, JSON.stringify({ start, status } satisfies FinishValue), [
+          { key: stageKey, target: "createRevision", is: "=", value: start },
+          { key: stageKey, target: "value", is: "!=", value: encode.stage({ expect: stageNumbers.Stopped, source, task }) },
+        ]);
+      },
+    };
+  }
+
+  /** Now, or when the store is back; not at all unless `compare` holds. */
+  #save(key: string, value: string, compare: readonly Comparison[]): Promise<void> {
     const { world, store } = this.#options;
     const saved = Promise.withResolvers<void>();
     this.#group.spawn(async (signal) => {
       for (;;) {
         try {
-          // A task that is removed meanwhile must leave nothing behind.
-          const compare = [{ key: keys.subtask(this.sourceId, task), target: "version", is: ">", value: 0 }] as const;
-          const success = [{ op: "put", key: keys.streamId(this.sourceId, task), value: String(id) }] as const;
-          await unlessAborted(store.txn({ compare, success }), signal);
+          await unlessAborted(store.txn({ compare, success: [{ op: "put", key, value }] }), signal);
           return saved.resolve();
         } catch (error) {
           if (!metastoreErrors.unavailable.is(error) && !metastoreErrors.outcomeUnknown.is(error)) throw error;

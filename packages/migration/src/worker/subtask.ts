@@ -28,6 +28,8 @@ export interface SubtaskOptions {
   readonly loadConfig: () => Promise<{ readonly config: SubtaskConfig; readonly start: StartOptions }>;
   /** Whose files a load reads: taken before it starts (throws 34017 when another worker holds them), left when all is loaded. */
   readonly loadFiles: { take(): Promise<void>; leave(): Promise<void> };
+  /** The last status of a task without replication, kept once it has finished so that no worker runs it again. */
+  readonly finish: Finish;
   /** Forgets the flags of the command that started it. */
   readonly flagsUsed: () => Promise<void>;
   readonly streamIds: StreamIds;
@@ -35,6 +37,11 @@ export interface SubtaskOptions {
   readonly subtasks?: UnitContext["subtasks"];
   readonly log: Logger;
   readonly onFailed?: (unit: string, isResumable: boolean) => void;
+}
+
+export interface Finish {
+  read(): Promise<UnitStatus | null>;
+  save(status: UnitStatus): Promise<void>;
 }
 
 /** The time limit for opening a unit (connections, checkpoints). */
@@ -146,6 +153,13 @@ export class Subtask {
       this.#config = config;
       this.#waitOnStopMs = start.waitTimeOnStopMs;
       this.#steps = stepsOf(config.mode);
+      const endsByItself = this.#steps.every(hasEnd);
+      const finished = endsByItself ? await unlessAborted(this.#options.finish.read(), signal) : null;
+      if (finished !== null) {
+        this.#lastStatus = finished;
+        if (this.#steps.includes("load")) await unlessAborted(this.#options.loadFiles.leave(), signal);
+        return this.#apply({ kind: "allFinished" });
+      }
       if (this.#isFirstRun) {
         this.#step = await this.#options.units.firstStep(this.#steps, this.#context(config, start, signal));
         this.#isFirstRun = false;
@@ -158,8 +172,10 @@ export class Subtask {
         if (run.isStopAsked) break;
         if (!hasEnd(step) && config.until === undefined)
           throw new MysqlConnectionError("CLOSED", config.from, "the source ended the stream, probably because it is shutting down");
+        const isLast = this.#step + 1 >= this.#steps.length;
+        if (isLast && endsByItself && this.#lastStatus !== null) await unlessAborted(this.#options.finish.save(this.#lastStatus), signal);
         if (step === "load") await unlessAborted(this.#options.loadFiles.leave(), signal);
-        if (this.#step + 1 >= this.#steps.length) return this.#apply({ kind: "allFinished" });
+        if (isLast) return this.#apply({ kind: "allFinished" });
         this.#step++;
         this.#lastStatus = null;
       }

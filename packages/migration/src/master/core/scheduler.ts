@@ -198,6 +198,8 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
       requireSubtasks(draft, event.task, event.sources);
       for (const source of event.sources) {
         setNested(draft.stages, source, event.task, event.stage);
+        // A start after a stop is a new run. This comes before the stage, so that anyone who sees the stage finds it gone.
+        if (event.stage === "Stopped") operations.push({ op: "delete", select: { key: keys.finished(source, event.task) } });
         work.putStage(source, event.task, event.stage);
       }
       break;
@@ -213,6 +215,7 @@ export function step(state: SchedulerState, event: SchedulerEvent): Decision {
           keys.loadTask(event.task, source),
           keys.validatorStage(source, event.task),
           keys.streamId(source, event.task),
+          keys.finished(source, event.task),
         ])
           operations.push({ op: "delete", select: { key } });
       }
