@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
@@ -79,6 +79,43 @@ describe.each([
       await load.run(never);
     }
     expect(await rowsOf(target, "d.keyless")).toHaveLength(3);
+  });
+
+  test("are refused once another dump has replaced them, during a load and when it resumes", async () => {
+    const dump = async () => {
+      await using unit = createDumpUnit(world, config({ mode: "dump" }, "-T d.keyless"));
+      await unit.run(never);
+    };
+    const load = async (pace?: () => Promise<void>) => {
+      await using unit = createLoadUnit(world, config({ mode: "load&sync", cleanDumpFile: false }), { worker: "w" }, pace);
+      await unit.run(never);
+    };
+    const [dir, first] = [join(folder, "dump"), join(folder, "first")];
+    const refusal = { code: 34030 };
+    await dump();
+    await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
+    const rows = await rowsOf(source, "d.keyless");
+    const replace = async () => {
+      await rename(dir, first);
+      await source.sql("UPDATE d.keyless SET a = 2 WHERE a = 1");
+      await dump();
+    };
+    await expect(load(replace)).rejects.toMatchObject(refusal);
+    await expect(load()).rejects.toMatchObject(refusal);
+    expect(await rowsOf(target, "d.keyless")).toEqual([]);
+
+    await rm(dir, { recursive: true });
+    await rename(first, dir);
+    await load();
+    // Progress without the dump's hash is accepted while the sizes fit.
+    const forgetHash = () => target.sql("DELETE FROM dm_meta.t_loader_checkpoint WHERE filename = 'metadata'");
+    await forgetHash();
+    await load();
+    expect(await rowsOf(target, "d.keyless")).toEqual(rows);
+    await forgetHash();
+    await source.sql("UPDATE d.keyless SET a = 22 WHERE a = 2");
+    await dump();
+    await expect(load()).rejects.toMatchObject(refusal);
   });
 
   test("a folder without a dump is an error that says so", async () => {

@@ -13,7 +13,7 @@ import { createRouter, type Route } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { protectsShards } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
-import { bytesOf, metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
@@ -23,7 +23,8 @@ import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
-import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
+import { type DumpFolder, readWhole } from "./dump-folder.ts";
+import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, saveOffset } from "./loaded-dump.ts";
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertVerb } from "./row-writer.ts";
@@ -32,7 +33,6 @@ import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, t
 
 const transactionBytes = 8 * 1024 * 1024;
 const statementBytesMax = 256 * 1024 * 1024;
-const metadataBytesMax = 16 * 1024 * 1024;
 const schemaBytesMax = 64 * 1024 * 1024;
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
@@ -149,11 +149,22 @@ class LoadUnit implements Unit {
   }
 
   async #load(signal: AbortSignal): Promise<void> {
+    using folder = await openDumpFolder(this.#world, this.#config, signal);
+    const dump = await openLoadedDump(folder);
+    const isLoaded = await this.#loadDump(dump, signal).catch(async (error: unknown) => {
+      // Files that are being replaced fail in many ways, and none of those errors names the cause.
+      const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
+      throw dmErrors.dumpReplaced.is(cause) ? cause : error;
+    });
+    if (isLoaded && this.#config.mode === "load&sync" && this.#config.cleanDumpFile) await folder.remove();
+  }
+
+  /** Returns false if it was stopped before the end. */
+  async #loadDump(dump: LoadedDump, signal: AbortSignal): Promise<boolean> {
     const config = this.#config;
-    using folder = await openDumpFolder(this.#world, config, signal);
-    const sizes = await listDump(folder);
+    const { folder, sizes } = dump;
     const flavor = config.flavor === "mysql" ? "mysql" : "mariadb";
-    const metadata = await this.#metadata(folder, flavor);
+    const metadata = this.#metadata(dump, flavor);
     this.#position = metadata?.position ?? null;
     const threads = Math.min(connectionsMax, config.loader.poolSize);
     const { to, name, sourceId, metaSchema } = config;
@@ -174,7 +185,7 @@ class LoadUnit implements Unit {
     await target.takeOver(signal);
     const checkpoint = metaTable(metaSchema, name, "loader_checkpoint");
     await target.ensure([...createCopyTables(config), createCheckpointTable(checkpoint)], signal);
-    const done = await readOffsets(target, checkpoint, sourceId, signal);
+    const done = await claimOffsets(target, checkpoint, dump, signal);
 
     const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
     const store = createCopyStore(target, config, flavor);
@@ -204,29 +215,30 @@ class LoadUnit implements Unit {
       group.spawn(async (inner) => {
         for (let file = waiting.shift(); file !== undefined && !this.#stopping; file = waiting.shift()) {
           const table = tables.get(`${file.schema}\0${file.table}`) as LoadedTable;
-          await this.#loadFile(folder, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner);
+          await this.#loadFile(dump, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner);
         }
       });
     }
     await group.join();
-    if (this.#stopping) return;
+    if (this.#stopping) return false;
+    await dump.confirm();
     for (const { definition, route, nextNumber } of tables.values()) {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
     }
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
-    if (config.mode === "load&sync" && config.cleanDumpFile) await folder.remove();
+    return true;
   }
 
-  async #metadata(folder: DumpFolder, flavor: "mysql" | "mariadb"): Promise<DumpMetadata | null> {
-    const text = (await readWhole(folder, "metadata", metadataBytesMax)).toString("utf8");
+  #metadata(dump: LoadedDump, flavor: "mysql" | "mariadb"): DumpMetadata | null {
+    const text = dump.metadata.toString("utf8");
     let metadata: DumpMetadata | null;
     try {
       metadata = parseMetadata(text, flavor);
     } catch (error) {
       throw dmErrors.dumpMetadata([(error as Error).message, text.slice(0, 500)], error);
     }
-    if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([`${folder.path}/metadata`]);
+    if (metadata === null && this.#config.mode !== "load") throw dmErrors.dumpLocationMissing([`${dump.folder.path}/metadata`]);
     return metadata;
   }
 
@@ -281,7 +293,7 @@ class LoadUnit implements Unit {
   }
 
   async #loadFile(
-    folder: DumpFolder,
+    dump: LoadedDump,
     file: DataFile,
     table: LoadedTable,
     {
@@ -307,9 +319,8 @@ class LoadUnit implements Unit {
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
-      const mark =
-        `REPLACE INTO ${checkpoint} (id, filename, cp_schema, cp_table, \`offset\`, end_pos) VALUES (${textLiteral(this.#config.sourceId)}, ${textLiteral(file.name)}, ` +
-        `${textLiteral(file.schema)}, ${textLiteral(file.table)}, ${offset}, ${file.sizeBytes})`;
+      await dump.confirm();
+      const mark = saveOffset(checkpoint, this.#config.sourceId, file, offset);
       const isStrict = mayOverflow && statements.some((sql) => lateTime.test(sql));
       const session = table.place.session + (isStrict ? `, SESSION sql_mode = '${strictMode}'` : "");
       const results = await commitRows(target, table, [session, ...statements, mark], isProtected, {
@@ -348,7 +359,7 @@ class LoadUnit implements Unit {
     };
     try {
       let offset = begin;
-      for await (const block of folder.read(file.name, begin)) {
+      for await (const block of dump.folder.read(file.name, begin)) {
         offset += block.length;
         await take(splitter.feed(block));
         if (this.#stopping && size === 0) return;
@@ -379,25 +390,6 @@ class LoadUnit implements Unit {
     ];
     await saveAll(target, statements);
   }
-}
-
-function createCheckpointTable(name: string): string {
-  return `CREATE TABLE IF NOT EXISTS ${name} (
-  \`id\` varchar(64) NOT NULL,
-  \`filename\` varchar(255) NOT NULL,
-  \`cp_schema\` varchar(128) NOT NULL,
-  \`cp_table\` varchar(128) NOT NULL,
-  \`offset\` bigint NOT NULL,
-  \`end_pos\` bigint NOT NULL,
-  \`create_time\` timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP,
-  \`update_time\` timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP,
-  PRIMARY KEY (\`id\`,\`filename\`)
-) ${metaTableOptions}`;
-}
-
-async function readOffsets(target: Target, checkpoint: string, sourceId: string, signal: AbortSignal): Promise<Map<string, number>> {
-  const { rows } = await target.query(`SELECT filename, \`offset\` FROM ${checkpoint} WHERE id = ${textLiteral(sourceId)}`, signal);
-  return new Map(rows.map(([name, offset]) => [textOf(name ?? ""), Number(offset)]));
 }
 
 function statementsOf(bytes: Uint8Array): string[] {

@@ -113,6 +113,12 @@ export const unitErrors = {
     () => "the full copy failed",
     "Please check the cause; the copy resumes from its last chunk after `resume-task`.",
   ),
+  dumpReplaced: loadUnit(
+    34030,
+    (path: string) => `the dump in ${path} is not the one that the load began with: it was replaced or removed`,
+    "To load a new dump, use `stop-task`, empty the task's tables in the target, and use `start-task --remove-meta`. To continue with the first dump, put its files back and use `resume-task`.",
+    { needsResume: false },
+  ),
 
   syncClosed: syncUnit(36001, (what: string) => `sync unit: ${what}`),
   shardGroupNewTable: syncUnit(

@@ -64,7 +64,7 @@ const hopelessTexts = [
   "the master has purged binary logs containing GTIDs that the slave requires",
 ] as const;
 const hopelessCodes: ReadonlySet<number> = new Set([
-  36008, 32004, 32001, 36027, 11129, 34020, 34021, 36107, 36108, 36062, 36140, 36141, 36142, 36143, 36144, 36151, 36154, 36155,
+  36008, 32004, 32001, 36027, 11129, 34020, 34021, 34030, 36107, 36108, 36062, 36140, 36141, 36142, 36143, 36144, 36151, 36154, 36155,
 ]);
 const relayParseTexts = ["binlog checksum mismatch, data may be corrupted", "get event err EOF"] as const;
 const loadMayHealTexts = ["doesn't exist", "is in mode import"] as const;

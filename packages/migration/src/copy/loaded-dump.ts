@@ -1,0 +1,88 @@
+/** Ties a load to the dump that it began with: offsets and the binlog position mean nothing in another one. */
+import { createHash } from "node:crypto";
+import { dmErrors } from "../errors.ts";
+import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import type { Target } from "../target/target.ts";
+import { saveAll } from "./copy-store.ts";
+import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
+
+const metadataBytesMax = 16 * 1024 * 1024;
+
+/** A dump is known by its `metadata`, which has its times and position, and which a new dump removes first and writes last. */
+export interface LoadedDump {
+  readonly folder: DumpFolder;
+  readonly metadata: Buffer;
+  readonly sizes: ReadonlyMap<string, number>;
+  /** Throws 34030 unless all that was read so far came from this dump. */
+  confirm(): Promise<void>;
+}
+
+export async function openLoadedDump(folder: DumpFolder): Promise<LoadedDump> {
+  const read = () => readWhole(folder, "metadata", metadataBytesMax);
+  await listDump(folder);
+  const metadata = await read();
+  return {
+    folder,
+    metadata,
+    // Listed after the metadata was read, so that `confirm` vouches for the list too.
+    sizes: await listDump(folder),
+    async confirm() {
+      const present = await read().catch(async (error: unknown) => {
+        if ((await folder.list())?.has("metadata") === true) throw error;
+        return null;
+      });
+      if (present?.equals(metadata) !== true) throw dmErrors.dumpReplaced([folder.path]);
+    },
+  };
+}
+
+/** One row per data file with progress, and one for `metadata`, which has that file's hash as its `cp_table`. */
+export function createCheckpointTable(name: string): string {
+  return `CREATE TABLE IF NOT EXISTS ${name} (
+  \`id\` varchar(64) NOT NULL,
+  \`filename\` varchar(255) NOT NULL,
+  \`cp_schema\` varchar(128) NOT NULL,
+  \`cp_table\` varchar(128) NOT NULL,
+  \`offset\` bigint NOT NULL,
+  \`end_pos\` bigint NOT NULL,
+  \`create_time\` timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP,
+  \`update_time\` timestamp NOT NULL DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP,
+  PRIMARY KEY (\`id\`,\`filename\`)
+) ${metaTableOptions}`;
+}
+
+export function saveOffset(
+  checkpoint: string,
+  sourceId: string,
+  file: { readonly name: string; readonly schema: string; readonly table: string; readonly sizeBytes: number },
+  offset: number,
+): string {
+  const texts = [sourceId, file.name, file.schema, file.table].map(textLiteral).join(", ");
+  return `REPLACE INTO ${checkpoint} (id, filename, cp_schema, cp_table, \`offset\`, end_pos) VALUES (${texts}, ${offset}, ${file.sizeBytes})`;
+}
+
+/** Records which dump is loaded, and returns the offsets that earlier runs reached in it. Throws 34030 if they loaded another. */
+export async function claimOffsets(
+  target: Target,
+  checkpoint: string,
+  dump: LoadedDump,
+  signal: AbortSignal,
+): Promise<Map<string, number>> {
+  const { sourceId } = target;
+  const sql = `SELECT filename, \`offset\`, end_pos, cp_table FROM ${checkpoint} WHERE id = ${textLiteral(sourceId)}`;
+  const files = (await target.query(sql, signal)).rows.map(([name, offset, size, table]) => ({
+    name: textOf(name ?? ""),
+    offset: Number(offset),
+    sizeBytes: Number(size),
+    table,
+  }));
+  const hash = createHash("sha256").update(dump.metadata).digest("hex");
+  const known = files.find(({ name }) => name === "metadata");
+  // Progress that was stored without a hash can be checked only by the sizes of its files.
+  const isSame =
+    known === undefined ? files.every(({ name, sizeBytes }) => (dump.sizes.get(name) ?? sizeBytes) === sizeBytes) : known.table === hash;
+  if (!isSame) throw dmErrors.dumpReplaced([dump.folder.path]);
+  if (known === undefined)
+    await saveAll(target, [saveOffset(checkpoint, sourceId, { name: "metadata", schema: "", table: hash, sizeBytes: 0 }, 0)]);
+  return new Map(files.map(({ name, offset }) => [name, offset]));
+}
