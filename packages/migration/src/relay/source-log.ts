@@ -55,7 +55,7 @@ export async function continues(world: World, log: SourceLog, segment: Segment, 
   return Buffer.from(await copy.read(firstOffset, 4)).readUInt32LE() === (await createdSecondsOf(world, log, end.file, signal));
 }
 
-/** The time of a file's first event; 0 if it has none. */
+/** The time of a file's first event; 0 if the source sends none. */
 export async function createdSecondsOf(world: World, log: SourceLog, file: string, signal: AbortSignal): Promise<number> {
   const start = { file, offset: firstOffset, gtidSet: null };
   for await (const events of openBinlogStream(world, log.endpoint, { serverId: 0, start, untilEnd: true, retryCountMax: 0, signal })) {

@@ -93,7 +93,7 @@ test("a target that ignores letter case repeats cascades, and reports names that
     expect(await folding.sql("SELECT u FROM d.post")).toEqual([{ u: "2" }]);
     await expect
       .poll(() => comparedWarnings(running), { timeout: 30_000 })
-      .toMatchObject([{ code: 26114, detail: expect.stringContaining("`d`.`User` and `d`.`user`") }]);
+      .toMatchObject([{ code: 36156 }, { code: 26114, detail: expect.stringContaining("`d`.`User` and `d`.`user`") }]);
   } finally {
     await running.kill();
   }

@@ -109,6 +109,12 @@ describe.each(families)("%s: the source's binlog is reset", (family, startServer
     const before = start(config);
     await synced(before, config);
     await before.unit.stop(10_000);
+    await target.sql(
+      "UPDATE dm_meta.reset_syncer_checkpoint SET table_info = JSON_SET(table_info, '$.landmark.createdSeconds', 0) WHERE is_global",
+    );
+    const withoutTime = start(config);
+    await synced(withoutTime, config);
+    await withoutTime.unit.stop(10_000);
     const carried = await positionOf(source);
     await reset();
     await source.sql(`SET GLOBAL ${family === "mysql" ? "gtid_purged" : "gtid_binlog_state"} = '${carried.gtidSet?.toString()}'`);

@@ -104,7 +104,8 @@ export class LogWatch {
         const status = await logStatus(await source.get(signal), signal);
         this.#confirm(status?.["Executed_Gtid_Set"] ?? "");
         const [known, sizeBytes] = [this.#landmark, Number(status?.["Position"])];
-        if (known !== null && known.file === status?.["File"] && known.sizeBytes <= sizeBytes) this.#note({ ...known, sizeBytes });
+        if (known !== null && known.createdSeconds !== 0 && known.file === status?.["File"] && known.sizeBytes <= sizeBytes)
+          this.#note({ ...known, sizeBytes });
         else await this.check([], signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -134,10 +135,12 @@ export class LogWatch {
   async #continues(log: SourceLog, known: Landmark, now: Landmark, signal: AbortSignal): Promise<boolean> {
     const same = log.files.find(({ file }) => file === known.file);
     if (same === undefined) return compareBinlogFiles(now.file, known.file) > 0; // purged
-    if (same.sizeBytes < known.sizeBytes) return false;
+    // A crash may take away an end that was not durable yet, and that no replica was sent.
+    const applied = this.#options.applied();
+    if (applied.file === known.file && same.sizeBytes < Math.min(known.sizeBytes, applied.offset)) return false;
     const createdSeconds =
       same.file === now.file ? now.createdSeconds : await createdSecondsOf(this.#options.world, log, same.file, signal);
-    return createdSeconds === known.createdSeconds;
+    return createdSeconds === known.createdSeconds || createdSeconds === 0 || known.createdSeconds === 0;
   }
 
   /**

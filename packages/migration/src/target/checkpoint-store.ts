@@ -17,6 +17,7 @@ export interface Landmark {
   readonly owner: string;
   readonly file: string;
   readonly sizeBytes: number;
+  /** 0 if unknown. */
   readonly createdSeconds: number;
 }
 

@@ -92,6 +92,7 @@ export async function* openBinlogStream(
         backoff.reset();
         yield fresh;
       }
+      options.signal?.throwIfAborted();
       if (options.untilEnd === true) return;
       // A server that is shutting down ends the stream cleanly, as if the log were complete.
       throw new MysqlConnectionError("ECONNRESET", endpoint, "the source ended the stream, as it does when it shuts down");
