@@ -52,7 +52,12 @@ const onDuplicateKey = choice(
 
 export const loaderKeys = block({
   poolSize: count("pool-size", 16, "connections that write rows at the same time", full("import_threads", always)),
-  dir: text("dir", "./dumped_data", "folder or `s3://` URL of dump files; the task's name is appended", full("data_dir", always)),
+  dir: text(
+    "dir",
+    "./dumped_data",
+    "folder or `s3://` URL of dump files; a folder gets `.<task>` appended, except in the modes `load` and `load&sync`",
+    full("data_dir", always),
+  ),
   sortingDir: text("sorting-dir-physical", "", "has no effect, like all following keys except `on-duplicate-logical`", full("sorting_dir")),
   importMode: choice("import-mode", ["logical", "physical", "import-into"], "how rows get into the target", {
     refuse: (value) => dmErrors.importMode([value]),
