@@ -16,7 +16,10 @@ const steps: ReadonlyMap<number, string> = new Map([
   [1021, makeRoom],
   [1044, grant],
   [1045, login],
-  [1062, "Please check whether something else writes to the target; remove the conflicting row, then `resume-task`."],
+  [
+    1062,
+    "Please check whether something else writes to the target; remove the conflicting row, then `resume-task`. In a merged table, first make sure that it is not another shard's.",
+  ],
   [1114, makeRoom],
   [1142, grant],
   [1143, grant],
