@@ -241,6 +241,13 @@ export const unitErrors = {
     "Please change the target column to the source's type, then `resume-task`.",
     { scope: "downstream" },
   ),
+  valueTooLarge: syncUnit(
+    36158,
+    (column: string, bytes: number, bytesMax: number) =>
+      `a value of column ${column} has ${bytes} bytes, and the target's max_allowed_packet is ${bytesMax}`,
+    "Please raise `max_allowed_packet` in the target to the source's value, then `resume-task`.",
+    { scope: "downstream" },
+  ),
   stricterKey: syncUnit(
     36105,
     (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,

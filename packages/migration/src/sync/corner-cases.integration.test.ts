@@ -301,6 +301,23 @@ test("from MySQL without GTIDs: a statement is told from the last one of the pre
   await expectEqual(mysql8, other, "d");
 });
 
+test("a value beyond the target's packet size stops the task until that is raised", async () => {
+  const history = {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, b LONGTEXT)",
+    logged: "INSERT INTO t VALUES (1, REPEAT('x', 1048576)), (2, REPEAT('x', 1048577))",
+  };
+  const config = await prepare(mariadb, mysql8, history);
+  const [{ bytes } = {}] = await mysql8.sql("SELECT @@max_allowed_packet bytes");
+  await mysql8.sql("SET GLOBAL max_allowed_packet = 1048576");
+  try {
+    await expect(catchUp(config)).rejects.toMatchObject({ code: 36158, detail: expect.stringContaining("b has 1048577 bytes") });
+  } finally {
+    await mysql8.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
+  }
+  await catchUp(config);
+  await expectEqual(mariadb, mysql8, "d");
+});
+
 test("from MySQL 8.0: functional indexes", () =>
   check(mysql8, mysql, {
     copied: "CREATE TABLE t (a INT, s CHAR(9), KEY ((a + 1)), UNIQUE ((LOWER(s))))",

@@ -1,5 +1,6 @@
 /** Rows as parts of statements. */
 import { type ByteString, quoteByteString, type Row, type Value } from "@skein/mysql";
+import { dmErrors } from "../../errors.ts";
 import { hasKey, isKnown } from "./partial-rows.ts";
 import { isMarked, type PlanColumn } from "./plan-column.ts";
 import type { TablePlan } from "./table-plan.ts";
@@ -70,11 +71,13 @@ const largeBytesMin = 64 * 1024;
  * session: a value has at most the length of a packet, but its literal, or two of them, may have twice as many bytes.
  */
 export class LargeValues {
+  readonly #packetBytesMax: number;
   readonly #pieceBytes: number;
   readonly #before: ByteString[] = [];
   #count = 0;
 
   constructor(packetBytesMax: number) {
+    this.#packetBytesMax = packetBytesMax;
     // Escapes double a piece at worst.
     this.#pieceBytes = Math.floor(packetBytesMax / 3);
   }
@@ -88,13 +91,13 @@ export class LargeValues {
   /** Null if the value is not large. */
   stored(column: PlanColumn, value: Value): ByteString | null {
     if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
-    const variable = this.#set(value);
+    const variable = this.#set(column, value);
     return column.introducer === "" ? variable : `CONVERT(${variable} USING ${column.introducer.slice(1)})`;
   }
 
   matched(column: PlanColumn, value: Value): ByteString | null {
     if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
-    const variable = this.#set(value);
+    const variable = this.#set(column, value);
     if (column.isExactJson) return ` = CAST(CONVERT(${variable} USING utf8mb4) AS JSON)`;
     const { comparison } = column;
     // A variable's own collation would count as much as the column's.
@@ -104,7 +107,9 @@ export class LargeValues {
     return ` = ${charset === targetCharset ? text : `CONVERT(${text} USING ${targetCharset})`} COLLATE ${collation}`;
   }
 
-  #set(value: ByteString): ByteString {
+  #set(column: PlanColumn, value: ByteString): ByteString {
+    // CONCAT would return NULL, with only a warning.
+    if (value.length > this.#packetBytesMax) throw dmErrors.valueTooLarge([column.name, value.length, this.#packetBytesMax]);
     const variable = `@skein${this.#count++}`;
     for (let at = 0; at < value.length; at += this.#pieceBytes) {
       const piece = `_binary${quoteByteString(value.slice(at, at + this.#pieceBytes))}`;
