@@ -251,6 +251,16 @@ test("the zero of a YEAR(2) is not the year 2000", async () => {
   await check(mariadb, other, { copied: "CREATE TABLE t (y YEAR(2), UNIQUE (y))", logged });
 });
 
+test("a YEAR(2) is copied with its century", async () => {
+  const copied =
+    "SET sql_mode = ''; CREATE TABLE t (id INT PRIMARY KEY, y YEAR(2)); INSERT INTO t VALUES (1, 2000), (2, 1965), (3, NULL), (4, 1900)";
+  await prepare(mariadb, mysql, { copied, logged: "DO 0" });
+  expect((await mysql.sql("SELECT CAST(y AS CHAR) y FROM d.t ORDER BY id")).map(({ y }) => y)).toEqual(["2000", "1965", null, "0000"]);
+  await prepare(mariadb, other, { copied, logged: "DO 0" });
+  const years = "SELECT YEAR(y) y FROM d.t ORDER BY id";
+  expect(await other.sql(years)).toEqual(await mariadb.sql(years));
+});
+
 test("a new column that depends on the time zone is reported once", async () => {
   const config = await prepare(mariadb, other, {
     copied: "CREATE TABLE t (at TIMESTAMP NULL)",

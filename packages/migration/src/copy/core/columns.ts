@@ -9,6 +9,7 @@
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
  *   bit, geometry    hexadecimal
+ *   year(2)          the server prints two digits of the year that it stores
  *   generated        left out, the target makes it; except for the start time of a system-versioned row
  */
 import {
@@ -79,7 +80,7 @@ export function copyColumns(
   );
   return {
     select: written
-      .map((column) => nameOf(column.name) + (numbered.has(column) ? " + 0" : column.type.name === "float" ? " + 0e0" : ""))
+      .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column)))
       .map((sql, at) => (encoded[at]?.kind === "json" ? `${jsonTypesSql(sql)}, ${sql}` : sql))
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
@@ -88,6 +89,11 @@ export function copyColumns(
     isPlain: numbered.size === 0 && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
     isBytes: numbered.size === 0 && encoded.every(({ introducer }) => introducer === ""),
   };
+}
+
+function selected({ name, type }: ColumnDefinition): ByteString {
+  if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
+  return type.name === "float" ? `${nameOf(name)} + 0e0` : nameOf(name);
 }
 
 /** An ENUM or SET with the member '' prints different values alike. */
