@@ -15,6 +15,7 @@ import {
 } from "./core/chunk-plan.ts";
 import { collisionError, isProtected, Overtaken, writeAmongOthers } from "./merged-rows.ts";
 import type { PreparedStatements } from "./prepared-writer.ts";
+import { refusingValues } from "./refuse-values.ts";
 import { LoadWarnings, writeRows } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceReader } from "./source-link.ts";
@@ -99,11 +100,12 @@ export async function copyChunk(
         async (connection) => {
           forget();
           const [refusal, wasProtected] = [refusals.at(-1), reading.isProtected];
-          await withRows(readRows(source, sql, signal), table.snapshot !== null, (rows) =>
-            refusal === undefined
+          await withRows(readRows(source, sql, signal), table.snapshot !== null, (read) => {
+            const rows = refusingValues(run, table, reading.place, read);
+            return refusal === undefined
               ? writeRows(run, statements, connection, reading, rows, onRows, signal)
-              : writeAmongOthers(run, connection, { table, reading, refusal }, rows, onRows, signal),
-          );
+              : writeAmongOthers(run, connection, { table, reading, refusal }, rows, onRows, signal);
+          });
           if (!wasProtected && (await checkProtection())) throw new Overtaken();
           await connection.execute(store.saveChunk(table.schema, table.table, { ...chunk, ...counted }), signal);
         },

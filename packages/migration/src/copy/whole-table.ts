@@ -3,6 +3,7 @@
 import { readRows } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, constantsOf, move } from "./copy-run.ts";
 import { commitRows, isProtected } from "./merged-rows.ts";
+import { refusingValues } from "./refuse-values.ts";
 import { pieces, textEncoder } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import type { SourceReader } from "./source-link.ts";
@@ -39,7 +40,8 @@ export async function copyWhole(
   };
   move(table, { kind: "readWhole" });
   try {
-    for await (const piece of pieces(textEncoder(run, place, constantsOf(table.route), false), readRows(source, sql, signal), onRows)) {
+    const rows = refusingValues(run, table, place, readRows(source, sql, signal));
+    for await (const piece of pieces(textEncoder(run, place, constantsOf(table.route), false), rows, onRows)) {
       statements.push(piece.toString("latin1"));
       size += piece.length;
       if (size >= limits.chunkBytes / 2) await commit();

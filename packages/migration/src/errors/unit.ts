@@ -248,6 +248,13 @@ export const unitErrors = {
     "Please raise `max_allowed_packet` in the target to the source's value, then `resume-task`.",
     { scope: "downstream" },
   ),
+  valueNotInMysql: syncUnit(
+    36159,
+    (table: string, column: string) =>
+      `column ${column} of ${table} has a value that MySQL would cut: text that is invalid in its charset, a TIME beyond 838:59:59, or a TIMESTAMP in the first second of 1970`,
+    "Please change the target's column to a type that holds it (BLOB, VARCHAR or DATETIME), or correct the value in the source and copy again.",
+    { scope: "downstream" },
+  ),
   stricterKey: syncUnit(
     36105,
     (tables: string, problem: string) => `a unique key of ${tables} in the target treats distinct source rows as duplicates: ${problem}`,

@@ -188,6 +188,23 @@ const toMysql: Record<string, History> = {
 test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
 test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));
 
+test.each([
+  ["TEXT CHARACTER SET utf8mb4", "X'61EDA0BDEDB88062'", "X'ED959C'"],
+  ["VARCHAR(9) CHARACTER SET ascii", "X'636166E9'", "'cafe'"],
+  ["TIME(6)", "'838:59:59.999999'", "'838:59:59'"],
+  ["TIMESTAMP(6) NULL", "FROM_UNIXTIME(0.5)", "FROM_UNIXTIME(1.5)"],
+])("to MySQL: a %s that it would cut stops the copy and replication, and its neighbour arrives", async (type, foreign, neighbour) => {
+  const create = `CREATE TABLE t (k INT PRIMARY KEY, v ${type}); CREATE TABLE keyless (v ${type})`;
+  const stopsWith = 36159;
+  await check(mariadb, mysql, { copied: `${create}; INSERT INTO t VALUES (1, ${foreign})`, logged: "DO 0", stopsWith });
+  await check(mariadb, mysql, { copied: `${create}; INSERT INTO keyless VALUES (${foreign})`, logged: "DO 0", stopsWith });
+  await check(mariadb, mysql, { copied: create, logged: `INSERT INTO t VALUES (1, ${foreign})`, stopsWith });
+  await check(mariadb, mysql, {
+    copied: `${create}; INSERT INTO t VALUES (1, ${neighbour})`,
+    logged: `INSERT INTO t VALUES (2, ${neighbour})`,
+  });
+});
+
 const betweenFamilies: Record<string, History> = {
   "JSON NOT NULL for old rows": { copied: twoRows, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
   "numbers become an ENUM of digits": {

@@ -47,6 +47,8 @@ export interface PlanColumn {
   readonly image: ColumnImage | null;
   /** Its values are marked for `exactJsonSql`. */
   readonly isExactJson?: boolean;
+  /** The part of `literal`'s checks that also applies to a value that is sent in pieces. */
+  readonly refuse?: (value: Value) => void;
 }
 
 export interface ColumnImage {
@@ -163,6 +165,21 @@ export function withShortTimestamps(column: PlanColumn): PlanColumn {
     ...column,
     literal: (value) => {
       if (typeof value === "string" && value > shortTimestampMax) throw dmErrors.valueChanged([column.name, value]);
+      return column.literal(value);
+    },
+  };
+}
+
+/** For a column of which a MySQL target cannot hold every value. */
+export function withRefusal(column: PlanColumn, table: string, pattern: RegExp): PlanColumn {
+  const refuse = (value: Value) => {
+    if (typeof value === "string" && pattern.test(value)) throw dmErrors.valueNotInMysql([table, column.name]);
+  };
+  return {
+    ...column,
+    refuse,
+    literal: (value) => {
+      refuse(value);
       return column.literal(value);
     },
   };

@@ -91,6 +91,7 @@ export class LargeValues {
   /** Null if the value is not large. */
   stored(column: PlanColumn, value: Value): ByteString | null {
     if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
+    column.refuse?.(value);
     const variable = this.#set(column, value);
     return column.introducer === "" ? variable : `CONVERT(${variable} USING ${column.introducer.slice(1)})`;
   }

@@ -10,6 +10,7 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  quoteTable,
   type Row,
   type TableDefinition,
   typeFacts,
@@ -18,10 +19,10 @@ import {
 import { ignoresSnapshots } from "../../copy/core/row-rules.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
-import { strictMode, takesSameValues } from "../../target/core/strictness.ts";
+import { onlyInMariadb, strictMode, takesSameValues } from "../../target/core/strictness.ts";
 import { defaultValue } from "./column-defaults.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
-import { type PlanColumn, planColumn, withExactJson, withShortTimestamps } from "./plan-column.ts";
+import { type PlanColumn, planColumn, withExactJson, withRefusal, withShortTimestamps } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 
 export interface UniqueKey {
@@ -142,7 +143,9 @@ export function planTable(
     if (there === undefined && column.generated !== undefined) return;
     const plain = planColumn(column, there, index);
     const mayOverflow = !hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp";
-    const planned = mayOverflow ? withShortTimestamps(plain) : plain;
+    const inRange = mayOverflow ? withShortTimestamps(plain) : plain;
+    const foreign = dialect === "mysql" ? onlyInMariadb(column, there) : null;
+    const planned = foreign === null ? inRange : withRefusal(inRange, quoteTable(source.schema, source.name), foreign);
     columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);
   });

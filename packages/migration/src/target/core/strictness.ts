@@ -12,6 +12,21 @@ export const strictMode = `STRICT_ALL_TABLES,${lenientMode}`;
 /** The last TIMESTAMP of most servers, in UTC. In lenient mode they store a later one as zero. */
 export const shortTimestampMax = "2038-01-19 03:14:07.999999";
 
+/**
+ * Matches the values of a column that MariaDB holds and that MySQL, in lenient mode, would cut or zero; null if there are none. No
+ * pattern is anchored, so that it also tells whether a whole packet of rows is worth a look.
+ */
+export function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | undefined): RegExp | null {
+  if (target === undefined) return null;
+  if (typeFacts[type.name].family === "text" && typeFacts[target.type.name].family === "text") {
+    if (type.charset === "ascii") return /[\x80-\xff]/;
+    return type.charset?.startsWith("utf8") === true ? /\xed[\xa0-\xbf]/ : null; // surrogates
+  }
+  if (type.name !== target.type.name || (type.decimals ?? 0) === 0) return null;
+  if (type.name === "time") return /838:59:59\.0{0,5}[1-9]/;
+  return type.name === "timestamp" ? /1970-01-01 00:00:00\.0{0,5}[1-9]/ : null;
+}
+
 /** Every column of the target takes whatever the source's column of that name holds. `added`: columns that the route fills, in lower case. */
 export function takesSameValues(source: TableDefinition, target: TableDefinition, added: ReadonlySet<string> = new Set()): boolean {
   const byName = new Map(source.columns.map((column) => [column.name.toLowerCase(), column]));
