@@ -20,8 +20,8 @@ export function refusingValues({ flavor, target }: CopyRun, table: CopyTable, pl
   return (async function* () {
     for await (const batch of batches) {
       const { bytes, starts, ends, count } = batch;
-      const isSuspect = anywhere.test(bytes.toString("latin1", starts[0], ends[count - 1]));
-      for (let row = 0; isSuspect && row < count; row++) {
+      const suspects = anywhere.test(bytes.toString("latin1", starts[0], ends[count - 1])) ? count : 0;
+      for (let row = 0; row < suspects; row++) {
         const values = parseTextRow(bytes, starts[row] as number, ends[row] as number, fields.length, "latin1");
         const found = checks.find(({ at, pattern }) => pattern.test(values[at] ?? ""));
         if (found !== undefined) throw dmErrors.valueNotInMysql([quoteTable(table.schema, table.table), found.name]);
