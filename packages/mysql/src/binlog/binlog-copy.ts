@@ -2,7 +2,8 @@
 import type { DiskFile, World } from "@skein/base";
 import type { MysqlEndpoint } from "../client/authenticate.ts";
 import { openRawStream } from "./binlog-stream.ts";
-import { BinlogDecoder, eventType, headerBytes } from "./core/decoder.ts";
+import { BinlogDecoder } from "./core/decoder.ts";
+import { eventType, headerBytes } from "./core/event-types.ts";
 import type { BinlogEvent } from "./core/events.ts";
 import { MalformedBinlogError } from "./core/malformed.ts";
 import { firstOffset, formatPosition, type Position } from "./core/position.ts";

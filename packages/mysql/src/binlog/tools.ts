@@ -3,7 +3,7 @@ import { crc32, createZstdDecompress, inflateRawSync, inflateSync, zstdDecompres
 import type { TableDefinition } from "../core/table.ts";
 import { binlogErrors } from "../errors.ts";
 import type { BinlogDecoder, Payload } from "./core/decoder.ts";
-import { headerBytes } from "./core/decoder.ts";
+import { headerBytes } from "./core/event-types.ts";
 import type { BinlogEvent } from "./core/events.ts";
 import { MalformedBinlogError } from "./core/malformed.ts";
 import { compileRowDecoder, type RowDecoder } from "./core/row-decoder.ts";

@@ -1,7 +1,8 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { binlogTools } from "../tools.ts";
-import { BinlogDecoder, eventType } from "./decoder.ts";
+import { BinlogDecoder } from "./decoder.ts";
+import { eventType } from "./event-types.ts";
 import type { BinlogEvent } from "./events.ts";
 
 /** An event with its header; `end` is the offset of its end as the log has it, 32 bits. */

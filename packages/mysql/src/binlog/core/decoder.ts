@@ -11,82 +11,22 @@ import { readLength } from "../../core/result-packets.ts";
 import type { GtidSet } from "../../gtid/gtid-set.ts";
 import { MariadbGtidSet } from "../../gtid/mariadb-gtid-set.ts";
 import { decodeMysqlGtidSet, MysqlGtidSet } from "../../gtid/mysql-gtid-set.ts";
+import { eventType, headerBytes } from "./event-types.ts";
 import type { BinlogEvent, EventFacts, RowsEvent } from "./events.ts";
+import { binlogVersion, type LogFormat, parseFormat } from "./format-event.ts";
 import { parseMariadbGtidEvent, parseMysqlGtid, parseTaggedGtid } from "./gtid-event.ts";
 import { MalformedBinlogError } from "./malformed.ts";
-import { lacksColumns, omittedBy } from "./omitted-columns.ts";
 import { firstOffset, type Position } from "./position.ts";
 import { parseQuery } from "./query-event.ts";
+import { endsStatement, parseRows, type RowsTools } from "./rows-event.ts";
 import { parseTableMap, type TableMap } from "./table-map.ts";
 import type { BinlogTools } from "./tools.ts";
-
-export const headerBytes = 19;
-
-/** Numbers of the event types. */
-export const eventType = {
-  query: 2,
-  stop: 3,
-  rotate: 4,
-  intvar: 5,
-  load: 6,
-  createFile: 8,
-  appendBlock: 9,
-  execLoad: 10,
-  deleteFile: 11,
-  newLoad: 12,
-  rand: 13,
-  userVariable: 14,
-  format: 15,
-  xid: 16,
-  beginLoadQuery: 17,
-  executeLoadQuery: 18,
-  tableMap: 19,
-  writeRowsV0: 20,
-  updateRowsV0: 21,
-  deleteRowsV0: 22,
-  writeRowsV1: 23,
-  updateRowsV1: 24,
-  deleteRowsV1: 25,
-  incident: 26,
-  heartbeat: 27,
-  ignorable: 28,
-  rowsQuery: 29,
-  writeRowsV2: 30,
-  updateRowsV2: 31,
-  deleteRowsV2: 32,
-  gtid: 33,
-  anonymousGtid: 34,
-  previousGtids: 35,
-  transactionContext: 36,
-  viewChange: 37,
-  xaPrepare: 38,
-  partialUpdateRows: 39,
-  transactionPayload: 40,
-  heartbeatV2: 41,
-  taggedGtid: 42,
-  annotateRows: 160,
-  binlogCheckpoint: 161,
-  mariadbGtid: 162,
-  gtidList: 163,
-  startEncryption: 164,
-  queryCompressed: 165,
-  writeRowsCompressedV1: 166,
-  updateRowsCompressedV1: 167,
-  deleteRowsCompressedV1: 168,
-  writeRowsCompressedV2: 169,
-  updateRowsCompressedV2: 170,
-  deleteRowsCompressedV2: 171,
-} as const;
 
 const threadSpecificFlag = 0x04;
 const artificialFlag = 0x20;
 const ignorableFlag = 0x80;
-/** Table id of a rows event that only ends a statement. */
-const dummyTableId = 0xff_ffff;
 /** Table maps that are remembered. */
 const tablesMax = 4096;
-/** Enough for the comments and the table name that a statement starts with. */
-const annotationLengthMax = 16 * 1024;
 
 /** A compressed transaction. The caller unpacks it and passes its events to `decodeInner`. */
 export interface Payload {
@@ -116,22 +56,20 @@ export class BinlogDecoder {
   #gtidSet: GtidSet | null;
   #pendingGtid: string | null = null;
   #inTransaction = false;
-  #hasChecksums = false;
+  #format: LogFormat;
   #payloadStart = 0;
-  #flavor: "mysql" | "mariadb" = "mysql";
-  #serverVersion = "";
   /** For the query event that follows. */
   #insertId: bigint | null = null;
   /** The statement behind the rows events that follow. */
   #annotation: string | null = null;
-  #tableIdBytes: 4 | 6 = 6;
   readonly #tables = new Map<number, { readonly body: Buffer; readonly map: TableMap }>();
+  readonly #rowsTools: RowsTools = { tableOf: (id) => this.#tables.get(id)?.map, expand: (bytes) => this.#expand(bytes) };
 
   constructor(options: DecoderOptions) {
     this.#tools = options.tools;
     this.#fromFile = options.fromFile;
     this.#eventBytesMax = options.eventBytesMax;
-    this.#hasChecksums = options.hasChecksums ?? false;
+    this.#format = { flavor: "mysql", serverVersion: "", hasChecksums: options.hasChecksums ?? false, tableIdBytes: 6 };
     this.#file = options.start.file;
     this.#offset = options.start.offset;
     this.#gtidSet = options.start.gtidSet;
@@ -145,7 +83,7 @@ export class BinlogDecoder {
     return this.#inTransaction || this.#pendingGtid !== null;
   }
   get hasChecksums(): boolean {
-    return this.#hasChecksums;
+    return this.#format.hasChecksums;
   }
 
   /** Resumes from another offset of the same file; the transaction that was in progress is forgotten. */
@@ -188,8 +126,9 @@ export class BinlogDecoder {
     if (sizeBytes !== bytes.length) throw new MalformedBinlogError(`an event declares ${sizeBytes} bytes but has ${bytes.length}`);
     const flags = bytes.readUInt16LE(17);
     let end = bytes.length;
-    if (type === eventType.format) this.#readFormat(bytes);
-    if (isOuter && this.#hasChecksums) {
+    // It decides whether its own checksum is verified.
+    if (type === eventType.format) this.#format = parseFormat(bytes);
+    if (isOuter && this.#format.hasChecksums) {
       end -= 4;
       if (end < headerBytes) throw new MalformedBinlogError("an event without its checksum");
       this.#verify(bytes, end);
@@ -263,8 +202,8 @@ export class BinlogDecoder {
     this.#pendingGtid = null;
     if (gtid !== null && this.#gtidSet !== null) {
       // An empty set has no family of its own yet.
-      if (this.#gtidSet.flavor === "mysql" && this.#flavor === "mysql") this.#gtidSet = this.#gtidSet.add(gtid);
-      else if (this.#flavor === "mariadb")
+      if (this.#gtidSet.flavor === "mysql" && this.#format.flavor === "mysql") this.#gtidSet = this.#gtidSet.add(gtid);
+      else if (this.#format.flavor === "mariadb")
         this.#gtidSet = (this.#gtidSet.flavor === "mariadb" ? this.#gtidSet : new MariadbGtidSet()).add(gtid);
       else this.#gtidSet = new MysqlGtidSet().add(gtid);
     }
@@ -321,7 +260,7 @@ export class BinlogDecoder {
       case eventType.rotate:
         return this.#rotate(body, context);
       case eventType.format:
-        return this.#format(body, context);
+        return this.#formatEvent(context);
       case eventType.rowsQuery:
         // The first byte is the length, cut to 8 bits: the rest of the event is the text.
         return { kind: "rowsQuery", sql: body.toString("utf8", 1), ...this.#facts(context, false) };
@@ -377,66 +316,21 @@ export class BinlogDecoder {
   }
 
   #tableMap(body: Buffer): TableMap {
-    const tableId = this.#tableIdBytes === 6 ? body.readUIntLE(0, 6) : body.readUInt32LE(0);
+    const tableId = this.#format.tableIdBytes === 6 ? body.readUIntLE(0, 6) : body.readUInt32LE(0);
     const known = this.#tables.get(tableId);
     if (known !== undefined && known.body.equals(body)) return known.map;
-    const map = parseTableMap(body, this.#tableIdBytes, this.#flavor);
+    const map = parseTableMap(body, this.#format.tableIdBytes, this.#format.flavor);
     if (this.#tables.size >= tablesMax) this.#tables.clear();
     this.#tables.set(tableId, { body: Buffer.from(body), map });
     return map;
   }
 
   #rows(body: Buffer, context: Context, action: RowsEvent["action"]): BinlogEvent {
-    const { type } = context;
-    const reader = new ByteReader(body);
-    const tableId = this.#tableIdBytes === 6 ? reader.u48() : reader.u32();
-    const flags = reader.u16();
-    if (
-      (type >= eventType.writeRowsV2 && type <= eventType.deleteRowsV2) ||
-      type === eventType.partialUpdateRows ||
-      type >= eventType.writeRowsCompressedV2
-    ) {
-      const extra = reader.u16();
-      if (extra < 2) throw new MalformedBinlogError("a rows event in an unknown format");
-      reader.skip(extra - 2);
-    }
     const annotation = this.#annotation;
-    if ((flags & 1) !== 0) this.#annotation = null;
-    if (tableId === dummyTableId) return { kind: "other", type, ...this.#facts(context, false) };
-    const table = this.#tables.get(tableId)?.map;
-    if (table === undefined) throw new MalformedBinlogError(`rows of table number ${tableId} without a preceding table map`);
-    const count = readLength(reader) ?? 0;
-    if (count !== table.columns.length) {
-      throw new MalformedBinlogError(`rows of ${count} columns for ${table.schema}.${table.table}, which has ${table.columns.length}`);
-    }
-    const bitBytes = (count + 7) >> 3;
-    const first = reader.copy(bitBytes);
-    const second = action === "update" ? reader.copy(bitBytes) : null;
-    const rest = body.subarray(reader.offset);
-    const rowBytes = type >= eventType.writeRowsCompressedV1 ? this.#expand(rest) : rest;
-    const isAmbiguous = second !== null && this.#flavor === "mariadb" && lacksColumns(first, second, count);
-    const statement = isAmbiguous ? (annotation?.slice(0, annotationLengthMax) ?? null) : null;
-    const { timestamp, serverId, sizeBytes, startOffset, end, endsTransaction } = this.#facts(context, false);
-    return {
-      kind: "rows",
-      action,
-      table,
-      endsStatement: (flags & 1) !== 0,
-      foreignKeyChecks: (flags & 2) === 0,
-      uniqueChecks: (flags & 4) === 0,
-      beforeColumns: action === "insert" ? null : first,
-      afterColumns: action === "insert" ? first : second,
-      isPartial: type === eventType.partialUpdateRows,
-      omittedColumns: isAmbiguous ? omittedBy(statement, table) : "unchanged",
-      statement,
-      rowBytes,
-      timestamp,
-      serverId,
-      sizeBytes,
-      startOffset,
-      end,
-      endsTransaction,
-    };
+    if (endsStatement(body, this.#format)) this.#annotation = null;
+    const { type } = context;
+    const facts = this.#facts(context, false);
+    return parseRows(body, { type, action, annotation, facts }, this.#format, this.#rowsTools) ?? { kind: "other", type, ...facts };
   }
 
   /** MariaDB's compressed parts: 0x80 | method << 4 | bytes of the length · length big endian · zlib data. */
@@ -462,8 +356,7 @@ export class BinlogDecoder {
   }
 
   #query(body: Buffer, context: Context, isCompressed: boolean): BinlogEvent {
-    const writer = { flavor: this.#flavor, serverVersion: this.#serverVersion };
-    const fields = parseQuery(body, isCompressed ? (bytes) => this.#expand(bytes) : null, writer);
+    const fields = parseQuery(body, isCompressed ? (bytes) => this.#expand(bytes) : null, this.#format);
     const insertId = this.#insertId;
     this.#insertId = null;
     const facts = (endsTransaction: boolean): BinlogEvent => ({
@@ -527,35 +420,10 @@ export class BinlogDecoder {
     return { kind: "rotate", nextFile, nextOffset, isArtificial, ...this.#facts(context, false) };
   }
 
-  /** Checksums and widths must be known before the event's own checksum is looked at. */
-  #readFormat(bytes: Buffer): void {
-    // version u16 · server version 50 · created u32 · header length u8 · lengths u8 … · checksum method u8 · CRC
-    const version = bytes.readUInt16LE(headerBytes);
-    if (version !== 4) throw new MalformedBinlogError(`binlog version ${version}`);
-    if (bytes[headerBytes + 56] !== headerBytes) throw new MalformedBinlogError("events with headers of an unknown size");
-    const lengthsAt = headerBytes + 57;
-    const serverVersion = formatVersion(bytes);
-    this.#flavor = /mariadb/i.test(serverVersion) ? "mariadb" : "mysql";
-    this.#serverVersion = serverVersion;
-    const method = bytes.length >= lengthsAt + 5 ? (bytes[bytes.length - 5] as number) : 0;
-    if (method > 1 && method !== 255) throw new MalformedBinlogError(`checksums of an unknown kind: ${method}`);
-    const hasMethod = supportsChecksums(serverVersion);
-    // Even with the method "none", this event has four checksum bytes of arbitrary value.
-    this.#hasChecksums = hasMethod && method === 1;
-    this.#tableIdBytes = bytes[lengthsAt + eventType.tableMap - 1] === 6 ? 4 : 6;
-  }
-
-  #format(body: Buffer, context: Context): BinlogEvent {
+  #formatEvent(context: Context): BinlogEvent {
     this.#tables.clear();
-    const serverVersion = formatVersion(Buffer.concat([Buffer.alloc(headerBytes), body]));
-    return {
-      kind: "format",
-      binlogVersion: body.readUInt16LE(0),
-      serverVersion,
-      flavor: this.#flavor,
-      hasChecksums: this.#hasChecksums,
-      ...this.#facts(context, false),
-    };
+    const { serverVersion, flavor, hasChecksums } = this.#format;
+    return { kind: "format", binlogVersion, serverVersion, flavor, hasChecksums, ...this.#facts(context, false) };
   }
 
   #heartbeat(body: Buffer, context: Context): BinlogEvent {
@@ -582,21 +450,6 @@ interface Context {
   readonly startOffset: number;
   readonly flags: number;
   readonly type: number;
-}
-
-function formatVersion(bytes: Buffer): string {
-  const text = bytes.toString("latin1", headerBytes + 2, headerBytes + 52);
-  const zero = text.indexOf("\0");
-  return zero === -1 ? text : text.slice(0, zero);
-}
-
-/** MySQL from 5.6.1 on, MariaDB from 5.3 on: both write 10.x, 8.x … today. */
-function supportsChecksums(serverVersion: string): boolean {
-  const match = /^(\d+)\.(\d+)\.(\d+)/.exec(serverVersion);
-  if (match === null) return true;
-  const [major = 0, minor = 0, patch = 0] = match.slice(1).map(Number);
-  if (/mariadb/i.test(serverVersion)) return major > 5 || minor >= 3;
-  return major > 5 || minor > 6 || (minor === 6 && patch >= 1);
 }
 
 /** count u32 (upper 4 bits: flags) · { domain u32 · server u32 · sequence u64 } …; a domain's newest comes last. */
