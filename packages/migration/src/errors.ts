@@ -4,11 +4,11 @@
  */
 
 import { type CodedError, isCodedError } from "@skein/base";
-import { MysqlConnectionError } from "@skein/mysql";
+import { binlogErrors, MysqlConnectionError, MysqlServerError } from "@skein/mysql";
 import { commonErrors } from "./errors/common.ts";
 import { comparisonErrors } from "./errors/comparison.ts";
 import { configErrors } from "./errors/config.ts";
-import type { Handling } from "./errors/error-class.ts";
+import { type Handling, usualHandling } from "./errors/error-class.ts";
 import { liveErrors } from "./errors/live.ts";
 import { masterErrors } from "./errors/master.ts";
 import { relayErrors } from "./errors/relay.ts";
@@ -31,10 +31,11 @@ export const dmErrors = {
 } as const;
 
 const handlings = new Map(Object.values(dmErrors).flatMap((error) => ("handling" in error ? [[error.code, error.handling] as const] : [])));
+handlings.set(binlogErrors.columnCount.code, { ...usualHandling, mayHeal: false });
 
 /** By code, since a status has no more of the definition. */
 export function handlingOf(code: number): Handling {
-  return handlings.get(code) ?? { needsResume: true, adviceAt: null };
+  return handlings.get(code) ?? usualHandling;
 }
 
 /** Any thrown value as a coded error: an unreachable server is always 10001, and anything else without a code is 50000. */
@@ -42,4 +43,9 @@ export function asCodedError(error: unknown): CodedError {
   if (isCodedError(error)) return error;
   if (error instanceof MysqlConnectionError) return dmErrors.databaseDriver([], error);
   return dmErrors.notSet([error instanceof Error ? error.message : String(error)], error);
+}
+
+/** Tells what a server or the network can cause from a defect, so that work beside replication can try again later. */
+export function isServerFault(error: unknown): boolean {
+  return isCodedError(error) || error instanceof MysqlConnectionError || error instanceof MysqlServerError;
 }

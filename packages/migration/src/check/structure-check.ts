@@ -3,7 +3,7 @@ import { type Connection, quoteTable } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { hasJsonTable } from "../sync/server-defaults.ts";
+import { hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { tableProblems, targetProblems } from "./core/structure.ts";
@@ -64,7 +64,8 @@ export async function structureProblems(
       );
     }
   }
-  const { sameTables, triggers } = await writtenTableRisks(target, written, signal);
+  const fold = nameFolding(await readServerDefaults(target, signal));
+  const { sameTables, triggers } = await writtenTableRisks(target, written, fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...triggers];
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));

@@ -3,8 +3,8 @@ import type { CodedError } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable, quoteText } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { routedTables } from "../filter/core/table-selection.ts";
-import { rowsIfThere } from "../live/servers.ts";
-import { readNameFolding } from "../sync/server-defaults.ts";
+import { hasRows } from "../live/servers.ts";
+import type { NameFolding } from "../sync/server-defaults.ts";
 import type { Source } from "./source-facts.ts";
 
 type Server = Pick<Connection, "query">;
@@ -16,10 +16,10 @@ type Server = Pick<Connection, "query">;
 export async function writtenTableRisks(
   target: Server,
   tables: ReadonlySet<string>,
+  fold: NameFolding,
   signal: AbortSignal,
   decode = (text: string) => text,
 ): Promise<{ readonly sameTables: CodedError[]; readonly triggers: CodedError[] }> {
-  const fold = await readNameFolding(target, signal);
   const spellings = Map.groupBy(tables, fold);
   const sameTables = [...spellings.values()].flatMap((names) => (names.length > 1 ? dmErrors.sameTargetTable([names.toSorted()]) : []));
   const sql = "SELECT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE, TRIGGER_NAME FROM information_schema.TRIGGERS";
@@ -34,7 +34,7 @@ export async function writtenTableRisks(
 export async function leftoverRisks(target: Connection, tables: ReadonlySet<string>, signal: AbortSignal): Promise<CodedError[]> {
   await limitLockWaits(target, signal);
   const risks: CodedError[] = [];
-  for (const name of tables) if ((await hasRows(target, name, signal)) === true) risks.push(dmErrors.targetNotEmpty([name]));
+  for (const name of tables) if ((await hasRowsIfTold(target, name, signal)) === true) risks.push(dmErrors.targetNotEmpty([name]));
   return risks;
 }
 
@@ -57,7 +57,7 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   const risks: CodedError[] = [];
   for (const { schema, table, route } of routedTables(origin)) {
     const [from, to] = [quoteTable(schema, table), quoteTable(route.schema, route.table)];
-    if (copied.has(from) && (await hasRows(target, to, signal)) === false && (await hasRows(connection, from, signal)) === true)
+    if (copied.has(from) && (await hasRowsIfTold(target, to, signal)) === false && (await hasRowsIfTold(connection, from, signal)) === true)
       risks.push(dmErrors.emptiedTable([to]));
   }
   return risks;
@@ -67,9 +67,9 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
 const limitLockWaits = (server: Server, signal: AbortSignal) => rowsOrNone(server, "SET SESSION lock_wait_timeout = 1", signal);
 
 /** Null if the server does not tell. */
-async function hasRows(server: Connection, table: string, signal: AbortSignal): Promise<boolean | null> {
+async function hasRowsIfTold(server: Connection, table: string, signal: AbortSignal): Promise<boolean | null> {
   try {
-    return ((await rowsIfThere(server, `SELECT 1 FROM ${table} LIMIT 1`, signal)) ?? []).length > 0;
+    return await hasRows(server, table, signal);
   } catch (error) {
     if (error instanceof MysqlServerError) return null;
     throw error;

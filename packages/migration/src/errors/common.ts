@@ -106,6 +106,7 @@ export const commonErrors = {
     11129,
     (sql: string) => `DDL ${sql} failed while running in the background`,
     "Please look up the error in TiDB and fix its cause.",
+    { mayHeal: false },
   ),
 
   definitionDiffers: check(

@@ -8,6 +8,8 @@ interface ErrorOptions {
   readonly class?: string;
   /** False if the advice ends in `binlog skip`, which resumes by itself, or in a new start. */
   readonly needsResume?: boolean;
+  /** False if trying again cannot help, so that the worker does not resume the task by itself. */
+  readonly mayHeal?: boolean;
 }
 
 /** Advice with a `binlog` command, given the arguments that aim it at the statement. */
@@ -31,15 +33,19 @@ export const errorClass =
       message,
       ...(workaround === "" ? {} : { workaround }),
     });
-    const handling: Handling = { needsResume: options.needsResume ?? true, adviceAt: typeof advice === "string" ? null : advice };
+    const { needsResume = true, mayHeal = true } = options;
+    const handling: Handling = { needsResume, mayHeal, adviceAt: typeof advice === "string" ? null : advice };
     return Object.assign(error, { handling });
   };
 
-/** What an operator does about an error that has stopped a task. */
+/** What is done about an error that has stopped a task. */
 export interface Handling {
   readonly needsResume: boolean;
+  readonly mayHeal: boolean;
   readonly adviceAt: StatementAdvice | null;
 }
+
+export const usualHandling: Handling = { needsResume: true, mayHeal: true, adviceAt: null };
 
 /** Lists as TiDB DM prints them: `[a b c]`. */
 export const list = (items: readonly Text[]): string => `[${items.join(" ")}]`;

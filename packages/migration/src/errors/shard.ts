@@ -10,31 +10,32 @@ export const shardErrors = {
       `cannot ${action} shard ${shard}: its rows in ${target} cannot be distinguished from those of other shards`,
     (where) =>
       `Please delete or move the shard's rows in the target yourself, or leave them there, then use \`dmctl binlog skip ${where}\`. To always keep them, ignore the event in the task's \`filters\`.`,
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
   shardOutdated: syncUnit(
     36141,
     (shard: string, column: string, target: string) =>
       `shard ${shard} has rows with column ${column}, which has already been dropped or renamed in ${target}`,
     "Please stop the task, empty the target table, and start the task with --remove-meta once all shards have the same structure.",
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
   shardNumbers: syncUnit(
     36142,
     (shard: string, target: string) => `cannot add an AUTO_INCREMENT column to shard ${shard}: ${target} would number its rows differently`,
     "Please stop the task, drop the target table, and start the task with --remove-meta once all shards have the column.",
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
   shardsHeld: syncUnit(
     36143,
     (source: string) => `rows of source ${source} are waiting for a shard DDL lock, and a task without \`shard-mode\` would lose them`,
     "Please put `shard-mode` back into the task file until the lock is resolved and the task is synced.",
+    { mayHeal: false },
   ),
   shardKeysCollide: syncUnit(
     36144,
     (target: string, problem: string) => `merged table ${target} can keep only one row per key: ${problem}`,
     "Please make the shards' keys distinct, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then empty the target table and start again with `start-task --remove-meta`; resuming is not enough. To keep just one of the rows, set `on-duplicate-logical: replace`.",
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
   shardTimes: syncUnit(
     36145,
@@ -66,7 +67,7 @@ export const shardErrors = {
     (shard: string, loss: string, target: string) => `the ALTER TABLE of shard ${shard} ${loss} in ${target}, which other shards share`,
     (where) =>
       `Please use \`dmctl binlog skip ${where}\`, and change the target table yourself once all shards have passed the statement; a renamed column then needs \`binlog-schema update\`. With \`shard-mode\`, the task does that for you.`,
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
   shardsUnknown: syncUnit(
     36152,

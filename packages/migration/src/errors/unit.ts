@@ -92,11 +92,13 @@ export const unitErrors = {
     32001,
     (output: string) => `the dump failed: ${output}`,
     "Please check the source and the `mydumpers` config, then `resume-task`.",
+    { mayHeal: false },
   ),
   dumpGlobalLock: dumpUnit(
     32004,
     () => "Couldn't acquire global lock",
     "Please check upstream privileges about `FLUSH TABLES WITH READ LOCK` or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
+    { mayHeal: false },
   ),
   loadOtherWorker: functional(
     34017,
@@ -117,7 +119,7 @@ export const unitErrors = {
     34030,
     (path: string) => `the dump in ${path} is not the one that the load began with: it was replaced or removed`,
     "To load a new dump, use `stop-task`, empty the task's tables in the target, and use `start-task --remove-meta`. To continue with the first dump, put its files back and use `resume-task`.",
-    { needsResume: false },
+    { needsResume: false, mayHeal: false },
   ),
 
   syncClosed: syncUnit(36001, (what: string) => `sync unit: ${what}`),
@@ -138,6 +140,7 @@ export const unitErrors = {
     36008,
     (got: string, expected: string) => `inconsistent DDL sequence from source ${got}, expected ${expected}`,
     "Please use `shard-ddl-lock` for details.",
+    { mayHeal: false },
   ),
   safeModeCounter: syncUnit(36012, (value: number) => `the safe mode counter would be ${value}`),
   statementInBinlog: binlogErrors.statementFormat,
@@ -184,6 +187,7 @@ export const unitErrors = {
     36062,
     (sqls: readonly string[], problem: string) => `shard DDL ${list(sqls)} causes a schema conflict in optimistic mode: ${problem}`,
     "Please use `shard-ddl-lock` for details.",
+    { mayHeal: false },
   ),
   operatorNotDdl: syncUnit(
     36064,
@@ -226,14 +230,14 @@ export const unitErrors = {
     36154,
     (gtids: string, when: string) => `the source's GTIDs go back from ${gtids} ${when}, because several servers write in one domain`,
     "Please give each server that is written to its own `gtid_domain_id`, or create the source again with `enable-gtid: false`. Then copy again: `stop-task`, empty the target's tables, and `start-task --remove-meta`.",
-    { scope: "upstream" },
+    { scope: "upstream", mayHeal: false },
   ),
   logReset: syncUnit(
     36155,
     (position: string) =>
       `the source's binlog is no longer the one that had ${position}: it was reset, restored from a backup or cut short by a crash`,
     "New changes cannot be told from applied ones. Please copy again: `stop-task`, empty the target's tables, and `start-task --remove-meta`.",
-    { scope: "upstream" },
+    { scope: "upstream", mayHeal: false },
   ),
   valueChanged: syncUnit(
     36104,
@@ -296,14 +300,14 @@ export const unitErrors = {
     36107,
     (table: string, problem: string) => `the binlog has too few columns for a change of ${table}: ${problem}`,
     "Please set `binlog_row_image = FULL` for all sessions of the source. Then remove the table with `update-task`, empty it in the target, and add it again.",
-    { scope: "upstream" },
+    { scope: "upstream", mayHeal: false },
   ),
   replayNotPossible: syncUnit(
     36108,
     (table: string) =>
       `the target may already contain a change to a key or JSON document of ${table}, and its partial row image cannot be applied twice`,
     'If the task started exactly where the target\'s data ends, turn `safe-mode` off with `update-task`. Otherwise copy again, with `extra-args: "--consistency auto"` in `mydumpers`.',
-    { scope: "upstream" },
+    { scope: "upstream", mayHeal: false },
   ),
   expressionFailed: syncUnit(
     36120,

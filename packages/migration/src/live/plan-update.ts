@@ -7,8 +7,8 @@ import { selectionOf } from "../filter/core/table-selection.ts";
 import { checkUntil } from "./check-until.ts";
 import { scopeText, splitTables, superseded } from "./core/scopes.ts";
 import { loadScopes } from "./saved-scopes.ts";
-import { connect, metaName } from "./servers.ts";
-import { hasCheckpoint, hasRows, type Servers, surveyAdded, tablesOf } from "./survey.ts";
+import { connect, hasRows, metaName } from "./servers.ts";
+import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
 
 export interface Update {
   /** With passwords in clear. */
@@ -71,7 +71,7 @@ async function planTables(servers: Servers, { before, after, wantsHistory, isSto
   const saved = await loadScopes(servers.target, before, "former_scope", servers.signal);
   if (after.until !== undefined && superseded(saved, before).length > 0) throw dmErrors.tablesBeingAdded(["--until"]);
   if (scopeText(before) === scopeText(after)) return { lines: [], copiesHistory: false };
-  if (isStopped && !(await hasRows(servers, metaName(before, "fence"))))
+  if (isStopped && !(await hasRows(servers.target, metaName(before, "fence"), servers.signal)))
     return { lines: ["the task will start with the new tables and routes"], copiesHistory: false };
   if (!(await hasCheckpoint(servers, before.sourceId))) throw dmErrors.updateUnit(["Dump or Load"]);
   if (after.shardMode !== "") throw dmErrors.notInPlace(["the tables and routes of a task with `shard-mode`"]);

@@ -11,13 +11,18 @@ export const connect = (world: World, server: DbConfig, signal: AbortSignal): Pr
 export const metaName = ({ metaSchema, name }: SubtaskConfig, suffix: string): string => quoteTable(metaSchema, `${name}_${suffix}`);
 
 /** Null if the table or its schema does not exist. NULL values become "". */
-export async function rowsIfThere(connection: Connection, sql: string, signal: AbortSignal): Promise<string[][] | null> {
+export async function rowsIfThere(connection: Pick<Connection, "query">, sql: string, signal: AbortSignal): Promise<string[][] | null> {
   try {
     return (await connection.query(sql, signal)).rows.map((row) => row.map((value) => value ?? ""));
   } catch (error) {
     if (error instanceof MysqlServerError && [1049, 1109, 1146].includes(error.errno)) return null;
     throw error;
   }
+}
+
+/** `from` is a quoted table with an optional condition. */
+export async function hasRows(server: Pick<Connection, "query">, from: string, signal: AbortSignal): Promise<boolean> {
+  return (await rowsIfThere(server, `SELECT 1 FROM ${from} LIMIT 1`, signal))?.length === 1;
 }
 
 const answerMsMax = 5000;

@@ -6,7 +6,7 @@ import type { Route } from "../filter/core/router.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix } from "./saved-scopes.ts";
-import { metaName, rowsIfThere } from "./servers.ts";
+import { hasRows, metaName, rowsIfThere } from "./servers.ts";
 
 export interface Servers {
   readonly source: Connection;
@@ -50,7 +50,7 @@ export async function surveyAdded(servers: Servers, split: Split): Promise<(Rout
   const added = (await tablesOf(servers, split.added)).map((table) => ({ ...table, isShared: keptTargets.has(table.to) }));
   const migratedBefore = new Set((await recordedTables(servers)).map(({ schema, table }) => quoteTable(schema, table)));
   for (const { from, to, route, isShared } of added) {
-    if (!(await hasRows(servers, to))) continue;
+    if (!(await hasRows(servers.target, to, servers.signal))) continue;
     // A copy never removes rows, so those that are there must be known to belong to other tables.
     const areOfOthers = !migratedBefore.has(from) && (isShared || (await hasOtherSource(servers, route)));
     if (!areOfOthers) throw dmErrors.addedTableHasRows([from, to]);
@@ -58,19 +58,14 @@ export async function surveyAdded(servers: Servers, split: Split): Promise<(Rout
   return added;
 }
 
-/** `from` is a table with an optional condition. */
-export async function hasRows({ target, signal }: Servers, from: string): Promise<boolean> {
-  return (await rowsIfThere(target, `SELECT 1 FROM ${from} LIMIT 1`, signal))?.length === 1;
-}
-
-export const hasCheckpoint = (servers: Servers, id: string): Promise<boolean> =>
-  hasRows(servers, `${metaName(servers.config, "syncer_checkpoint")} WHERE id = ${quoteText(id)} AND is_global = 1`);
+export const hasCheckpoint = ({ target, config, signal }: Servers, id: string): Promise<boolean> =>
+  hasRows(target, `${metaName(config, "syncer_checkpoint")} WHERE id = ${quoteText(id)} AND is_global = 1`, signal);
 
 const ownIds = (config: SubtaskConfig) => `(id = ${quoteText(config.sourceId)} OR id LIKE '${addedIdPrefix(config)}%')`;
 
-function hasOtherSource(servers: Servers, { schema, table }: Route): Promise<boolean> {
+function hasOtherSource({ target, config, signal }: Servers, { schema, table }: Route): Promise<boolean> {
   const place = `target_schema = ${quoteText(schema)} AND target_table = ${quoteText(table)}`;
-  return hasRows(servers, `${metaName(servers.config, "copy_target")} WHERE ${place} AND NOT ${ownIds(servers.config)}`);
+  return hasRows(target, `${metaName(config, "copy_target")} WHERE ${place} AND NOT ${ownIds(config)}`, signal);
 }
 
 /** The target repeats cascades, which is correct only while both tables are at the same position. */

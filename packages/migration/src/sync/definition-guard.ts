@@ -10,7 +10,6 @@ import { type CodedError, isCodedError, type Logger, TaskGroup, unlessAborted, t
 import {
   type Connection,
   currentPosition,
-  MysqlConnectionError,
   type MysqlEndpoint,
   MysqlServerError,
   openConnection,
@@ -20,22 +19,24 @@ import {
   type TableDefinition,
 } from "@skein/mysql";
 import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
-import { writtenTableRisks } from "../check/target-contents.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
-import { dmErrors } from "../errors.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
+import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
+import { watchTarget } from "./watch-target.ts";
 
 export interface Replication {
   readonly target: Target;
+  readonly foldName: NameFolding;
   readonly router: Router;
   readonly tables: Pick<Tables, "isWanted">;
   readonly hasApplied: (position: Position) => boolean;
@@ -58,9 +59,6 @@ const roundTablesMax = 1000;
 /** An operator, or the worker of another shard, may remove a difference at any time. */
 const recheckMs = 5000;
 const recheckMsPerTable = 100;
-/** Listing triggers makes MariaDB look at every table it has, so this may take a hundredth of the time. */
-const triggerPauseFactor = 100;
-const triggerPauseMsMax = 300_000;
 
 export class DefinitionGuard {
   readonly #world: World;
@@ -119,34 +117,24 @@ export class DefinitionGuard {
 
   async watch(replication: Replication, signal: AbortSignal): Promise<never> {
     await using beside = new TaskGroup(signal);
-    beside.spawn((own) => this.#watchTarget(replication, own));
+    const { target, foldName } = replication;
+    const report = (warnings: readonly CodedError[]) => {
+      this.#logNew(this.#targetWarnings, warnings);
+      this.#targetWarnings = warnings;
+    };
+    const written = () => this.#writtenTables(replication);
+    beside.spawn((own) => watchTarget({ clock: this.#world.clock, log: this.#log, target, foldName, written, report }, own));
     return await this.#watchDefinitions(replication, beside.signal);
   }
 
-  /** No statement of the source announces a trigger in the target, and it does its harm also while replication is behind. */
-  async #watchTarget({ target, router, tables }: Replication, signal: AbortSignal): Promise<never> {
-    const { clock } = this.#world;
-    for (let pauseMs = recheckMs; ; ) {
-      await clock.sleep(pauseMs, signal);
-      const startedMs = clock.monotonicMs();
-      const written = new Set<string>();
-      for (const { schema, name } of this.#known.values()) {
-        const route = router.route(schema, name);
-        if (tables.isWanted(schema, name)) written.add(quoteTable(route.schema, route.table));
-      }
-      try {
-        const { sameTables, triggers } = await writtenTableRisks(target, written, signal, textOf);
-        const warnings = [...sameTables, ...triggers];
-        this.#logNew(this.#targetWarnings, warnings);
-        this.#targetWarnings = warnings;
-      } catch (error) {
-        signal.throwIfAborted();
-        if (!isServerFault(error)) throw error;
-        this.#log.debug("the target's tables are inspected later", { error });
-      }
-      const tookMs = clock.monotonicMs() - startedMs;
-      pauseMs = Math.min(triggerPauseMsMax, recheckMs + tookMs * triggerPauseFactor);
+  /** The quoted names of the target's tables that replication writes. */
+  #writtenTables({ router, tables }: Replication): Set<string> {
+    const written = new Set<string>();
+    for (const { schema, name } of this.#known.values()) {
+      const route = router.route(schema, name);
+      if (tables.isWanted(schema, name)) written.add(quoteTable(route.schema, route.table));
     }
+    return written;
   }
 
   async #watchDefinitions(replication: Replication, signal: AbortSignal): Promise<never> {
@@ -234,10 +222,6 @@ export class DefinitionGuard {
     const logged = new Set(before.map(({ message }) => message));
     for (const error of warnings) if (!logged.has(error.message)) this.#log.warn("a table may differ in the target", { error });
   }
-}
-
-function isServerFault(error: unknown): boolean {
-  return isCodedError(error) || error instanceof MysqlConnectionError || error instanceof MysqlServerError;
 }
 
 async function warningsOf(

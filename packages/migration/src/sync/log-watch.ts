@@ -2,7 +2,7 @@
  * Notices that the source has reset its binlog or lost its end (SPEC.md S29). It then uses positions and GTIDs again, and new transactions
  * would pass for applied ones. Also notices a failover to a MySQL server that is behind, which streams without complaint.
  */
-import { type CodedError, isCodedError, type World } from "@skein/base";
+import { type CodedError, type World } from "@skein/base";
 import {
   type BinlogEvent,
   type Connection,
@@ -13,14 +13,12 @@ import {
   type GtidSet,
   gtidSetSubtract,
   logStatus,
-  MysqlConnectionError,
   type MysqlEndpoint,
-  MysqlServerError,
   mariadbGtidsByReading,
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
-import { dmErrors } from "../errors.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
 import { createdSecondsOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
@@ -110,8 +108,7 @@ export class LogWatch {
       } catch (error) {
         signal.throwIfAborted();
         // The stream decides whether the source is lost.
-        const isFault = isCodedError(error) || error instanceof MysqlConnectionError || error instanceof MysqlServerError;
-        if (!isFault || dmErrors.logReset.is(error)) throw error;
+        if (!isServerFault(error) || dmErrors.logReset.is(error)) throw error;
         world.log.debug("the source's binlog is checked later", { error });
       }
     }

@@ -33,6 +33,7 @@ import { dmErrors } from "../errors.ts";
 import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import { withRoutedKeys } from "../filter/core/router.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { hasRows } from "../live/servers.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { alterForMariadb } from "./core/alter-for-mariadb.ts";
@@ -172,8 +173,7 @@ export class RebuiltDdl {
     if (difference === null) return;
     await beforeExecute();
     const to = router.route(table.schema, table.name);
-    const { rows } = await target.query(`SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} LIMIT 1`, signal);
-    if (rows.length === 0) return;
+    if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return;
     if (difference.isCertain) {
       throw dmErrors.ddlJob(
         [event.sql.slice(0, 500)],

@@ -1,6 +1,7 @@
 /** Stops the task at an ALTER that would leave different rows in the target. */
 import { type AlterTable, type DdlStatement, type QueryEvent, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
 import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
 import { familyDifference } from "./core/family-differences.ts";
 import { lateTimes } from "./core/late-times.ts";
@@ -21,8 +22,7 @@ export async function refuseOwnValues(
   const own = valueOfItsOwn(outline, to.schema !== table.schema);
   if (own === null) return;
   await beforeExecute();
-  const { rows } = await target.query(`SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} LIMIT 1`, signal);
-  if (rows.length === 0) return;
+  if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return;
   throw dmErrors.ddlJob(
     [`ALTER TABLE ${table.schema}.${table.name}`],
     new Error(
@@ -51,11 +51,7 @@ export async function refuseDifferentValues(
   ]);
   for (const difference of differences) {
     if (difference === null) continue;
-    const { rows } = await target.query(
-      `SELECT 1 FROM ${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition} LIMIT 1`,
-      signal,
-    );
-    if (rows.length === 0) continue;
+    if (!(await hasRows(target, `${bytesOf(quoteTable(to.schema, to.table))} WHERE ${difference.condition}`, signal))) continue;
     throw dmErrors.ddlJob(
       [event.sql.slice(0, 500)],
       new Error(`${difference.problem}; change the column in the target by hand, and use \`binlog skip\``),

@@ -29,10 +29,12 @@ export async function readServerDefaults(server: Queries, signal: AbortSignal): 
   };
 }
 
-/** Gives names that are one table in this server the same spelling. On Windows, macOS, Azure and TiDB, letter case does not count. */
-export async function readNameFolding(server: Pick<Connection, "query">, signal: AbortSignal): Promise<(name: string) => string> {
-  const { rows } = await server.query("SELECT @@lower_case_table_names", signal);
-  return Number(rows[0]?.[0] ?? 0) === 0 ? (name) => name : (name) => name.toLowerCase();
+/** Gives names that are one table in a server the same spelling. */
+export type NameFolding = (name: string) => string;
+
+/** On Windows, macOS, Azure and TiDB, letter case does not count. */
+export function nameFolding({ lowerCaseTableNames }: ServerDefaults): NameFolding {
+  return lowerCaseTableNames === 0 ? (name) => name : (name) => name.toLowerCase();
 }
 
 export async function readSessionDefaults(

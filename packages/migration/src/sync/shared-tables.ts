@@ -5,6 +5,7 @@
 import { type DdlStatement, type QueryEvent, quoteTable, type StatementOutline, splitStatement } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
 import { valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
@@ -40,9 +41,7 @@ export async function refuseSharedAlter(
   const { shards, tables, router, flavor, collationNames } = options;
   if (shards !== null) return;
   const route = router.route(table.schema, table.name);
-  // Another source may have changed the table since it was read.
-  tables.forget();
-  const there = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null) return;
   const parts = statements?.flatMap(splitStatement).filter((part) => isLetPass(options, part, event));
   const loss =
@@ -65,8 +64,8 @@ export async function warnOfLeftovers(
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);
-  const first = await target.query(`SELECT 1 FROM ${bytesOf(name)} LIMIT 1`, signal).catch(nullWhenClosed);
-  if (first?.rows.length === 1 && (await firstMerged(options, [table], event, signal)) === null)
+  const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
+  if (isFilled === true && (await firstMerged(options, [table], event, signal)) === null)
     definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
 }
 

@@ -51,7 +51,7 @@ import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
-import { differInDefaults, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
+import { differInDefaults, nameFolding, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
 import { SourceLink, sourceSeconds } from "./source-link.ts";
 import { findStartPoint, isAtStartTime, overlapEndOf, watermarksOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
@@ -237,6 +237,8 @@ class Syncer implements SyncUnit {
     const target = await openTarget(world, this.#targetConfig(syncer.workerCount), { role: "sync", worker, signal });
     this.#target = target;
     this.#epoch = await target.takeOver(signal);
+    const targetDefaults = await readServerDefaults(target, signal);
+    const foldName = nameFolding(targetDefaults);
     const server = await logOwner(source, signal);
     const store = createCheckpointStore(target, flavor, server);
     const stored = await store.load(signal);
@@ -288,6 +290,7 @@ class Syncer implements SyncUnit {
       pending,
       source: () => this.#source.get(signal),
       target,
+      foldName,
       order,
       tracker,
       sourceFlavor: flavor,
@@ -349,7 +352,7 @@ class Syncer implements SyncUnit {
         operators,
         shards,
         taskTables: (asking) => readTaskTables(world, config, this.#options.subtasks, asking),
-        spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, await readServerDefaults(target, signal)),
+        spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, targetDefaults),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,
         collationNames,
@@ -394,7 +397,7 @@ class Syncer implements SyncUnit {
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
-    const compare = (s: AbortSignal) => this.#definitions.watch({ target, router, tables, hasApplied }, s);
+    const compare = (s: AbortSignal) => this.#definitions.watch({ target, foldName, router, tables, hasApplied }, s);
     const beside = [compare, (s: AbortSignal) => logWatch.watch(s)];
     if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;

@@ -45,7 +45,7 @@ import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { hasJsonTable, hasLongTimestamps, readNameFolding } from "./server-defaults.ts";
+import { hasJsonTable, hasLongTimestamps, type NameFolding } from "./server-defaults.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -92,6 +92,8 @@ export interface TablesOptions {
   /** To the source, in text mode; opened again when it was lost. */
   readonly source: () => Promise<Connection>;
   readonly target: Target;
+  /** The target's. */
+  readonly foldName: NameFolding;
   readonly order: LogOrder;
   readonly pending: PendingAlters;
   readonly tracker: SchemaTracker;
@@ -214,6 +216,12 @@ export class Tables {
     this.#roles = null;
   }
 
+  /** Reads it again, since another source may have changed the table. */
+  presentTargetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    this.#targets.delete(keyOf(schema, table));
+    return this.targetDefinition(schema, table, signal);
+  }
+
   async targetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
     const key = keyOf(schema, table);
     const known = this.#targets.get(key);
@@ -298,7 +306,7 @@ export class Tables {
       signal,
     );
     if (rows.length === 0) return () => "none";
-    const fold = await readNameFolding(this.#options.target, signal);
+    const fold = this.#options.foldName;
     const roles = foreignKeyRoles(
       rows.map((row) => {
         const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));

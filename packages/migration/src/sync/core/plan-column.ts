@@ -13,7 +13,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
-import { changesValue, replacesNull, shortTimestampMax } from "../../target/core/strictness.ts";
+import { changesValue, replacesNull } from "../../target/core/strictness.ts";
 import { defaultSqlFor } from "./column-defaults.ts";
 import { lacksCharset } from "./first-structure.ts";
 
@@ -159,25 +159,18 @@ export function withExactJson(column: PlanColumn): PlanColumn {
   };
 }
 
-/** For a TIMESTAMP column in a target whose range ends in 2038. */
-export function withShortTimestamps(column: PlanColumn): PlanColumn {
-  return {
-    ...column,
-    literal: (value) => {
-      if (typeof value === "string" && value > shortTimestampMax) throw dmErrors.valueChanged([column.name, value]);
-      return column.literal(value);
-    },
-  };
-}
-
-/** For a column of which a MySQL target cannot hold every value. */
-export function withRefusal(column: PlanColumn, table: string, pattern: RegExp): PlanColumn {
+/** For a column of which the target cannot hold every value. `errorOf` returns null for those that it holds. */
+export function withRefusal(column: PlanColumn, errorOf: (value: ByteString) => Error | null): PlanColumn {
   const refuse = (value: Value) => {
-    if (typeof value === "string" && pattern.test(value)) throw dmErrors.valueNotInMysql([table, column.name]);
+    const error = typeof value === "string" ? errorOf(value) : null;
+    if (error !== null) throw error;
   };
   return {
     ...column,
-    refuse,
+    refuse: (value) => {
+      refuse(value);
+      column.refuse?.(value);
+    },
     literal: (value) => {
       refuse(value);
       return column.literal(value);

@@ -17,12 +17,13 @@ import {
   type Value,
 } from "@skein/mysql";
 import { ignoresSnapshots } from "../../copy/core/row-rules.ts";
+import { dmErrors } from "../../errors.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
-import { onlyInMariadb, strictMode, takesSameValues } from "../../target/core/strictness.ts";
+import { onlyInMariadb, shortTimestampMax, strictMode, takesSameValues } from "../../target/core/strictness.ts";
 import { defaultValue } from "./column-defaults.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
-import { type PlanColumn, planColumn, withExactJson, withRefusal, withShortTimestamps } from "./plan-column.ts";
+import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
 import { keyOf } from "./table-key.ts";
 
 export interface UniqueKey {
@@ -141,11 +142,15 @@ export function planTable(
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
     if (there === undefined && column.generated !== undefined) return;
-    const plain = planColumn(column, there, index);
-    const mayOverflow = !hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp";
-    const inRange = mayOverflow ? withShortTimestamps(plain) : plain;
+    let planned = planColumn(column, there, index);
+    const { name } = planned;
+    if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
+      planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));
     const foreign = dialect === "mysql" ? onlyInMariadb(column, there) : null;
-    const planned = foreign === null ? inRange : withRefusal(inRange, quoteTable(source.schema, source.name), foreign);
+    if (foreign !== null)
+      planned = withRefusal(planned, (value) =>
+        foreign.test(value) ? dmErrors.valueNotInMysql([quoteTable(source.schema, source.name), name]) : null,
+      );
     columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);
   });

@@ -5,6 +5,7 @@
  */
 import type { CodedError } from "@skein/base";
 import type { CheckerConfig } from "../../config/subtask-config.ts";
+import { handlingOf } from "../../errors.ts";
 import type { SubtaskState } from "./subtask.ts";
 
 export type ResumeDecision = "skip" | "noSense" | "backoff" | "resume";
@@ -63,9 +64,6 @@ const hopelessTexts = [
   "Could not find first log file name in binary log index file",
   "the master has purged binary logs containing GTIDs that the slave requires",
 ] as const;
-const hopelessCodes: ReadonlySet<number> = new Set([
-  36008, 32004, 32001, 36027, 11129, 34020, 34021, 34030, 36107, 36108, 36062, 36140, 36141, 36142, 36143, 36144, 36151, 36154, 36155,
-]);
 const relayParseTexts = ["binlog checksum mismatch, data may be corrupted", "get event err EOF"] as const;
 const loadMayHealTexts = ["doesn't exist", "is in mode import"] as const;
 
@@ -73,7 +71,7 @@ const loadMayHealTexts = ["doesn't exist", "is in mode import"] as const;
 export function isResumable(error: CodedError): boolean {
   const text = error.rawCause;
   if (hopelessTexts.some((each) => text.toLowerCase().includes(each.toLowerCase()))) return false;
-  if (hopelessCodes.has(error.code)) return false;
+  if (!handlingOf(error.code).mayHeal) return false;
   if (error.code === 11038) return !relayParseTexts.some((each) => error.message.includes(each));
   if (error.code === 34019) return loadMayHealTexts.some((each) => error.message.includes(each));
   return true;
