@@ -24,3 +24,18 @@ test("a dump of all databases restores a generated column, and a view over anoth
   await runTool("mariadb", to, [`--execute=source ${file}`]);
   expect(await sql(to, "SELECT * FROM reports.sales")).toEqual([{ n: "7", twice: "14" }]);
 });
+
+test("a dump of the accounts restores their passwords and privileges", async () => {
+  const world = nodeWorld();
+  await using cleanup = new AsyncDisposableStack();
+  const folder = cleanup.adopt(await makePrivateFolder(world, "dump"), (path) => world.disk.remove(path, { recursive: true }));
+  const file = join(folder, "users.sql");
+  const start = async () => ({ host: "127.0.0.1", port: await cleanup.use(await openDatabase()).listen(), user: "root", password: "" });
+  const [from, to] = [await start(), await start()];
+  await sql(from, "CREATE USER app IDENTIFIED WITH caching_sha2_password BY 'secret'; GRANT SELECT, INSERT ON test.* TO app");
+  await runTool("mariadb-dump", from, ["--system=users", "--insert-ignore", `--result-file=${file}`]);
+  const { stdout } = await world.processes.run("grep", ["-vE", " ROLE |_ROLE\\(|_import_role", file]);
+  await world.disk.writeFileAtomic(file, stdout);
+  await runTool("mariadb", to, [`--execute=source ${file}`]);
+  for (const query of ["SHOW CREATE USER app", "SHOW GRANTS FOR app"]) expect(await sql(to, query)).toEqual(await sql(from, query));
+});

@@ -2,7 +2,7 @@
 import { decodeUtf8 } from "@skein/expression";
 import { accountKey } from "../accounts/account.ts";
 import type { VirtualTable } from "../context/context.ts";
-import { integer, type Listing, listing, text, yesOrNo } from "../introspection/fields.ts";
+import { emptyFields, integer, type Listing, listing, text, yesOrNo } from "../introspection/fields.ts";
 import type { SessionState } from "./session-state.ts";
 
 const listings = new Map<string, (state: SessionState) => Listing>([
@@ -11,6 +11,9 @@ const listings = new Map<string, (state: SessionState) => Listing>([
   ["information_schema.schema_privileges", (state) => listPrivileges(state, "database")],
   ["information_schema.table_privileges", (state) => listPrivileges(state, "table")],
   ["mysql.user", listUsers],
+  // There are no roles, but `mariadb-dump --system=users` reads these.
+  ["mysql.role_edges", () => listing([], emptyFields("FROM_HOST FROM_USER TO_HOST TO_USER WITH_ADMIN_OPTION"))],
+  ["mysql.default_roles", () => listing([], emptyFields("HOST USER DEFAULT_ROLE_HOST DEFAULT_ROLE_USER"))],
 ]);
 
 export const isSessionTable = (database: string, name: string): boolean => listings.has(`${database}.${name}`.toLowerCase());
