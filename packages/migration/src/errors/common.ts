@@ -166,6 +166,11 @@ export const commonErrors = {
     (source: string) => `an earlier run of the task has finished the copy of ${source}, so changes since then are not copied`,
     "To copy again, empty the task's tables in the target, and use `start-task --remove-meta`.",
   ),
+  memoryTable: check(
+    26118,
+    (table: string) => `${table} uses the MEMORY engine in the target, so a restart there removes its rows, and they are not copied again`,
+    "If you need the rows, please convert the table in the target with `ALTER TABLE … ENGINE=InnoDB`, or create it that way first.",
+  ),
   sameTargetTable: check(
     26114,
     (names: readonly string[]) => `${names.join(" and ")} are one table in the target, which ignores letter case, so their rows would mix`,

@@ -48,6 +48,11 @@ test("expressions and the unprinted digits of a FLOAT are compared, and a versio
   ]);
 });
 
+test("a MEMORY table is a warning, since a restart of the target would empty it", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT) ENGINE=MEMORY", logged: "DO 0" });
+  expect(await warningsOf(config)).toMatchObject([{ code: 26118 }]);
+});
+
 test("a trigger that the target gets while the task runs is a warning", async () => {
   const config = await prepare(source, target, { copied: "CREATE TABLE `tä` (a INT PRIMARY KEY)", logged: "DO 0" });
   const running = start(config);
