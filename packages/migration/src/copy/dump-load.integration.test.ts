@@ -118,6 +118,18 @@ describe.each([
     await expect(load()).rejects.toMatchObject(refusal);
   });
 
+  test("are not needed again once `clean-dump-file` has removed them", async () => {
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T d.keyless"));
+    await dump.run(never);
+    await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
+    for (const worker of ["w1", "w2"]) {
+      await using load = createLoadUnit(world, config({ mode: "load&sync" }), { worker });
+      await load.run(never);
+      expect(await readdir(folder)).toEqual([]);
+    }
+    expect(await rowsOf(target, "d.keyless")).toEqual(await rowsOf(source, "d.keyless"));
+  });
+
   test("a folder without a dump is an error that says so", async () => {
     const base = config({ mode: "load" });
     await using load = createLoadUnit(world, { ...base, loader: { ...base.loader, dir: join(folder, "none") } }, { worker: "w" });

@@ -24,9 +24,10 @@ import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
-import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, saveOffset } from "./loaded-dump.ts";
+import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, saveDump, saveOffset, wasLoaded } from "./loaded-dump.ts";
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
+import { insertRefusal } from "./refuse-values.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
 import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
@@ -66,6 +67,9 @@ class LoadUnit implements Unit {
   readonly #config: SubtaskConfig;
   readonly #worker: string;
   readonly #pace: Pace | undefined;
+  readonly #flavor: "mysql" | "mariadb";
+  readonly #threads: number;
+  readonly #checkpoint: string;
   readonly #meter = new RateMeter();
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
@@ -80,6 +84,9 @@ class LoadUnit implements Unit {
     this.#world = world;
     this.#config = config;
     this.#worker = worker;
+    this.#flavor = config.flavor === "mysql" ? "mysql" : "mariadb";
+    this.#threads = Math.min(connectionsMax, config.loader.poolSize);
+    this.#checkpoint = metaTable(config.metaSchema, config.name, "loader_checkpoint");
   }
 
   get epoch(): number {
@@ -149,42 +156,43 @@ class LoadUnit implements Unit {
   }
 
   async #load(signal: AbortSignal): Promise<void> {
+    const { mode, cleanDumpFile } = this.#config;
     using folder = await openDumpFolder(this.#world, this.#config, signal);
+    const target = await this.#takeOver(signal);
+    // A worker may die after the dump is removed and before replication has a checkpoint.
+    if (mode === "load&sync" && (await wasLoaded(target, this.#checkpoint, signal)) && (await folder.list())?.has("metadata") !== true)
+      return;
     const dump = await openLoadedDump(folder);
-    const isLoaded = await this.#loadDump(dump, signal).catch(async (error: unknown) => {
+    const isLoaded = await this.#loadDump(dump, target, signal).catch(async (error: unknown) => {
       // Files that are being replaced fail in many ways, and none of those errors names the cause.
       const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
       throw dmErrors.dumpReplaced.is(cause) ? cause : error;
     });
-    if (isLoaded && this.#config.mode === "load&sync" && this.#config.cleanDumpFile) await folder.remove();
+    if (isLoaded && mode === "load&sync" && cleanDumpFile) await folder.remove();
   }
 
-  /** Returns false if it was stopped before the end. */
-  async #loadDump(dump: LoadedDump, signal: AbortSignal): Promise<boolean> {
-    const config = this.#config;
-    const { folder, sizes } = dump;
-    const flavor = config.flavor === "mysql" ? "mysql" : "mariadb";
-    const metadata = this.#metadata(dump, flavor);
-    this.#position = metadata?.position ?? null;
-    const threads = Math.min(connectionsMax, config.loader.poolSize);
-    const { to, name, sourceId, metaSchema } = config;
+  async #takeOver(signal: AbortSignal): Promise<Target> {
+    const { to, name, sourceId, metaSchema } = this.#config;
     await this.#target?.[Symbol.asyncDispose]();
     const target = await openTarget(
       this.#world,
-      {
-        endpoint: endpointOf(to),
-        task: name,
-        sourceId,
-        metaSchema,
-        connectionsMax: threads,
-        session: to.session,
-      },
+      { endpoint: endpointOf(to), task: name, sourceId, metaSchema, connectionsMax: this.#threads, session: to.session },
       { role: "load", worker: this.#worker, signal },
     );
     this.#target = target;
     await target.takeOver(signal);
-    const checkpoint = metaTable(metaSchema, name, "loader_checkpoint");
-    await target.ensure([...createCopyTables(config), createCheckpointTable(checkpoint)], signal);
+    await target.ensure([...createCopyTables(this.#config), createCheckpointTable(this.#checkpoint)], signal);
+    return target;
+  }
+
+  /** Returns false if it was stopped before the end. */
+  async #loadDump(dump: LoadedDump, target: Target, signal: AbortSignal): Promise<boolean> {
+    const config = this.#config;
+    const checkpoint = this.#checkpoint;
+    const { folder, sizes } = dump;
+    const flavor = this.#flavor;
+    const metadata = this.#metadata(dump, flavor);
+    this.#position = metadata?.position ?? null;
     const done = await claimOffsets(target, checkpoint, dump, signal);
 
     const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
@@ -211,7 +219,7 @@ class LoadUnit implements Unit {
     }
     const waiting = this.#files.filter((file) => file.doneBytes < file.sizeBytes);
     await using group = new TaskGroup(signal);
-    for (let index = 0; index < threads; index++) {
+    for (let index = 0; index < this.#threads; index++) {
       group.spawn(async (inner) => {
         for (let file = waiting.shift(); file !== undefined && !this.#stopping; file = waiting.shift()) {
           const table = tables.get(`${file.schema}\0${file.table}`) as LoadedTable;
@@ -227,6 +235,7 @@ class LoadUnit implements Unit {
       await linkForeignKeys(target, definition, route, signal);
     }
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
+    await saveDump(target, checkpoint, dump, "loaded");
     return true;
   }
 
@@ -316,6 +325,7 @@ class LoadUnit implements Unit {
       this.#config.flavor !== "mysql" &&
       !hasLongTimestamps(target) &&
       table.place.definition.columns.some(({ type }) => type.name === "timestamp");
+    const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
@@ -350,6 +360,7 @@ class LoadUnit implements Unit {
           if (isHarmless(text)) continue;
           throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
         }
+        refuse?.(text);
         await this.#pace?.(signal);
         statements.push(sql);
         size += sql.length;

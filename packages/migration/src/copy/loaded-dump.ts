@@ -1,6 +1,7 @@
 /** Ties a load to the dump that it began with: offsets and the binlog position mean nothing in another one. */
 import { createHash } from "node:crypto";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
 import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { saveAll } from "./copy-store.ts";
@@ -36,7 +37,7 @@ export async function openLoadedDump(folder: DumpFolder): Promise<LoadedDump> {
   };
 }
 
-/** One row per data file with progress, and one for `metadata`, which has that file's hash as its `cp_table`. */
+/** One row per data file with progress, and one for `metadata`, which has that file's hash as its `cp_table`, and offset 1 once all is loaded. */
 export function createCheckpointTable(name: string): string {
   return `CREATE TABLE IF NOT EXISTS ${name} (
   \`id\` varchar(64) NOT NULL,
@@ -76,13 +77,25 @@ export async function claimOffsets(
     sizeBytes: Number(size),
     table,
   }));
-  const hash = createHash("sha256").update(dump.metadata).digest("hex");
   const known = files.find(({ name }) => name === "metadata");
   // Progress that was stored without a hash can be checked only by the sizes of its files.
   const isSame =
-    known === undefined ? files.every(({ name, sizeBytes }) => (dump.sizes.get(name) ?? sizeBytes) === sizeBytes) : known.table === hash;
+    known === undefined
+      ? files.every(({ name, sizeBytes }) => (dump.sizes.get(name) ?? sizeBytes) === sizeBytes)
+      : known.table === hashOf(dump);
   if (!isSame) throw dmErrors.dumpReplaced([dump.folder.path]);
-  if (known === undefined)
-    await saveAll(target, [saveOffset(checkpoint, sourceId, { name: "metadata", schema: "", table: hash, sizeBytes: 0 }, 0)]);
+  if (known === undefined) await saveDump(target, checkpoint, dump, "begun");
   return new Map(files.map(({ name, offset }) => [name, offset]));
 }
+
+export async function saveDump(target: Target, checkpoint: string, dump: LoadedDump, stage: "begun" | "loaded"): Promise<void> {
+  const file = { name: "metadata", schema: "", table: hashOf(dump), sizeBytes: 0 };
+  await saveAll(target, [saveOffset(checkpoint, target.sourceId, file, Number(stage === "loaded"))]);
+}
+
+/** Whether an earlier run has loaded its whole dump, and may have removed it. */
+export function wasLoaded(target: Target, checkpoint: string, signal: AbortSignal): Promise<boolean> {
+  return hasRows(target, `${checkpoint} WHERE id = ${textLiteral(target.sourceId)} AND filename = 'metadata' AND \`offset\` = 1`, signal);
+}
+
+const hashOf = ({ metadata }: LoadedDump): string => createHash("sha256").update(metadata).digest("hex");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { dumpFileName, formatMetadata, parseDumpFileName, parseMetadata } from "./dump-files.ts";
-import { rewriteInsert, SqlSplitter } from "./split-sql.ts";
+import { insertedColumns, insertedRows, rewriteInsert, SqlSplitter } from "./split-sql.ts";
 
 test("file names carry any name and are read back", () => {
   for (const name of ["t", "a.b", "we/ird %", "日本", "x-schema", 'q"`']) {
@@ -55,4 +55,14 @@ test("an INSERT for another table keeps its rows", () => {
     "REPLACE INTO `x`.`y` (`a`,`p`) VALUES ('(\\')','1'),(NOW(6),'1')",
   );
   expect(rewriteInsert("DROP TABLE t", to)).toBeNull();
+});
+
+test("the columns and quoted values of an INSERT are read back", () => {
+  const statement = "INSERT INTO `t` (`a``,b`, c) VALUES\n(1,_latin1'it''s \\'),(\\0'),\n(CONVERT(\"x\" USING ascii), '')";
+  expect(insertedColumns(statement)).toEqual(["a`,b", "c"]);
+  expect([...insertedRows(statement)]).toEqual([
+    ["", "it's '),(\0"],
+    ["x", ""],
+  ]);
+  expect(insertedColumns("INSERT INTO t VALUES (1)")).toBeNull();
 });

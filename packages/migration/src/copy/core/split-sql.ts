@@ -60,6 +60,9 @@ export class SqlSplitter {
   }
 }
 
+const insertHead =
+  /^\s*(?:INSERT(?:\s+IGNORE)?|REPLACE)\s+INTO\s+(?:`(?:[^`]|``)+`\s*\.\s*)?(?:`(?:[^`]|``)+`|[\w$\x80-\xff]+)\s*(\((?:\s*(?:`(?:[^`]|``)+`|[\w$\x80-\xff]+)\s*,?)+\))?\s*VALUES\s*/i;
+
 /**
  * An INSERT of a dump for another table: its head is replaced, and literals of further columns are put at the end of every row.
  * Null when the statement is not an INSERT. `statement` is a ByteString.
@@ -68,10 +71,7 @@ export function rewriteInsert(
   statement: string,
   to: { readonly verb: string; readonly name: string; readonly extraNames: readonly string[]; readonly extraLiterals: readonly string[] },
 ): string | null {
-  const head =
-    /^\s*(?:INSERT(?:\s+IGNORE)?|REPLACE)\s+INTO\s+(?:`(?:[^`]|``)+`\s*\.\s*)?(?:`(?:[^`]|``)+`|[\w$\x80-\xff]+)\s*(\((?:\s*(?:`(?:[^`]|``)+`|[\w$\x80-\xff]+)\s*,?)+\))?\s*VALUES\s*/i.exec(
-      statement,
-    );
+  const head = insertHead.exec(statement);
   if (head === null) return null;
   let columns = head[1] ?? "";
   const rows = statement.slice(head[0].length);
@@ -96,4 +96,35 @@ export function rewriteInsert(
     }
   }
   return `${to.verb} INTO ${to.name} ${columns} VALUES ${out}${rows.slice(from)}`;
+}
+
+/** The names in an INSERT's column list; null if it has none. */
+export function insertedColumns(statement: string): string[] | null {
+  const names = insertHead.exec(statement)?.[1]?.matchAll(/`((?:[^`]|``)+)`|[\w$\x80-\xff]+/g);
+  return names?.map(([bare, quoted]) => quoted?.replaceAll("``", "`") ?? bare).toArray() ?? null;
+}
+
+const escapes: Readonly<Record<string, string>> = { "0": "\0", b: "\b", n: "\n", r: "\r", t: "\t", Z: "\x1a" };
+
+/** The rows of an INSERT. A value is the bytes between its quotes, and empty if it has none. */
+export function* insertedRows(statement: string): Generator<string[]> {
+  let row: string[] = [];
+  let value = "";
+  let depth = 0;
+  for (let at = insertHead.exec(statement)?.[0].length ?? statement.length; at < statement.length; at++) {
+    const character = statement[at];
+    if (character === "'" || character === '"') {
+      if (statement[at - 1] === character) value += character; // a doubled quote
+      const start = ++at;
+      while (at < statement.length && statement[at] !== character) at += statement[at] === "\\" ? 2 : 1;
+      value += statement.slice(start, at).replaceAll(/\\(.)/gs, (_, letter: string) => escapes[letter] ?? letter);
+    } else if (character === "(") depth++;
+    else if (depth === 1 && (character === "," || character === ")")) {
+      row.push(value);
+      value = "";
+    }
+    if (character !== ")" || --depth > 0) continue;
+    yield row;
+    row = [];
+  }
 }

@@ -149,7 +149,7 @@ export function planTable(
     const foreign = dialect === "mysql" ? onlyInMariadb(column, there) : null;
     if (foreign !== null)
       planned = withRefusal(planned, (value) =>
-        foreign.test(value) ? dmErrors.valueNotInMysql([quoteTable(source.schema, source.name), name]) : null,
+        foreign.has(value) ? dmErrors.valueNotInMysql([quoteTable(source.schema, source.name), name]) : null,
       );
     columns.push(jsonColumns.includes(index) && there?.type.name === "json" ? withExactJson(planned) : planned);
     targetOf.push(there);

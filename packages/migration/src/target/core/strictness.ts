@@ -12,19 +12,30 @@ export const strictMode = `STRICT_ALL_TABLES,${lenientMode}`;
 /** The last TIMESTAMP of most servers, in UTC. In lenient mode they store a later one as zero. */
 export const shortTimestampMax = "2038-01-19 03:14:07.999999";
 
-/**
- * Matches the values of a column that MariaDB holds and that MySQL, in lenient mode, would cut or zero; null if there are none. No
- * pattern is anchored, so that it also tells whether a whole packet of rows is worth a look.
- */
-export function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | undefined): RegExp | null {
+export interface ValueSet {
+  /** Found in any text that contains such a value, raw or as a literal, so it tells whether a whole packet of rows is worth a look. */
+  readonly trace: RegExp;
+  readonly has: (value: string) => boolean;
+}
+
+const matching = (trace: RegExp): ValueSet => ({ trace, has: (value) => trace.test(value) });
+
+const utf32Surrogates: ValueSet = {
+  trace: /[\xd8-\xdf]/,
+  has: (value) => value.matchAll(/[\xd8-\xdf]/g).some(({ index }) => index % 4 === 2 && value[index - 1] === "\0"),
+};
+
+/** The values of a column that MariaDB holds and that MySQL, in lenient mode, would cut or zero; null if there are none. */
+export function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | undefined): ValueSet | null {
   if (target === undefined) return null;
   if (typeFacts[type.name].family === "text" && typeFacts[target.type.name].family === "text") {
-    if (type.charset === "ascii") return /[\x80-\xff]/;
-    return type.charset?.startsWith("utf8") === true ? /\xed[\xa0-\xbf]/ : null; // surrogates
+    if (type.charset === "ascii") return matching(/[\x80-\xff]/);
+    if (type.charset === "utf32") return utf32Surrogates;
+    return type.charset?.startsWith("utf8") === true ? matching(/\xed[\xa0-\xbf]/) : null; // surrogates
   }
   if (type.name !== target.type.name || (type.decimals ?? 0) === 0) return null;
-  if (type.name === "time") return /838:59:59\.0{0,5}[1-9]/;
-  return type.name === "timestamp" ? /1970-01-01 00:00:00\.0{0,5}[1-9]/ : null;
+  if (type.name === "time") return matching(/838:59:59\.0{0,5}[1-9]/);
+  return type.name === "timestamp" ? matching(/1970-01-01 00:00:00\.0{0,5}[1-9]/) : null;
 }
 
 /** Every column of the target takes whatever the source's column of that name holds. `added`: columns that the route fills, in lower case. */
