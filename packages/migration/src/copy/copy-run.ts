@@ -4,6 +4,7 @@ import { type ByteString, type Position, quoteByteString } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Route, Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { CopyStore, CopyTableRow } from "./copy-store.ts";
@@ -105,8 +106,13 @@ export async function saveRow(
 }
 
 /** The row without a name: where the copy began, and the position at which every table was known. */
-export async function saveWhole({ target, store }: Pick<CopyRun, "target" | "store">, low: Position, high: Position): Promise<void> {
-  const row = { schema: "", table: "", state: "finished" as const, low, high, definition: null, isTargetOurs: false };
+export async function saveWhole(
+  { target, store }: Pick<CopyRun, "target" | "store">,
+  low: Position,
+  high: Position,
+  landmark: Landmark | undefined,
+): Promise<void> {
+  const row = { schema: "", table: "", state: "finished" as const, low, high, definition: null, landmark, isTargetOurs: false };
   await target.transaction([store.saveTable(row)], { repeat: () => [store.saveTable(row)] });
 }
 

@@ -14,6 +14,7 @@ import {
   type ResultSet,
   type TableDefinition,
 } from "@skein/mysql";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { Bound, Chunk } from "./core/chunk-plan.ts";
@@ -28,6 +29,8 @@ export interface CopyTableRow {
   readonly low: Position | null;
   readonly high: Position | null;
   readonly definition: TableDefinition | null;
+  /** Only in the row without a name, where it takes the place of the definition. */
+  readonly landmark?: Landmark | undefined;
   /** The target table was made by this task, so a restart may drop it. */
   readonly isTargetOurs: boolean;
   /** Rows and bytes of its chunks that are in the target. */
@@ -48,6 +51,8 @@ export interface CopyState {
   /** Every table that was there at this position is known. */
   readonly end: Position;
   readonly tables: readonly CopiedTable[];
+  /** The source's binlog when the copy began. */
+  readonly landmark?: Landmark | undefined;
   /** Null if the copy does not know this table, in which case its changes apply from `lowest` on. */
   table(schema: string, table: string): CopiedTable | null;
 }
@@ -135,7 +140,7 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
   const targetsName = metaTable(names.metaSchema, names.name, "copy_target");
   const id = textLiteral(names.sourceId);
   const at = (schema: string, table: string) => `id = ${id} AND cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`;
-  const orNull = (text: string | null) => (text === null ? "NULL" : textLiteral(text));
+  const jsonOrNull = (value: object | null) => (value === null ? "NULL" : textLiteral(JSON.stringify(value)));
   const positionValues = (position: Position | null) =>
     position === null
       ? "NULL, NULL, NULL"
@@ -167,9 +172,9 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
       const { rows } = await other.query(`SELECT 1 FROM ${chunkName} WHERE ${at(schema, table)} AND number = ${number}`);
       return rows.length > 0;
     },
-    saveTable: ({ schema, table, state, low, high, definition, isTargetOurs }) =>
+    saveTable: ({ schema, table, state, low, high, definition, landmark, isTargetOurs }) =>
       `REPLACE INTO ${tableName} (id, ${tableColumns}) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, ${textLiteral(state)}, ` +
-      `${positionValues(low)}, ${positionValues(high)}, ${orNull(definition === null ? null : JSON.stringify(definition))}, ${isTargetOurs ? 1 : 0})`,
+      `${positionValues(low)}, ${positionValues(high)}, ${jsonOrNull(definition ?? landmark ?? null)}, ${isTargetOurs ? 1 : 0})`,
     registerTable: (schema, table) =>
       `INSERT IGNORE INTO ${tableName} (id, cp_schema, cp_table, state) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, 'waiting')`,
     registerTarget: (schema, table) =>
@@ -180,7 +185,7 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
     },
     saveChunk: (schema, table, chunk) =>
       `INSERT INTO ${chunkName} (id, cp_schema, cp_table, number, lower_bound, upper_bound, row_count, byte_count) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, ${chunk.number}, ` +
-      `${orNull(chunk.lower === null ? null : JSON.stringify(chunk.lower))}, ${orNull(chunk.upper === null ? null : JSON.stringify(chunk.upper))}, ${chunk.rows}, ${chunk.bytes})`,
+      `${jsonOrNull(chunk.lower)}, ${jsonOrNull(chunk.upper)}, ${chunk.rows}, ${chunk.bytes})`,
     removeChunks: (schema, table) => `DELETE FROM ${chunkName} WHERE ${at(schema, table)}`,
   };
 }
@@ -205,13 +210,15 @@ function tableRow(row: readonly (string | null)[], flavor: "mysql" | "mariadb"):
     if (gtid !== null && gtid !== undefined && gtid !== "") gtidSet = parseGtidSet(textOf(gtid), flavor);
     return { file: textOf(file), offset: Number(offset), gtidSet };
   };
+  const parsed: unknown = JSON.parse(textOf(info ?? "null"));
   return {
     schema: textOf(schema ?? ""),
     table: textOf(table ?? ""),
     state: (state ?? "waiting") as CopyTableState,
     low: position(lowFile, lowPos, lowGtid),
     high: position(highFile, highPos, highGtid),
-    definition: info === null || info === undefined ? null : (JSON.parse(textOf(info)) as TableDefinition),
+    definition: schema === "" ? null : (parsed as TableDefinition | null),
+    ...(schema === "" && parsed !== null && { landmark: parsed as Landmark }),
     isTargetOurs: isOurs === "1",
     rows: Number(rows ?? 0),
     bytes: Number(bytes ?? 0),
@@ -253,6 +260,7 @@ export async function loadCopyState(
     lowest: lowest ?? begin,
     end: whole?.high ?? begin,
     tables,
+    landmark: whole?.landmark,
     table: (schema, table) => byName.get(`${schema}\u0000${table}`) ?? null,
   };
 }

@@ -16,8 +16,10 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
+import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
@@ -71,6 +73,7 @@ class CopyUnit implements Unit {
   readonly #statements = new PreparedStatements();
   #target: Target | null = null;
   #begin: Position | null = null;
+  #landmark: Landmark | undefined;
   #stopping = false;
   #ended: Promise<void> = Promise.resolve();
   #wake: (() => void)[] = [];
@@ -232,7 +235,7 @@ class CopyUnit implements Unit {
         for (const { row, route } of this.#tables) {
           if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
         }
-        return await saveWhole(run, this.#begin ?? end, end);
+        return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       this.#hasStarted = true;
       this.#note();
@@ -289,10 +292,13 @@ class CopyUnit implements Unit {
     const connection = await control.get();
     let known = await store.tables(signal);
     const begin = known.find(({ schema }) => schema === "");
+    this.#landmark = begin?.landmark;
     if (begin === undefined) {
       const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
       this.#begin = low;
-      await saveWhole(run, low, low);
+      // Replication needs it to tell that the watermarks are still of the source's binlog. A `full` task may lack the privileges.
+      if (this.#config.mode !== "full") this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, signal), signal);
+      await saveWhole(run, low, low, this.#landmark);
     } else this.#begin = begin.low;
     const { filter } = this.#options.selection ?? selectionOf(this.#config);
     const listed = await sourceWork(() => listTables(connection, signal, { withEstimates: true }), signal);
@@ -410,6 +416,10 @@ class CopyUnit implements Unit {
       });
     });
   }
+}
+
+async function readLandmark(world: World, { from }: SubtaskConfig, signal: AbortSignal): Promise<Landmark | undefined> {
+  return await landmarkOf(world, await readSourceLog(world, endpointOf(from), signal), signal);
 }
 
 function argumentsOf(config: SubtaskConfig): DumperArguments {

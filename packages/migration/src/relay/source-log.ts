@@ -18,6 +18,7 @@ import {
 } from "@skein/mysql";
 import type { SourceConfig } from "../config/source-config.ts";
 import { dmErrors } from "../errors.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import type { Segment } from "./segment.ts";
 
 export interface SourceLog {
@@ -53,6 +54,12 @@ export async function continues(world: World, log: SourceLog, segment: Segment, 
   // A reset reuses file names. The time of a file's first event tells them apart.
   await using copy = await world.disk.open(segment.pathOf(end.file), { readOnly: true });
   return Buffer.from(await copy.read(firstOffset, 4)).readUInt32LE() === (await createdSecondsOf(world, log, end.file, signal));
+}
+
+/** Undefined if the source has no binlog. */
+export async function landmarkOf(world: World, log: SourceLog, signal: AbortSignal): Promise<Landmark | undefined> {
+  const last = log.files.at(-1);
+  return last && { owner: log.owner, ...last, createdSeconds: await createdSecondsOf(world, log, last.file, signal) };
 }
 
 /** The time of a file's first event; 0 if the source sends none. */

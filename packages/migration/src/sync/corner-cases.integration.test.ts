@@ -4,6 +4,7 @@ import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -191,19 +192,26 @@ test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mar
 test.each([
   ["TEXT CHARACTER SET utf8mb4", "X'61EDA0BDEDB88062'", "X'ED959C'"],
   ["VARCHAR(9) CHARACTER SET ascii", "X'636166E9'", "'cafe'"],
+  ["TEXT CHARACTER SET utf32", "X'000000610000D83D'", "X'000000D80001D800'"],
   ["TIME(6)", "'838:59:59.999999'", "'838:59:59'"],
   ["TIMESTAMP(6) NULL", "FROM_UNIXTIME(0.5)", "FROM_UNIXTIME(1.5)"],
-])("to MySQL: a %s that it would cut stops the copy and replication, and its neighbour arrives", async (type, foreign, neighbour) => {
-  const create = `CREATE TABLE t (k INT PRIMARY KEY, v ${type}); CREATE TABLE keyless (v ${type})`;
-  const stopsWith = 36159;
-  await check(mariadb, mysql, { copied: `${create}; INSERT INTO t VALUES (1, ${foreign})`, logged: "DO 0", stopsWith });
-  await check(mariadb, mysql, { copied: `${create}; INSERT INTO keyless VALUES (${foreign})`, logged: "DO 0", stopsWith });
-  await check(mariadb, mysql, { copied: create, logged: `INSERT INTO t VALUES (1, ${foreign})`, stopsWith });
-  await check(mariadb, mysql, {
-    copied: `${create}; INSERT INTO t VALUES (1, ${neighbour})`,
-    logged: `INSERT INTO t VALUES (2, ${neighbour})`,
-  });
-});
+])(
+  "to MySQL: a %s that it would cut stops the copy, a load and replication, and its neighbour arrives",
+  async (type, foreign, neighbour) => {
+    const create = `CREATE TABLE t (k INT PRIMARY KEY, v ${type}); CREATE TABLE keyless (v ${type})`;
+    const stopsWith = 36159;
+    await check(mariadb, mysql, { copied: `${create}; INSERT INTO t VALUES (1, ${foreign})`, logged: "DO 0", stopsWith });
+    await check(mariadb, mysql, { copied: `${create}; INSERT INTO keyless VALUES (${foreign})`, logged: "DO 0", stopsWith });
+    await check(mariadb, mysql, { copied: create, logged: `INSERT INTO t VALUES (1, ${foreign})`, stopsWith });
+    await expect(dumpAndLoad(mariadb, mysql, `${create}; INSERT INTO t VALUES (1, ${foreign})`)).rejects.toMatchObject({ code: stopsWith });
+    await dumpAndLoad(mariadb, mysql, `CREATE TABLE t (b BLOB, v ${type}); INSERT INTO t VALUES (${foreign}, ${neighbour})`);
+    await expectEqual(mariadb, mysql, "d");
+    await check(mariadb, mysql, {
+      copied: `${create}; INSERT INTO t VALUES (1, ${neighbour})`,
+      logged: `INSERT INTO t VALUES (2, ${neighbour})`,
+    });
+  },
+);
 
 const betweenFamilies: Record<string, History> = {
   "JSON NOT NULL for old rows": { copied: twoRows, logged: "ALTER TABLE t ADD j JSON NOT NULL", stopsWith: 36061 },
@@ -309,6 +317,20 @@ test("a new table that has rows in the target is reported", async () => {
   expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([{ code: 36156, detail: expect.stringContaining("`n`") }]);
 });
 
+test("a temporary table is still known after a restart", async () => {
+  const config = await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" });
+  await using session = await openSql(mariadb, { database: "d" });
+  await session.query("SET binlog_format = MIXED; CREATE TEMPORARY TABLE t (k INT); CREATE TEMPORARY TABLE own (k INT)");
+  await catchUp(config);
+  await session.query("TRUNCATE t; ALTER TABLE own ADD a INT; DROP TABLE t");
+  await catchUp(config);
+  expect(await expectEqual(mariadb, other, "d")).toBe(2);
+  // Within a routine, MariaDB marks the statement like one on a temporary table.
+  await session.query("BEGIN NOT ATOMIC TRUNCATE own; TRUNCATE t; END");
+  await catchUp(config);
+  expect(await expectEqual(mariadb, other, "d")).toBe(0);
+});
+
 test("CREATE TABLE … SELECT is told from the transaction before it", async () => {
   const config = { ...(await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" })), enableGtid: true, meta: null };
   await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
@@ -328,19 +350,52 @@ test("from MySQL without GTIDs: a statement is told from the last one of the pre
   await expectEqual(mysql8, other, "d");
 });
 
+/** Catches up while the target's packets have 1 MiB. */
+async function withSmallPackets(target: DatabaseServer, config: SubtaskConfig): Promise<void> {
+  const [{ bytes } = {}] = await target.sql("SELECT @@max_allowed_packet bytes");
+  await target.sql("SET GLOBAL max_allowed_packet = 1048576");
+  try {
+    await catchUp(config);
+  } finally {
+    await target.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
+  }
+}
+
+test.each(["mariadb", "mysql"])("text that outgrows a packet only in the target's charset is stored and found in %s", async (family) => {
+  const target = family === "mysql" ? mysql : other;
+  const config = await prepare(mariadb, target, {
+    prepared: "CREATE TABLE t (n INT, v LONGTEXT) CHARSET utf8mb4",
+    copied: "CREATE TABLE t (n INT, v LONGTEXT) CHARSET latin1; INSERT INTO t VALUES (1, REPEAT(_latin1 x'e9', 600000))",
+    logged: "UPDATE t SET n = 2; INSERT INTO t VALUES (3, REPEAT(_latin1 x'e9', 1048576))",
+  });
+  await withSmallPackets(target, config);
+  const rows = "SELECT n, CHAR_LENGTH(v) length FROM d.t ORDER BY n";
+  expect(await target.sql(rows)).toEqual(await mariadb.sql(rows));
+});
+
+test("a JSON document that a patch makes larger than a packet stops the task in MySQL, and arrives in MariaDB", async () => {
+  const history = {
+    copied:
+      "CREATE TABLE t (id INT PRIMARY KEY, j JSON); INSERT INTO t VALUES (1, JSON_OBJECT('a', REPEAT('x', 900000), 'b', REPEAT('y', 400000)))",
+    logged: `SET binlog_row_image = MINIMAL, binlog_row_value_options = PARTIAL_JSON; UPDATE t SET j = JSON_REPLACE(j, '$.b', 'z');
+      UPDATE t SET j = JSON_REPLACE(j, '$.b', REPEAT('w', 300000))`,
+  };
+  await expect(withSmallPackets(mysql, await prepare(mysql8, mysql, history))).rejects.toMatchObject({ code: 10006 });
+  await withSmallPackets(other, await prepare(mysql8, other, history));
+  const digest = "SELECT MD5(j) digest FROM d.t";
+  expect(await other.sql(digest)).toEqual(await mysql8.sql(digest));
+});
+
 test("a value beyond the target's packet size stops the task until that is raised", async () => {
   const history = {
     copied: "CREATE TABLE t (id INT PRIMARY KEY, b LONGTEXT)",
     logged: "INSERT INTO t VALUES (1, REPEAT('x', 1048576)), (2, REPEAT('x', 1048577))",
   };
   const config = await prepare(mariadb, mysql8, history);
-  const [{ bytes } = {}] = await mysql8.sql("SELECT @@max_allowed_packet bytes");
-  await mysql8.sql("SET GLOBAL max_allowed_packet = 1048576");
-  try {
-    await expect(catchUp(config)).rejects.toMatchObject({ code: 36158, detail: expect.stringContaining("b has 1048577 bytes") });
-  } finally {
-    await mysql8.sql(`SET GLOBAL max_allowed_packet = ${bytes}`);
-  }
+  await expect(withSmallPackets(mysql8, config)).rejects.toMatchObject({
+    code: 36158,
+    detail: expect.stringContaining("b has 1048577 bytes"),
+  });
   await catchUp(config);
   await expectEqual(mariadb, mysql8, "d");
 });

@@ -10,6 +10,7 @@ import type { SourceShards } from "../shard/source-shards.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import type { Target } from "../target/target.ts";
 import type { Operators } from "./core/operators.ts";
+import type { TemporaryTables } from "./core/temporary-tables.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
 import type { LogHistory } from "./log-history.ts";
 import type { PendingAlters } from "./pending-alters.ts";
@@ -24,6 +25,7 @@ export interface DdlHandlerOptions {
   readonly target: Target;
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
+  readonly temporary: TemporaryTables;
   readonly definitions: Pick<DefinitionGuard, "mark" | "warnOfRows">;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;

@@ -26,7 +26,6 @@ import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
 import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
-import { TemporaryTables } from "./core/temporary-tables.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
@@ -56,7 +55,6 @@ export class DdlHandler {
   readonly #charsets: SchemaCharsets;
   readonly #rebuilt: RebuiltDdl;
   readonly #readBack: ReadBack;
-  readonly #temporary = new TemporaryTables();
   #isReady = false;
   #sessionDefaults: SessionDefaults | null = null;
 
@@ -82,12 +80,12 @@ export class DdlHandler {
   }
 
   async handle(given: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<DdlOutcome> {
-    const { shards, definitions } = this.#options;
+    const { shards, definitions, temporary } = this.#options;
     const event = await correctGeneratedCreate(this.#options, given, signal);
     const logged = new LoggedDdl(this.#options, event);
     this.#isReady = false;
     const { outline } = logged;
-    if (outline !== null && this.#temporary.changes(outline, event)) return nothingDone;
+    if (outline !== null && temporary.changes(outline, event)) return nothingDone;
     // Also if a filter or an operator keeps the statement from the target.
     if (outline !== null && treatmentOf(outline).kind === "follow") definitions.mark(concernedNames(outline, event.schema));
     await this.#steps.begin(event, signal);

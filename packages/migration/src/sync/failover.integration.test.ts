@@ -1,10 +1,12 @@
 import { currentPosition, openConnection, type Position, parseCreateTable } from "@skein/mysql";
 import { type DatabaseServer, type DatabaseServerOptions, startMariadb, startMysql } from "@skein/servers";
 import { describe, expect, test } from "vitest";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { contents, expectEqual, start, synced, world } from "./testing/running-unit.ts";
+import { contents, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const families = [
   ["mariadb", startMariadb],
@@ -132,6 +134,24 @@ describe.each(families)("%s: the source's binlog is reset", (family, startServer
     await source.sql(Array.from({ length: 30 }, (_, id) => `INSERT INTO r.t VALUES (${id})`).join(";"));
     for (const enableGtid of [true, false]) expect((await start({ ...config, enableGtid }).ended).error).toMatchObject({ code: 36155 });
   });
+});
+
+test("a binlog that is reset or replaced before replication begins stops the task, even if it has outgrown the copy's", async () => {
+  await using source = await startMariadb(world);
+  await using target = await startMariadb(world);
+  await source.sql("CREATE DATABASE c; CREATE TABLE c.t (id INT PRIMARY KEY); FLUSH LOGS");
+  const config = testSubtask(source, target, { mode: "all" });
+  await using unit = createCopyUnit(world, config, { worker: "w1" });
+  await unit.run(never);
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const copy = await loadCopyState(connection, config, "mariadb");
+  // Files of the same name are told apart by the second in which they were created.
+  const inserts = Array.from({ length: 30 }, (_, id) => `INSERT INTO c.t VALUES (${id})`).join(";");
+  await source.sql(`SET timestamp = UNIX_TIMESTAMP() + 10; RESET MASTER; ${inserts}; FLUSH LOGS; INSERT INTO c.t VALUES (-1)`);
+  const errorOf = async (enableGtid: boolean) => (await start({ ...config, enableGtid }, "w1", world, copy).ended).error;
+  for (const enableGtid of [true, false]) expect(await errorOf(enableGtid)).toMatchObject({ code: 36155 });
+  await source.sql("SET GLOBAL server_id = @@server_id + 1");
+  expect(await errorOf(false)).toMatchObject({ code: 36102 });
 });
 
 test("a MySQL server that takes the source's place is reported while it lacks applied transactions", async () => {

@@ -19,7 +19,7 @@ import {
   parseGtidSet,
 } from "@skein/mysql";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { createdSecondsOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
+import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { SourceLink } from "./source-link.ts";
@@ -29,7 +29,7 @@ export interface LogWatchOptions {
   readonly endpoint: MysqlEndpoint;
   readonly source: SourceLink;
   readonly order: LogOrder;
-  /** Of an earlier run. */
+  /** Of an earlier run, or of the copy. */
   readonly landmark: Landmark | null;
   readonly keep: (landmark: Landmark) => void;
   readonly applied: () => Position;
@@ -61,16 +61,15 @@ export class LogWatch {
     const { world, endpoint, order } = this.#options;
     const known = this.#landmark;
     const log = await readSourceLog(world, endpoint, signal);
-    const last = log.files.at(-1);
-    if (last === undefined) return;
-    const createdSeconds = await createdSecondsOf(world, log, last.file, signal);
-    const now = { owner: log.owner, ...last, createdSeconds };
+    const now = await landmarkOf(world, log, signal);
+    if (now === undefined) return;
     if (known?.owner === log.owner && !(await this.#continues(log, known, now, signal))) {
       const applied = this.#options.applied();
       // A binlog may be reset safely if the GTIDs are carried over.
-      if (order.by === "file" || (await this.#reuses([applied], log, "before", signal))) throw dmErrors.logReset([formatPosition(applied)]);
+      if (order.by === "file" || (await this.#reuses([applied, ...watermarks], log, "before", signal)))
+        throw dmErrors.logReset([formatPosition(applied)]);
     }
-    const beyond = watermarks.filter((mark) => comparePositions(mark, { file: last.file, offset: last.sizeBytes, gtidSet: null }) > 0);
+    const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
     if (known !== null && known.owner !== log.owner && log.flavor === "mysql") this.#unconfirmed = this.#options.applied().gtidSet;

@@ -102,7 +102,12 @@ function knownPoint({ config, order, flavor, copy, stored, master, server }: Sta
     if (safeUntil !== null && config.syncer.safeModeDurationMs === 0) throw dmErrors.safeModeNeeded([]);
     return { position: stored.position, safeUntil };
   }
-  if (copy !== null) return { position: withoutGtid(config, copy.lowest), safeUntil: null };
+  if (copy !== null) {
+    const owner = copy.landmark?.owner ?? server;
+    if (owner !== server && (order.by === "file" || copy.lowest.gtidSet === null))
+      throw dmErrors.otherSource([formatPosition(copy.lowest), owner, server]);
+    return { position: withoutGtid(config, copy.lowest), safeUntil: null };
+  }
   const { meta } = config;
   if (meta !== null && (meta.binlogName !== "" || meta.binlogGtid !== "")) {
     const gtidSet = meta.binlogGtid === "" ? null : parseGtidSet(meta.binlogGtid, flavor);

@@ -1,5 +1,6 @@
 /** Statements of the log: each runs alone, and what it changed is in the checkpoint before anything follows (SPEC.md S9). */
 import type { Position, QueryEvent, TrackedChange } from "@skein/mysql";
+import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import type { Applier } from "./applier.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
@@ -13,6 +14,7 @@ export interface StatementsOptions {
   readonly ddl: Omit<DdlHandlerOptions, "beforeExecute" | "applied">;
   readonly order: LogOrder;
   readonly applier: Applier;
+  readonly store: Pick<CheckpointStore, "keep">;
   readonly guard: PositionGuard;
   readonly structures: Structures;
   readonly progress: Progress;
@@ -34,17 +36,20 @@ export class Statements {
   }
 
   async handle(event: QueryEvent, place: EventPlace, signal: AbortSignal): Promise<void> {
-    const { applier, guard, order, progress } = this.#options;
+    const { applier, store, guard, order, progress, ddl } = this.#options;
     const { start } = place;
     guard.observe(place, event.timestamp);
     this.#current = { event, start, place };
     progress.executingDdl = event.sql.slice(0, 500);
     const outcome = await this.#ddl.handle({ ...event, end: ownEnd(place, order) }, place, signal);
     progress.executingDdl = null;
-    if (outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
+    const temporaryTables = ddl.temporary.takeUnsaved();
+    if (temporaryTables !== null || outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
       const statements = [...changes, ...outcome.statements];
       await applier.drain();
+      // Only now, since the checkpoints of earlier rows must have the earlier list.
+      if (temporaryTables !== null) store.keep({ temporaryTables });
       if (event.endsTransaction) applier.advance({ end: event.end, gtid: null, rowsEvent: 0, changes: new Map() }, true);
       await applier.flush(statements);
     }

@@ -42,6 +42,7 @@ import { Applier } from "./applier.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
+import { TemporaryTables } from "./core/temporary-tables.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
@@ -255,14 +256,15 @@ class Syncer implements SyncUnit {
     );
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
-    store.keep({ overlapEnd, setback: order.setback });
+    const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
+    store.keep({ overlapEnd, setback: order.setback, temporaryTables });
     const watermarks = watermarksOf(copy);
     const logWatch = new LogWatch({
       world,
       endpoint: endpointOf(config.from),
       source: this.#source,
       order,
-      landmark: isAnew ? null : (stored.global?.landmark ?? null),
+      landmark: isAnew ? null : ((stored.global ?? copy)?.landmark ?? null),
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
     });
@@ -344,6 +346,7 @@ class Syncer implements SyncUnit {
         target,
         tracker,
         tables,
+        temporary: new TemporaryTables(temporaryTables),
         definitions: this.#definitions,
         filter,
         eventFilter,
@@ -363,6 +366,7 @@ class Syncer implements SyncUnit {
       },
       order,
       applier,
+      store,
       guard,
       structures,
       progress: this.#progress,

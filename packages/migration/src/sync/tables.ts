@@ -27,6 +27,7 @@ import type { Router } from "../filter/core/router.ts";
 import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
@@ -54,6 +55,8 @@ export interface CopyWatermarks {
   /** Every table that was there at this position is known. */
   readonly end: Position;
   readonly tables?: readonly { readonly schema: string; readonly table: string }[];
+  /** The source's binlog when the copy began; a dump does not tell. */
+  readonly landmark?: Landmark | undefined;
   /** Null if the copy does not know this table. */
   table(
     schema: string,

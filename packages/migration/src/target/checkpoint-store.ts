@@ -28,6 +28,8 @@ export interface KeptFacts {
   /** See `LogOrder`. */
   readonly setback?: Position | null;
   readonly landmark?: Landmark;
+  /** See `TemporaryTables`. */
+  readonly temporaryTables?: readonly string[];
 }
 
 export interface GlobalCheckpoint extends KeptFacts {
@@ -79,6 +81,7 @@ interface StoredFacts {
   readonly overlap?: StoredPosition | undefined;
   readonly setback?: StoredPosition | undefined;
   readonly landmark?: Landmark | undefined;
+  readonly temporaryTables?: readonly string[] | undefined;
 }
 
 function storedPosition(position: Position | null = null): StoredPosition | undefined {
@@ -141,6 +144,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.overlap && { overlapEnd: positionOf(...facts.overlap) }),
             ...(facts?.setback && { setback: positionOf(...facts.setback) }),
             ...(facts?.landmark && { landmark: facts.landmark }),
+            ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
           };
         } else {
           const text = info === null || info === undefined || info === "null" ? null : textOf(info);
@@ -160,7 +164,13 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
     },
     globalStatement: ({ position, horizon }) => {
       const safe = horizon === null ? { file: "", offset: 0, gtid: "" } : { ...horizon, gtid: horizon.gtidSet?.toString() ?? "" };
-      const facts = { server, overlap: storedPosition(kept.overlapEnd), setback: storedPosition(kept.setback), landmark: kept.landmark };
+      const facts = {
+        server,
+        overlap: storedPosition(kept.overlapEnd),
+        setback: storedPosition(kept.setback),
+        landmark: kept.landmark,
+        temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
+      };
       return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);
     },
     tableStatement: ({ schema, table: name, position, rowsEvent, gtid, changes, tableInfo }) =>

@@ -267,10 +267,11 @@ function imageOf(
         if (lacksCharset(source)) refuseUnknown(source, value);
         return quoteByteString(String(value));
       };
-      const converted = (value: Value) => `CAST(CONVERT(${introducer}${quoteByteString(String(value))} USING ${charset}) AS BINARY)`;
       if (introducer === "") return { sql: bytes, literal: quoted, select: bytes, selected: String, isLong };
+      // The converted text may be longer than a packet, for which MariaDB's CAST returns NULL.
+      const converted = (value: Value) => `CONVERT(CONVERT(${introducer}${quoteByteString(String(value))} USING ${charset}) USING binary)`;
       const select = `CAST(CONVERT(${sqlName} USING ${introducer.slice(1)}) AS BINARY)`;
-      return { sql: bytes, literal: converted, select, selected: String, isLong };
+      return { sql: `CONVERT(${sqlName} USING binary)`, literal: converted, select, selected: String, isLong };
     }
     case "members":
       return { sql: `${sqlName}+0`, literal: memberNumber(target), select: `${sqlName}+0`, selected: memberNumber(target) };

@@ -2,10 +2,24 @@
 import type { QueryEvent, StatementOutline } from "@skein/mysql";
 import { concernedNames } from "./written-statement.ts";
 
-const tablesMax = 100_000;
+/** Every checkpoint holds them all. */
+const tablesMax = 1000;
 
 export class TemporaryTables {
-  readonly #keys = new Set<string>();
+  readonly #keys: Set<string>;
+  #isUnsaved = false;
+
+  /** `saved`: the result of `takeUnsaved` that the checkpoint holds. */
+  constructor(saved: readonly string[]) {
+    this.#keys = new Set(saved);
+  }
+
+  /** All of them if one has come or gone since the last call, else null. */
+  takeUnsaved(): string[] | null {
+    if (!this.#isUnsaved) return null;
+    this.#isUnsaved = false;
+    return [...this.#keys];
+  }
 
   /** Call with each statement. True if it empties or alters a temporary table whose creation was seen. */
   changes(outline: StatementOutline, event: Pick<QueryEvent, "serverId" | "threadId" | "schema" | "isThreadSpecific">): boolean {
@@ -13,20 +27,26 @@ export class TemporaryTables {
       JSON.stringify([event.serverId, event.threadId, schema, name]),
     );
     const [subject = "", ...others] = keys;
-    if (outline.what === "drop table") for (const key of keys) this.#keys.delete(key);
+    if (outline.what === "drop table") for (const key of keys) this.#forget(key);
     else if (outline.isTemporary) this.#note(subject);
     if (!/^(?:truncate table|alter table|(?:create|drop) index)$/.test(outline.what)) return false;
     if (event.isThreadSpecific !== true || !this.#keys.has(subject)) return false;
     for (const renamed of others) {
-      this.#keys.delete(subject);
+      this.#forget(subject);
       this.#note(renamed);
     }
     return true;
   }
 
-  /** A source that crashes logs no DROP for them. */
+  #forget(key: string): void {
+    if (this.#keys.delete(key)) this.#isUnsaved = true;
+  }
+
+  /** The oldest makes room, since a source that crashes logs no DROP for them. */
   #note(key: string): void {
-    if (this.#keys.size === tablesMax) this.#keys.clear();
+    const [oldest = ""] = this.#keys;
+    if (this.#keys.size === tablesMax) this.#keys.delete(oldest);
     this.#keys.add(key);
+    this.#isUnsaved = true;
   }
 }
