@@ -1,6 +1,6 @@
-import type { Random } from "@skein/base";
 import { isLong, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
+import { faultsOf } from "./testing/faults.ts";
 import { namesOf, runningCluster, type SimulatedCluster } from "./testing/simulated-cluster.ts";
 
 const nodes = [0, 1, 2];
@@ -20,46 +20,6 @@ async function bringUp(cluster: SimulatedCluster, seqnos: readonly number[]): Pr
   expect(isWhole(), cluster.transcript()).toBe(true);
 }
 
-function harm(cluster: SimulatedCluster, random: Random): void {
-  const name = random.pick(names);
-  const host = random.pick(nodes);
-  const later = (undo: () => void) => cluster.simulation.clock.schedule(random.between(100, 15_000), undo);
-  const pause = (each: string) => {
-    const process = cluster.process(each);
-    process.freeze();
-    later(() => process.thaw());
-  };
-  const duringWrite = (act: (writer: string) => void) => {
-    let writes = random.below(30);
-    cluster.onWrite = (writer) => void (writes-- === 0 && act(writer.name));
-  };
-  const unplug = () => {
-    cluster.unplugged.add(host);
-    later(() => cluster.unplugged.delete(host));
-  };
-  random.pick<() => unknown>([
-    () => cluster.kill(name),
-    () => cluster.powerOff(host),
-    () => cluster.process(name).terminate(),
-    () => pause(name),
-    () => namesOf([host]).map(pause),
-    () => duringWrite((writer) => cluster.kill(writer)),
-    () => duringWrite(pause),
-    unplug,
-    () => void cluster.process(`CSS${host}`).console.send("set master force"),
-    () =>
-      cluster.openMonitor([
-        random.pick([
-          `ep halt GRP_DSC.DSC${host}`,
-          "ep stop GRP_DSC",
-          "open force GRP_DSC",
-          "open force GRP_ASM",
-          `shrink node ${host} check`,
-        ]),
-      ]),
-  ])();
-}
-
 test.each(seeds({ fixed: 4, fresh: isLong ? 2 : 0 }))(
   "views stay safe under any faults, and the cluster comes back, seed %i",
   async (seed) => {
@@ -68,14 +28,14 @@ test.each(seeds({ fixed: 4, fresh: isLong ? 2 : 0 }))(
     const random = cluster.simulation.random.fork("harm");
     cluster.simulation.network.faults = { delayMs: [0, 5], resets: 0.005 };
     for (let round = 0; round < 20; round++) {
-      harm(cluster, random);
+      random.pick(faultsOf(cluster, random, nodes))();
       if (random.chance(0.6)) startMissing(cluster, names);
       await cluster.pass(random.pick([0.05, 0.3, 2, 8]) * random.float());
     }
     cluster.onWrite = () => {};
     await cluster.pass(15);
     await bringUp(cluster, nodes);
-    expect(cluster.transcript()).not.toContain("[-1]");
+    expect(cluster.unexpectedErrors()).toEqual([]);
   },
 );
 

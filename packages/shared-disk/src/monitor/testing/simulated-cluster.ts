@@ -96,6 +96,12 @@ export class SimulatedCluster {
     this.#boots.set(host, this.#processes.length);
   }
 
+  /** Of all hosts, and of the storage with its write cache. */
+  cutPower(): void {
+    for (const host of allSeqnos) this.powerOff(host);
+    this.#storage.cutPower(this.simulation.random);
+  }
+
   freeze(...names: string[]): void {
     for (const name of names) this.process(name).freeze();
   }
@@ -109,8 +115,12 @@ export class SimulatedCluster {
     await this.#outputOf(this.process(name));
   }
 
-  loseDisk(path: string): void {
-    this.#storage.disks.delete(path);
+  /** Returns a function that attaches the disk again. */
+  loseDisk(path: string): () => void {
+    const { disks } = this.#storage;
+    const blocks = disks.get(path);
+    disks.delete(path);
+    return () => void (blocks && disks.set(path, blocks));
   }
 
   /** View numbers start again after `init dcrdisk`. */
@@ -130,6 +140,11 @@ export class SimulatedCluster {
 
   running(): string[] {
     return namesOf(allSeqnos).filter((name) => this.#processes.some((process) => process.name === name && process.isRunning));
+  }
+
+  /** No process is frozen, and no host cut off. */
+  get isUndisturbed(): boolean {
+    return this.unplugged.size === 0 && this.#processes.every(({ isRunning, isAwake }) => isAwake || !isRunning);
   }
 
   /** Whether exactly these servers of one group work together. */
@@ -155,6 +170,11 @@ export class SimulatedCluster {
       .slice(-12)
       .map((process) => `--- ${process.name}\n${process.output().slice(-500)}`)
       .join("");
+  }
+
+  /** What any process has printed about an error without a code. */
+  unexpectedErrors(): string[] {
+    return this.#processes.flatMap(({ name, output }) => (output().match(/\[-1\].*/g) ?? []).map((line) => `${name}: ${line}`));
   }
 
   pass(seconds: number): Promise<void> {
@@ -211,9 +231,9 @@ export class SimulatedCluster {
     await this.write(host, path, change(await this.read(host, path)));
   }
 
-  /** The World of a client on the first host. */
+  /** The World of a client on a host of its own. */
   clientWorld(): World {
-    return this.#spawn("client", 0, () => new Promise(() => {}), {}).world();
+    return this.#spawn("client", allSeqnos.length, () => new Promise(() => {}), {}).world();
   }
 
   /** Runs a tool on the first host, and returns what it prints. */

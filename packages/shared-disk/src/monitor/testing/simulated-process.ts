@@ -1,4 +1,4 @@
-import { Channel, type Clock, type World } from "@skein/base";
+import { Channel, type World } from "@skein/base";
 import type { Simulation } from "@skein/sim";
 import { formatFailure } from "../../config/console.ts";
 import type { Program } from "../../config/tool.ts";
@@ -16,7 +16,7 @@ export class SimulatedProcess {
   output = (): string => "";
   readonly #simulation: Simulation;
   readonly #stop = new AbortController();
-  #frozen: PromiseWithResolvers<void> | undefined;
+  #isFrozen = false;
 
   constructor(simulation: Simulation, { name, pid, host }: Pick<SimulatedProcess, "name" | "pid" | "host">) {
     this.#simulation = simulation;
@@ -26,18 +26,11 @@ export class SimulatedProcess {
   }
 
   get isAwake(): boolean {
-    return this.isRunning && this.#frozen === undefined;
+    return this.isRunning && !this.#isFrozen;
   }
 
-  /** Its timers stand still while it is frozen, and so does all I/O that waits on them. */
   world(): World {
-    const world = this.#simulation.world(String(this.pid));
-    const clock: Clock = {
-      ...world.clock,
-      sleep: (ms, signal) => world.clock.sleep(ms, signal).then(() => this.#frozen?.promise),
-      timer: (ms, run) => world.clock.timer(ms, () => (this.#frozen ? void this.#frozen.promise.then(run) : run())),
-    };
-    return { ...world, clock };
+    return this.#simulation.world(String(this.pid));
   }
 
   run(world: World, program: Program, options: TestToolOptions): void {
@@ -67,13 +60,14 @@ export class SimulatedProcess {
     this.#stop.abort();
   }
 
+  /** Its timers, its messages and all its I/O stand still. */
   freeze(): void {
-    this.#frozen ??= Promise.withResolvers();
+    this.#isFrozen = true;
+    this.#simulation.freeze(String(this.pid));
   }
 
   thaw(): void {
-    if (!this.isRunning) return;
-    this.#frozen?.resolve();
-    this.#frozen = undefined;
+    this.#isFrozen = false;
+    this.#simulation.thaw(String(this.pid));
   }
 }

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { Disk, DiskFile, World } from "@skein/base";
+import type { Disk, DiskFile, Random, World } from "@skein/base";
 import { blockBytes, wholeBlocks } from "../../dcr/checked-record.ts";
 
 export interface Attachment {
@@ -13,6 +13,7 @@ export interface Attachment {
 
 const folder = "/dev/raw";
 const sectorBytes = 512;
+const emptyBlock = new Uint8Array(blockBytes);
 /** The example keeps its redo logs on raw3, and their mirrors on raw6. */
 const bytesOf = (path: string) => (/raw[36]$/.test(path) ? 512 : 64) * 1024 * 1024;
 
@@ -20,6 +21,15 @@ const bytesOf = (path: string) => (/raw[36]$/.test(path) ? 512 : 64) * 1024 * 10
 export class SimulatedStorage {
   /** Blocks by offset, by path. */
   readonly disks = new Map<string, Map<number, Uint8Array>>();
+  /** The durable content of the blocks that were written since the disk's last sync. */
+  readonly #unsynced = new Map<string, Map<number, Uint8Array>>();
+
+  /** Each block that was not synced may return to its earlier content. */
+  cutPower(random: Random): void {
+    for (const [path, blocks] of this.#unsynced)
+      for (const [offset, block] of blocks) if (random.chance(0.5)) this.disks.get(path)?.set(offset, block);
+    this.#unsynced.clear();
+  }
 
   attach(world: World, { local, systemFile, survivesWrite }: Attachment): Disk {
     const overrides: Partial<Disk> = {
@@ -56,7 +66,10 @@ export class SimulatedStorage {
         if (!isWhole) await new Promise(() => {});
       },
       size: async () => bytesOf(path),
-      sync: nothing,
+      sync: async () => {
+        this.#blocksOf(path);
+        this.#unsynced.delete(path);
+      },
       truncate: nothing,
       close: nothing,
       [Symbol.asyncDispose]: nothing,
@@ -66,7 +79,11 @@ export class SimulatedStorage {
   #read(path: string, offset: number, length: number): Uint8Array {
     const skipped = offset % blockBytes;
     const bytes = new Uint8Array(wholeBlocks(skipped + length));
-    for (let at = 0; at < bytes.length; at += blockBytes) bytes.set(this.#blocksOf(path).get(offset - skipped + at) ?? [], at);
+    const blocks = this.#blocksOf(path);
+    for (let at = 0; at < bytes.length; at += blockBytes) {
+      const block = blocks.get(offset - skipped + at);
+      if (block !== undefined) bytes.set(block, at);
+    }
     return bytes.subarray(skipped, skipped + length);
   }
 
@@ -74,7 +91,13 @@ export class SimulatedStorage {
     const start = offset - (offset % blockBytes);
     const bytes = this.#read(path, start, wholeBlocks(offset - start + data.length));
     bytes.set(data, offset - start);
-    for (let at = 0; at < bytes.length; at += blockBytes) this.#blocksOf(path).set(start + at, bytes.subarray(at, at + blockBytes));
+    const blocks = this.#blocksOf(path);
+    const unsynced = this.#unsynced.get(path) ?? new Map<number, Uint8Array>();
+    this.#unsynced.set(path, unsynced);
+    for (let at = 0; at < bytes.length; at += blockBytes) {
+      if (!unsynced.has(start + at)) unsynced.set(start + at, blocks.get(start + at) ?? emptyBlock);
+      blocks.set(start + at, bytes.subarray(at, at + blockBytes));
+    }
   }
 
   #blocksOf(path: string): Map<number, Uint8Array> {

@@ -7,7 +7,7 @@ import type { Program } from "../../config/tool.ts";
 import { runDminit } from "../../database/dminit.ts";
 import * as files from "../../local/example-files.ts";
 import { Ledger } from "../../local/ledger.ts";
-import { formattedCluster, namesOf, type SimulatedCluster } from "../../monitor/testing/simulated-cluster.ts";
+import { type ClusterOptions, formattedCluster, namesOf, type SimulatedCluster } from "../../monitor/testing/simulated-cluster.ts";
 import { runDmserver } from "../dmserver.ts";
 
 /** The same on every host. */
@@ -18,9 +18,9 @@ const { dcrIni, password } = files.example;
 const runDatabase: Program = (tool) => runDmserver({ ...tool, argv: [`${configFolder}/dm.ini`, `dcr_ini=${dcrIni}`] });
 
 /** Two nodes with a writer each. All files already name a third. */
-export async function simulatedDatabase(layout: Partial<files.ExampleLayout> = {}) {
-  const cluster = await formattedCluster({ ...layout, servers: { ASM: runDmasmsvr, DB: runDatabase } });
-  await createDatabase(cluster);
+export async function simulatedDatabase({ isArchiving = false, ...options }: ClusterOptions & { readonly isArchiving?: boolean } = {}) {
+  const cluster = await formattedCluster({ ...options, servers: { ASM: runDmasmsvr, DB: runDatabase } });
+  await createDatabase(cluster, isArchiving);
   await bringUp(cluster, [0, 1]);
   const world = cluster.clientWorld();
   const complete = <T>(work: Promise<T>) => cluster.simulation.complete(work);
@@ -42,6 +42,7 @@ export async function simulatedDatabase(layout: Partial<files.ExampleLayout> = {
     node,
     /** Each row as its values with blanks between them. */
     query: (seqno: number, statement: string) => complete(rowsOf(seqno, statement)),
+    addWriter: (seqno: number) => ledger.addWriter(node(seqno)),
     failuresOf: (seqno: number) => ledger.figures.get(seqno)?.failures,
     /** Waits for a further commit of each node's writer, and checks that each node sees all acknowledged ones. */
     expectServing: async (...seqnos: number[]) => {
@@ -68,7 +69,7 @@ export async function bringUp(cluster: SimulatedCluster, seqnos: readonly number
   }
 }
 
-async function createDatabase(cluster: SimulatedCluster): Promise<void> {
+async function createDatabase(cluster: SimulatedCluster, isArchiving: boolean): Promise<void> {
   const hosts = [0, 1, 2];
   for (const host of hosts) await cluster.write(host, "/home/data/dmasvrmal.ini", files.asmMalIni(hosts));
   cluster.start("CSS0", "CSS1", "ASM0", "ASM1");
@@ -79,7 +80,14 @@ async function createDatabase(cluster: SimulatedCluster): Promise<void> {
   const dm = await cluster.read(0, `${configFolder}/dm.ini`);
   const mal = `${await cluster.read(0, `${configFolder}/dmmal.ini`)}[third]\nmal_inst_name = DSC2\nmal_host = 10.0.2.103\nmal_port = 9342\n`;
   for (const host of hosts) {
-    await cluster.write(host, `${configFolder}/dm.ini`, `${dm}INSTANCE_NAME = DSC${host}\nLISTEN_IP = ${files.innerHost(host)}\n`);
+    const own = `INSTANCE_NAME = DSC${host}\nLISTEN_IP = ${files.innerHost(host)}\nARCH_INI = ${Number(isArchiving)}\n`;
+    await cluster.write(host, `${configFolder}/dm.ini`, dm + own);
+    await cluster.write(host, `${configFolder}/dmarch.ini`, hosts.map((seqno) => archiveSection(seqno, host)).join(""));
     await cluster.write(host, `${configFolder}/dmmal.ini`, mal);
   }
+}
+
+function archiveSection(seqno: number, host: number): string {
+  const place = seqno === host ? "LOCAL\nARCH_DEST" : `REMOTE\nARCH_DEST = DSC${seqno}\nARCH_INCOMING_PATH`;
+  return `[ARCHIVE${seqno}]\nARCH_TYPE = ${place} = +DMLOG/arch/DSC${seqno}\n`;
 }
