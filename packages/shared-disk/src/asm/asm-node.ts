@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { causeText, isRecord, TaskGroup, type World } from "@skein/base";
+import { causeText, isRecord, type Logger, TaskGroup, type World } from "@skein/base";
 import type { Address } from "../config/address.ts";
 import type { View } from "../dcr/core/view.ts";
 import { errors } from "../errors.ts";
@@ -18,6 +18,8 @@ import { Rebuilder } from "./rebuilder.ts";
 
 export interface AsmNodeOptions {
   readonly world: World;
+  /** For the changes to files and disk groups that this node's clients ask for. */
+  readonly fileLog: Logger;
   readonly seqno: number;
   readonly token: number;
   readonly disks: DataDisks;
@@ -84,9 +86,13 @@ export class AsmNode implements AsyncDisposable {
       if (name === "ping") return undefined;
       if (name === "close") return close(path);
       if (name === "open") paths.push(path);
+      const isChange = !repeatableCalls.has(name);
       try {
-        return await this.#retrying(repeatableCalls.has(name), () => this.#ask(this.#view.control, name, request));
+        const answer = await this.#retrying(!isChange, () => this.#ask(this.#view.control, name, request));
+        if (isChange) this.#options.fileLog.info(name, { ...request, code: 0 });
+        return answer;
       } catch (error) {
+        if (isChange) this.#options.fileLog.error(name, { ...request, error });
         if (name === "open") close(path);
         throw error;
       }

@@ -6,7 +6,7 @@ import { type DcrIni, dcrIniOf } from "../config/dcr-ini.ts";
 import { findInstance, type MalIni, malFingerprint, malIniOf } from "../config/mal-ini.ts";
 import { readIni } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
-import { type ClusterConfig, endpointName, groupOf } from "../dcr/core/cluster-config.ts";
+import { type ClusterConfig, endpointName, endpointOf, groupOf } from "../dcr/core/cluster-config.ts";
 import { places } from "../dcr/core/layout.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
 import { Registry } from "../dcr/registry.ts";
@@ -29,6 +29,7 @@ export async function runDmasmsvr(tool: Tool): Promise<number> {
   const args = readArguments(tool, { program: "dmasmsvr", keywords, positional: "DCR_INI" });
   if (args === null) return 0;
   const dcrIni = dcrIniOf(await readIni(tool, args.optional("DCR_INI") ?? "dmdcr.ini"));
+  tool.openLog("unknown", dcrIni.file);
   tool.say(`ASM SELF EPNO:${dcrIni.seqno}\nDMASMSVR V8`);
   await using registry = await Registry.open(tool, dcrIni.dcrPaths);
   const mal = await readMal(tool, dcrIni, (await registry.latestState()).config);
@@ -83,7 +84,8 @@ class AsmMember implements MemberHandlers {
     const { token } = await readRecord();
     const disks = resources.use(new DataDisks(tool, loadPathOf(member.config, seqno), lease));
     const malAddressOf = (peer: number) => addressIn(this.#mal, endpointName(member.config, "ASM", peer));
-    const node = resources.use(new AsmNode({ world, seqno, token, disks, lease, malAddressOf, readRecord, saveRecord }));
+    const fileLog = tool.sideLog(`dmasm${String(seqno).padStart(2, "0")}`);
+    const node = resources.use(new AsmNode({ world, fileLog, seqno, token, disks, lease, malAddressOf, readRecord, saveRecord }));
     resources.use(await world.network.listen(malAddressOf(seqno), (stream) => node.servePeer(stream)));
     resources.use(await world.network.listen({ host, port }, (stream) => node.serveClient(stream)));
     this.#node = node;
@@ -121,9 +123,11 @@ class AsmMember implements MemberHandlers {
   }
 }
 
-async function readMal(tool: Tool, { file, malPath }: DcrIni, config: ClusterConfig): Promise<MalIni> {
+async function readMal(tool: Tool, { file, malPath, seqno }: DcrIni, config: ClusterConfig): Promise<MalIni> {
   if (malPath === undefined) throw asmErrors.noMalPath(file);
   const mal = malIniOf(await readIni(tool, malPath));
+  const own = endpointOf(config, "ASM", seqno);
+  if (own !== undefined && findInstance(mal, own.name) === undefined) throw asmErrors.selfNotInMal(own.name, mal.file);
   for (const { name } of groupOf(config, "ASM").endpoints) addressIn(mal, name);
   return mal;
 }

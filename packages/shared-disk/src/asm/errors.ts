@@ -97,6 +97,12 @@ export const asmErrors = {
       `磁盘组[${name}]的重建没有进展，请查看 ASM 控制节点的日志`,
     ),
   ),
+  selfNotInMal: defineError(-11804, (name: string, file: string) =>
+    text(
+      `self instance (${name}) not found in ${file}; add it on every node`,
+      `self instance (${name}) not found in ${file}，请在所有节点添加`,
+    ),
+  ),
   notInMal: defineError(-11804, (file: string, name: string) =>
     text(`${file} lacks ${name}; add it on every node`, `${file} 缺少 ${name}，请在所有节点添加`),
   ),

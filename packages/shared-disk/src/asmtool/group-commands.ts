@@ -1,6 +1,7 @@
 import { type Catalog, redundancies, totalMb } from "../asm/core/catalog.ts";
-import { freeMbOf, nextRepair, repairMbOf, stateOf } from "../asm/core/placement.ts";
+import { freeMbOf, nextRepair, repairMbOf } from "../asm/core/placement.ts";
 import { asmErrors } from "../asm/errors.ts";
+import { listDisks } from "../asm/list-disks.ts";
 import type { NewDisk } from "../asm/protocol.ts";
 import type { Values } from "../asmcmd/statement.ts";
 import { errors } from "../errors.ts";
@@ -34,11 +35,11 @@ export const groupCommands: Commands = {
   "wait diskgroup <group>": (session, values) => waitForRepair(session, groupIn(values)),
   "drop diskgroup <group>": ({ client }, values) => client.call("dropGroup", { group: groupIn(values) }),
   "lsdg|df": listGroups,
-  lsdsk: listDisks,
+  lsdsk: printDisks,
   lsattr: (session) => listFiles(session, session.folder, "lr"),
   lsall: async (session) => {
     await listGroups(session);
-    await listDisks(session);
+    await printDisks(session);
     await listFiles(session, "+", "lr");
   },
 };
@@ -97,32 +98,21 @@ async function listGroups(session: Session): Promise<void> {
   }
 }
 
-async function listDisks(session: Session): Promise<void> {
+async function printDisks(session: Session): Promise<void> {
   const { tool, client } = session;
-  const groups = await reachableGroups(session);
-  const present = await client.call("disks", {});
-  const members = groups.flatMap((group) => group.disks.map((disk) => ({ ...disk, group: group.name, status: stateOf(group, disk) })));
-  const others = present
-    .filter(({ key }) => !members.some((member) => member.key === key))
-    .map(({ key, path, label }) => {
-      const hasLeft = groups.some(({ name }) => name === label.group);
-      const group = { DCR: "DCR", VOTE: "VOTE", DCRV: "SYS", DATA: hasLeft ? "" : label.group }[label.kind];
-      return { ...label, key, path, group, failGroup: undefined, status: undefined };
-    });
-  for (const [group, disks] of Map.groupBy([...members, ...others.filter((disk) => disk.group)], (disk) => disk.group)) {
+  const all = listDisks(await reachableGroups(session), await client.call("disks", {}));
+  for (const [group, disks] of Map.groupBy(
+    all.filter((disk) => disk.group),
+    (disk) => disk.group,
+  )) {
     tool.say(`group ${group} include ${disks.length} disks......`);
-    for (const [index, { key, name, path, sizeMb, failGroup, status }] of disks.entries()) {
-      const found = present.find((disk) => disk.key === key);
-      const created = found && tool.localTime(found.label.createdMs).slice(0, 19);
-      const facts = { name, path: found?.path ?? path, size: formatMb(sizeMb), create_time: created, "belong group": group };
-      printFields(session, `NO.${index + 1} disk :`, {
-        ...facts,
-        failgroup: failGroup,
-        status: status === "NORMAL" && !found ? "OFFLINE" : status,
-      });
+    for (const [index, { name, path, sizeMb, label, member }] of disks.entries()) {
+      const created = label && tool.localTime(label.createdMs).slice(0, 19);
+      const facts = { name, path, size: formatMb(sizeMb), create_time: created, "belong group": group };
+      printFields(session, `NO.${index + 1} disk :`, { ...facts, failgroup: member?.failGroup, status: member?.status });
     }
   }
-  const unused = others.filter(({ group }) => !group);
+  const unused = all.filter(({ group }) => !group);
   tool.say(`total ${unused.length} disks unused......`);
   for (const [index, { name, path, sizeMb }] of unused.entries())
     tool.say(`NO.${index + 1} :  name: ${name}, path: ${path}, size: ${formatMb(sizeMb)}`);

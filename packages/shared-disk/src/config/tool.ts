@@ -1,4 +1,4 @@
-import type { Terminal, World } from "@skein/base";
+import type { Logger, Terminal, World } from "@skein/base";
 import type { Language, Text } from "../text.ts";
 
 /** What every program of the cluster is given, by its launcher or by a test. */
@@ -22,6 +22,8 @@ export interface Tool {
   readonly localTime: (ms: number) => string;
   /** Sends `world.log` to `dm_<name>_YYYYMM.log` in $DM_HOME/log, or else in `log` next to `configFile`. */
   readonly openLog: (name: string, configFile?: string) => void;
+  /** A further log, `<stem>_YYYYMM.log` in the same folder. */
+  readonly sideLog: (stem: string) => Logger;
 }
 
 /** Returns the exit code. The launcher prints what it throws, and ends the process at once in both cases. */

@@ -47,6 +47,7 @@ export async function runDmcss(tool: Tool): Promise<number> {
 
 async function start(tool: Tool, path: string, resources: AsyncDisposableStack): Promise<CssNode> {
   const ini = dcrIniOf(await readIni(tool, path));
+  tool.openLog("unknown", path);
   const presence = resources.use(await openPresence(tool, ini, "CSS"));
   tool.openLog(presence.endpoint.name, path);
   const node = await createCssNode(tool, ini, presence);

@@ -2,7 +2,8 @@
 import type { Account } from "@skein/sql";
 import { type AsmClient } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
-import { type RecordFile, readRecord, writeRecord } from "../dcr/checked-record.ts";
+import { readRecord, writeRecord } from "../dcr/checked-record.ts";
+import type { BlockFile } from "../pages/files.ts";
 import type { ControlFile } from "./control-file.ts";
 import { databaseErrors } from "./errors.ts";
 import { findFile, keepNewest } from "./shared-files.ts";
@@ -11,15 +12,18 @@ export interface StoredControl extends ControlFile {
   readonly firstAccounts: readonly Account[];
 }
 
-type Opener = { open(path: string): Promise<RecordFile & AsyncDisposable> };
+/** An ASM file, or a file on the host, which has one copy. */
+type Opener = { open(path: string): Promise<Omit<BlockFile, "path" | "copyCount"> & AsyncDisposable & { readonly copyCount?: number }> };
 
 const place = { offset: 0, bytes: 128 * 1024 };
 
 export async function readControl(files: Opener, path: string): Promise<StoredControl> {
   await using file = await files.open(path);
-  const control = await readRecord<StoredControl>(file, place);
-  if (control === null) throw databaseErrors.badControlFile(path);
-  return control;
+  for (let copy = 0; copy < (file.copyCount ?? 1); copy++) {
+    const control = await readRecord<StoredControl>({ read: (offset, length) => file.read(offset, length, copy) }, place);
+    if (control !== null) return control;
+  }
+  throw databaseErrors.badControlFile(path);
 }
 
 export async function writeControl(files: Opener, path: string, control: StoredControl): Promise<void> {

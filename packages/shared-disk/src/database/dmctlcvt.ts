@@ -1,14 +1,16 @@
 /** dmctlcvt: converts dm.ctl to text and back. */
 import { causeText } from "@skein/base";
-import { connectToAsm } from "../asm/asm-client.ts";
+import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
 import { readArguments } from "../config/arguments.ts";
 import { dcrIniOf } from "../config/dcr-ini.ts";
 import { readIni, readUserText, writeUserText } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { errors } from "../errors.ts";
 import { text } from "../text.ts";
+import { type ControlFile, logSetOf, logSetsOf } from "./control-file.ts";
 import { createControl, readControl, writeControl } from "./control-store.ts";
 import { formatControlText, parseControlText } from "./control-text.ts";
+import { holdsRedo } from "./engine-files.ts";
 import { databaseErrors } from "./errors.ts";
 import { requireStopped } from "./require-stopped.ts";
 
@@ -17,6 +19,7 @@ const keywords = {
   SRC: text("the file to read", "源文件"),
   DEST: text("the file to write", "目标文件"),
   DCR_INI: text("the path of dmdcr.ini, for a control file in ASM", "dmdcr.ini 的路径，控制文件位于 ASM 时需要"),
+  DFS_INI: text("no effect", "无作用"),
 };
 
 export async function runDmctlcvt(tool: Tool): Promise<number> {
@@ -39,11 +42,21 @@ export async function runDmctlcvt(tool: Tool): Promise<number> {
   const edited = parseControlText(await readUserText(tool, source), source);
   if (node !== null) await requireStopped(tool, node.dcrPaths);
   // The old file may be missing or damaged. Its accounts matter only until the database is first opened.
-  const { firstAccounts } = await readControl(files, target).catch(() => ({ firstAccounts: [] }));
-  const control = { ...edited, firstAccounts };
+  const old = await readControl(files, target).catch(() => null);
+  if (shared !== null && old !== null) await requireRedoKept(shared, old, edited);
+  const control = { ...edited, firstAccounts: old?.firstAccounts ?? [] };
   await (shared === null ? writeControl(files, target, control) : createControl(shared, target, control));
   tool.say("convert txt to ctl success!");
   return 0;
+}
+
+/** A recovery would not notice that a log is missing from dm.ctl, or that its files have changed places. */
+async function requireRedoKept(files: AsmClient, old: ControlFile, edited: ControlFile): Promise<void> {
+  for (const logSet of logSetsOf(old)) {
+    const paths = logSetOf(edited, logSet.node)?.paths;
+    const isKept = paths !== undefined && logSet.paths.every((path, index) => [-1, index].includes(paths.indexOf(path)));
+    if (!isKept && (await holdsRedo(files, logSet))) throw databaseErrors.redoInUse(logSet.node);
+  }
 }
 
 function localFiles({ world }: Tool, isWriting: boolean) {

@@ -2,8 +2,11 @@
 import { assert, type World } from "@skein/base";
 import { type AsmClient } from "../asm/asm-client.ts";
 import type { AsmFile } from "../asm/asm-file.ts";
+import { asmErrors } from "../asm/errors.ts";
+import { errors } from "../errors.ts";
+import { pageErrors } from "../pages/errors.ts";
 import type { LogFile } from "../pages/files.ts";
-import { formatLog } from "../redo/log-ring.ts";
+import { formatLog, LogRing } from "../redo/log-ring.ts";
 import { type ControlFile, type Tablespace } from "./control-file.ts";
 
 /** All pages are in MAIN. */
@@ -15,9 +18,27 @@ export function openDataFile(files: AsmClient, { tablespaces }: ControlFile): Pr
 
 const asLog = async (file: AsmFile): Promise<LogFile> => Object.assign(file, { sizeBytes: await file.size() });
 
-export async function formatLogSet(world: World, files: AsmClient, { paths }: Tablespace): Promise<void> {
+export async function formatLogSet(world: World, files: AsmClient, logSet: Tablespace): Promise<void> {
   await using opened = new AsyncDisposableStack();
-  await formatLog(world, await Promise.all(paths.map(async (path) => asLog(opened.use(await files.open(path))))));
+  await formatLog(world, await openLogSet(files, logSet, opened));
+}
+
+/** A log that cannot be read has nothing to lose. */
+export async function holdsRedo(files: AsmClient, logSet: Tablespace): Promise<boolean> {
+  await using opened = new AsyncDisposableStack();
+  try {
+    const ring = await LogRing.open(logSet.node, await openLogSet(files, logSet, opened));
+    return (await ring.replay(() => {})).position > ring.header.checkpoint;
+  } catch (error) {
+    if ([errors.notFound, asmErrors.noGroup, pageErrors.missingLog].some((kind) => kind.is(error))) return false;
+    throw error;
+  }
+}
+
+async function openLogSet(files: AsmClient, { paths }: Tablespace, opened: AsyncDisposableStack): Promise<LogFile[]> {
+  const logs: LogFile[] = [];
+  for (const path of paths) logs.push(await asLog(opened.use(await files.open(path))));
+  return logs;
 }
 
 /** Log files, each opened once. Open files cannot be deleted. */

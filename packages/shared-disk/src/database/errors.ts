@@ -14,6 +14,12 @@ export const databaseErrors = {
   otherInstances: defineError(-12002, (given: string, known: string) =>
     text(`dminit.ini has the instances [${given}], but the DCR has [${known}]`, `dminit.ini 中的实例为 [${given}]，而 DCR 中为 [${known}]`),
   ),
+  redoInUse: defineError(-12004, (seqno: number) =>
+    text(
+      `the text drops or reorders the log files of node ${seqno}, which hold commits; start and stop the dmservers first`,
+      `文本删除了节点 ${seqno} 的日志文件或改变了其顺序，而其中仍有已提交的事务；请先启动并停止 dmserver`,
+    ),
+  ),
   badControlName: defineError(-12003, (path: string) =>
     text(
       `the control file ${path} must be named dm.ctl, dmmpp.ctl or dss.ctl`,

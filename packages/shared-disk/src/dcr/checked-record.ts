@@ -9,7 +9,7 @@ import type { Place } from "./core/layout.ts";
 export const blockBytes = 4096;
 const headerBytes = 16;
 
-export type RecordFile = Pick<DiskFile, "read" | "write" | "sync">;
+type RecordFile = Pick<DiskFile, "read" | "write" | "sync">;
 
 interface Copy {
   readonly offset: number;
@@ -18,7 +18,7 @@ interface Copy {
   readonly payload: Uint8Array | null;
 }
 
-export async function readRecord<Value>(file: RecordFile, place: Place): Promise<Value | null> {
+export async function readRecord<Value>(file: Pick<RecordFile, "read">, place: Place): Promise<Value | null> {
   const [, { payload }] = await readCopies(file, place);
   return payload && (JSON.parse(new TextDecoder().decode(payload)) as Value);
 }
@@ -42,7 +42,7 @@ export async function writeRecord(file: RecordFile, place: Place, value: unknown
 }
 
 /** The older one first. */
-async function readCopies(file: RecordFile, { offset, bytes }: Place): Promise<readonly [Copy, Copy]> {
+async function readCopies(file: Pick<RecordFile, "read">, { offset, bytes }: Place): Promise<readonly [Copy, Copy]> {
   let first: Copy;
   let second: Copy;
   // A slow read can overlap the writes of both copies, which must not look like an empty record.

@@ -118,6 +118,27 @@ test.each(Object.entries(harms).flatMap(([name, harm]) => [0, 70].map((commitCou
   },
 );
 
+test.each([
+  ["one log", [1]],
+  ["all logs", [0, 1]],
+])("wiping %s with the headers stops the recovery; a salvage keeps what had reached the data file", async (_, seqnos) => {
+  const nodes = await startNodes({ isUnwatched: true });
+  await write(nodes, 0, [["ta", "older"]]);
+  for (const value of ["newer", "newest"]) await write(nodes, 1, [["ta", value]]);
+  await checkpoint(nodes, 1);
+  nodes.cutPower();
+  for (const file of seqnos.flatMap((seqno) => nodes.database.logs[seqno] ?? [])) file.wipe(0, file.bytes.length);
+  await nodes.restart();
+  expect(nodes.node(0).haltedBy).toMatchObject({ code: -11902, message: expect.stringContaining("-SALVAGE") });
+  const rows = new Map([["ta", "newest"]]);
+  for (const isSalvaging of [true, false]) {
+    nodes.settings = { ...nodes.settings, isSalvaging };
+    await nodes.restart();
+    expect(await read(nodes, 0)).toEqual(rows);
+    await write(nodes, 1, rows.set("tb", "later"));
+  }
+});
+
 test("a package that the disk has lost, while it kept a later one, stops the recovery", async () => {
   const nodes = await startNodes();
   await write(nodes, 0, [["ta", "first"]]);

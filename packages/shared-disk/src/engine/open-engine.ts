@@ -99,7 +99,7 @@ async function keepTidy(tools: Tools, signal: AbortSignal): Promise<void> {
   }
 }
 
-function statusOf({ mesh, pages, locks, snapshots }: Tools, { crashLsns }: ViewChanges): EngineStatus {
+function statusOf({ world, mesh, pages, locks, snapshots }: Tools, { crashLsns }: ViewChanges): EngineStatus {
   const log = pages.journal?.log;
   const frames = pages.cache.isRetired ? [] : [...pages.cache.frames];
   return {
@@ -112,7 +112,12 @@ function statusOf({ mesh, pages, locks, snapshots }: Tools, { crashLsns }: ViewC
     claims: pages.cache.isRetired ? [] : pages.cache.claims,
     lockCounts: locks.counts,
     latches: frames.map(([id, { page, isExclusive, isDirty }]) => ({ page: id, lsn: page.lsn, isExclusive, isDirty })),
-    transactions: [...locks.local.values()].map(({ id, keys, waitsFor }) => ({ id, lockCount: keys.length, waitsFor })),
+    transactions: [...locks.local.values()].map(({ id, keys, waitsFor, waitsSinceMs }) => ({
+      id,
+      lockCount: keys.length,
+      waitsFor,
+      waitMs: waitsFor === null ? 0 : world.clock.monotonicMs() - waitsSinceMs,
+    })),
     requests: pages.requests,
   };
 }

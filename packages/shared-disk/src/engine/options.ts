@@ -2,6 +2,7 @@ import type { World } from "@skein/base";
 import type { Cluster, Storage } from "@skein/sql";
 import type { Address } from "../config/address.ts";
 import type { View } from "../dcr/core/view.ts";
+import type { Requests } from "../latches/page-cache.ts";
 import type { DataFile, LogFile } from "../pages/files.ts";
 import type { Language } from "../text.ts";
 
@@ -56,8 +57,14 @@ export interface EngineStatus {
   /** On the control node: the requests for latches that are under way. One for each page is being served. */
   readonly claims: readonly { readonly page: number; readonly seqno: number; readonly isExclusive: boolean; readonly isServed: boolean }[];
   readonly lockCounts: Readonly<Record<"granted" | "waits" | "deadlocks", number>>;
+  /** In the order in which they came into the cache. */
   readonly latches: readonly { readonly page: number; readonly isExclusive: boolean; readonly lsn: number; readonly isDirty: boolean }[];
   /** This node's transactions that hold or await row locks. */
-  readonly transactions: readonly { readonly id: number; readonly lockCount: number; readonly waitsFor: number | null }[];
-  readonly requests: Readonly<Record<"latch" | "remoteRead" | "diskRead", { readonly count: number; readonly totalMs: number }>>;
+  readonly transactions: readonly {
+    readonly id: number;
+    readonly lockCount: number;
+    readonly waitsFor: number | null;
+    readonly waitMs: number;
+  }[];
+  readonly requests: Readonly<Requests>;
 }

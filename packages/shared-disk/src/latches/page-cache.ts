@@ -7,6 +7,7 @@ import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { type Page, unreadablePage } from "../pages/page.ts";
 import type { PageFile } from "../pages/page-file.ts";
+import type { RequestTimes } from "./core/request-times.ts";
 import { Turns } from "./core/turns.ts";
 
 export interface Frame {
@@ -28,7 +29,7 @@ export interface Claim {
 
 export type Revocation = readonly [id: number, isExclusive: boolean, hasCopy: boolean];
 export type Copy = Uint8Array | null;
-export type Requests = Record<"latch" | "remoteRead" | "diskRead", { count: number; totalMs: number }>;
+export type Requests = Record<"latch" | "remoteRead" | "diskRead", RequestTimes>;
 
 export interface CacheTools {
   readonly clock: Clock;
@@ -175,7 +176,7 @@ export class PageCache {
       frame.isExclusive = isExclusive || (held === undefined && copy === undefined);
       frame.pins++;
       this.trim();
-      this.#count("latch", startMs);
+      this.#count("latch", id, startMs);
       return frame;
     } finally {
       if (!this.isRetired) endTurn.tell(control, id);
@@ -187,7 +188,7 @@ export class PageCache {
     const { file, logger } = this.#tools;
     const { page = unreadablePage, isFromMirror = false } = (await file.read(id)) ?? {};
     this.requireCurrent();
-    this.#count("diskRead", startMs);
+    this.#count("diskRead", id, startMs);
     if (isFromMirror) logger.warn("a damaged page was read from a mirror; the next checkpoint repairs it", { file: file.path, page: id });
     // The intact mirror gets the bytes that it already has, so that write needs no redo.
     return this.add(id, page, isFromMirror);
@@ -200,13 +201,12 @@ export class PageCache {
       this.#tools.halt(pageErrors.damagedCopy(id));
       throw new Interrupted();
     }
-    this.#count("remoteRead", startMs);
+    this.#count("remoteRead", id, startMs);
     return this.add(id, page, isDirty);
   }
 
-  #count(kind: keyof Requests, startMs: number): void {
+  #count(kind: keyof Requests, id: number, startMs: number): void {
     const { requests, clock } = this.#tools;
-    requests[kind].count++;
-    requests[kind].totalMs += clock.monotonicMs() - startMs;
+    requests[kind].add(id, clock.monotonicMs() - startMs);
   }
 }

@@ -9,6 +9,7 @@ import { inParallel } from "../pages/files.ts";
 import type { LogRing } from "../redo/log-ring.ts";
 import { LogWriter } from "../redo/log-writer.ts";
 import type { Language } from "../text.ts";
+import { RequestTimes } from "./core/request-times.ts";
 import { Draft } from "./draft.ts";
 import { Journal, type JournalTools } from "./journal.ts";
 import { type Frame, PageCache, type Requests, type Revocation } from "./page-cache.ts";
@@ -28,9 +29,9 @@ export interface StepOptions {
 
 export class PageStore {
   readonly requests: Requests = {
-    latch: { count: 0, totalMs: 0 },
-    remoteRead: { count: 0, totalMs: 0 },
-    diskRead: { count: 0, totalMs: 0 },
+    latch: new RequestTimes(),
+    remoteRead: new RequestTimes(),
+    diskRead: new RequestTimes(),
   };
   cache: PageCache;
   journal: Journal | undefined;

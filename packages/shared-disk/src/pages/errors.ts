@@ -22,8 +22,8 @@ export const pageErrors = {
   ),
   damagedLogHeader: defineError(-11902, (path: string) =>
     text(
-      `the redo file ${path} has no valid header; check the paths in dm.ctl and the disks`,
-      `联机日志 ${path} 的文件头无效；请检查 dm.ctl 中的路径和磁盘`,
+      `the redo file ${path} has no valid header; check the paths in dm.ctl and the disks, or give up its commits with dmserver -SALVAGE`,
+      `联机日志 ${path} 的文件头无效；请检查 dm.ctl 中的路径和磁盘，或用 dmserver -SALVAGE 放弃其中的提交`,
     ),
   ),
   missingLog: defineError(-11902, (seqno: number) =>

@@ -5,8 +5,8 @@
  */
 import type { Random } from "@skein/base";
 import { pageErrors } from "./errors.ts";
-import { type DataFile, firstIntact } from "./files.ts";
-import { bufferOf, type Page, readCells, writeCells } from "./page.ts";
+import { type DataFile, firstIntact, inParallel } from "./files.ts";
+import { bufferOf, type Page, readCells, spacePage, writeCells } from "./page.ts";
 import { blockBytes, isSealed, seal } from "./seal.ts";
 
 const formatMark = 0x534b_4432;
@@ -75,6 +75,18 @@ export class PageFile {
   /** What the page's label says: 0 if the page was never written; null if the label is damaged. */
   async storedLsn(id: number): Promise<number | null> {
     return (await firstIntact(this.#file, (id + 1) * this.pageBytes, blockBytes, (block) => this.#readLabel(block, id)))?.value ?? null;
+  }
+
+  /** Reads the label of every page in use. */
+  async highestLsn(): Promise<number> {
+    const usedCount = (await this.read(spacePage))?.page.cells[0]?.stamp;
+    if (usedCount === undefined) throw pageErrors.damagedPage(spacePage, this.path);
+    let highest = 0;
+    await inParallel([...Array(usedCount).keys()], async (id) => {
+      const lsn = await this.storedLsn(id);
+      highest = Math.max(highest, lsn ?? 0);
+    });
+    return highest;
   }
 
   write(id: number, page: Page): Promise<void> {

@@ -40,7 +40,9 @@ function processTool(program: string): Tool {
   const scale = Number(env["DM_TIME_SCALE"] || 1);
   if (!(scale >= 1 && scale <= 100)) throw errors.badEnvironment("DM_TIME_SCALE", "10");
   let sink: LogSink | undefined;
-  const log = createDmLogger({ program, pid, now: () => localTime(Date.now()), write: (line) => sink?.write(line) });
+  let folder: string | undefined;
+  const loggerOf = (write: (line: string) => void) => createDmLogger({ program, pid, now: () => localTime(Date.now()), write });
+  const log = loggerOf((line) => sink?.write(line));
   return {
     world: mappedWorld(nodeWorld({ log }), env),
     terminal,
@@ -55,7 +57,13 @@ function processTool(program: string): Tool {
     localTime,
     openLog: (name, configFile) => {
       const home = env["DM_HOME"] || (configFile && dirname(configFile));
-      if (home) sink = monthlyLog(pathMapper(env)(join(home, "log")), name);
+      if (!home) return;
+      folder = pathMapper(env)(join(home, "log"));
+      sink = monthlyLog(folder, `dm_${name}`);
+    },
+    sideLog: (stem) => {
+      const side = folder === undefined ? undefined : monthlyLog(folder, stem);
+      return loggerOf((line) => side?.write(line));
     },
   };
 }
@@ -72,12 +80,12 @@ function localTime(ms: number): string {
   return shifted.toISOString().slice(0, 23).replace("T", " ");
 }
 
-function monthlyLog(folder: string, name: string): LogSink {
+function monthlyLog(folder: string, stem: string): LogSink {
   let current: { readonly month: string; readonly sink: LogSink } | undefined;
   return {
     write: (line) => {
       const month = line.slice(0, 7).replace("-", "");
-      if (current?.month !== month) current = { month, sink: fileOrStderr(join(folder, `dm_${name}_${month}.log`)) };
+      if (current?.month !== month) current = { month, sink: fileOrStderr(join(folder, `${stem}_${month}.log`)) };
       current.sink.write(line);
     },
   };

@@ -1,5 +1,6 @@
 /** One node's redo files: two alternating header blocks, then a ring of packages. */
 import type { World } from "@skein/base";
+import { DscError } from "../errors.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { firstIntact, type LogFile } from "../pages/files.ts";
 import { blockBytes, isSealed, seal } from "../pages/seal.ts";
@@ -41,8 +42,11 @@ const ringOffset = 2 * blockBytes;
 const readBytes = 1024 * 1024;
 const blankAheadBytes = 1024 * 1024;
 
-export async function formatLog({ random }: World, files: readonly LogFile[]): Promise<void> {
-  const header = { checkpoint: 0, lsn: 0, salt: random.u32(), origin: 0, shareBytes: sharesOf(files) };
+/** Neither header of a log is intact on any mirror. */
+export class HeadlessLog extends DscError {}
+
+export async function formatLog({ random }: World, files: readonly LogFile[], lsn = 0): Promise<void> {
+  const header = { checkpoint: 0, lsn, salt: random.u32(), origin: 0, shareBytes: sharesOf(files) };
   await files[0]?.write(0, Buffer.concat([encodeHeader(0, header), encodeHeader(1, header), blankSectors(blockBytes)]));
   await files[0]?.sync();
 }
@@ -70,7 +74,7 @@ export class LogRing {
     const [newest] = [await read(0), await read(blockBytes)]
       .flatMap((found) => found?.value ?? [])
       .sort((a, b) => b.readUInt32LE(4) - a.readUInt32LE(4));
-    if (newest === undefined) throw pageErrors.damagedLogHeader(first.path);
+    if (newest === undefined) throw new HeadlessLog(pageErrors.damagedLogHeader(first.path));
     const ring = new LogRing(seqno, files, newest);
     if (ring.header.shareBytes.some((bytes, index) => bytes > (sharesOf(files)[index] ?? 0))) throw pageErrors.missingLog(seqno);
     return ring;

@@ -4,12 +4,12 @@ import type { Cell } from "../pages/page.ts";
 import type { PageFile } from "../pages/page-file.ts";
 import { applyRecords } from "./core/records.ts";
 import { mustRestore, planReplay } from "./core/replay.ts";
-import { type Archive, LogRing } from "./log-ring.ts";
+import { type Archive, formatLog, HeadlessLog, LogRing } from "./log-ring.ts";
 
 export interface RecoveryOptions {
   readonly world: World;
   readonly archive?: Archive;
-  /** Ends a damaged log at the damage instead of failing. */
+  /** Ends a damaged log at the damage, and formats one without a header, instead of failing. */
   readonly isSalvaging?: boolean;
 }
 
@@ -22,18 +22,31 @@ export async function recover(
   files: ReadonlyMap<number, readonly LogFile[]>,
   { world, archive, isSalvaging = false }: RecoveryOptions,
 ): Promise<number> {
-  const logs = [];
-  for (const [seqno, own] of files) logs.push(await readLog(seqno, own));
-  for (const { damage } of logs) {
-    if (damage === undefined) continue;
+  const giveUp = (damage: Error) => {
     if (!isSalvaging) throw damage;
     world.log.error("-SALVAGE gives up the rest of a redo log", { error: damage });
+  };
+  const logs = [];
+  const headless: (readonly LogFile[])[] = [];
+  for (const [seqno, own] of files) {
+    try {
+      logs.push(await readLog(seqno, own));
+    } catch (error) {
+      if (!(error instanceof HeadlessLog)) throw error;
+      giveUp(error);
+      headless.push(own);
+    }
   }
-  const { lsn, images } = planReplay(logs);
-  await inParallel([...images], async ([id, image]) => {
+  for (const { damage } of logs) if (damage !== undefined) giveUp(damage);
+  const plan = planReplay(logs, headless.length > 0);
+  await inParallel([...plan.images], async ([id, image]) => {
     if (mustRestore(image, await file.storedLsn(id))) await file.write(id, image.page);
   });
   await file.sync();
+  // Redo that was given up may have reached the data file. Snapshots at a lower LSN would not see its rows.
+  const isWhole = headless.length === 0 && logs.every(({ damage }) => damage === undefined);
+  const lsn = isWhole ? plan.lsn : Math.max(plan.lsn, await file.highestLsn());
+  for (const own of headless) await formatLog(world, own, lsn);
   for (const { ring, end, damage } of logs) {
     await ring.archive(end, archive);
     await ring.advance({ checkpoint: end, lsn, salt: world.random.u32() });

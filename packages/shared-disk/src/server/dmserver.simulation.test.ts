@@ -1,9 +1,11 @@
 import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
 import { runDmasmtool } from "../asmtool/dmasmtool.ts";
-import { example } from "../local/example-files.ts";
+import { runDmctlcvt } from "../database/dmctlcvt.ts";
+import { controlPath, example } from "../local/example-files.ts";
 import { namesOf, type SimulatedCluster } from "../monitor/testing/simulated-cluster.ts";
 import { addLogs, bringUp, configFolder, simulatedDatabase } from "./testing/simulated-database.ts";
+import { viewColumns } from "./testing/view-columns.ts";
 
 const seqnos = [0, 1, 2];
 
@@ -30,12 +32,18 @@ test("the state and the mode cannot change between the votes and the commit", as
   const { cluster, query } = database;
   await query(0, addLogs);
   await cluster.extendDisk(seqnos);
-  cluster.freeze("ASM1");
+  // A DCR record and a heartbeat have two copies each. After those writes the members know of the resize.
+  let writesLeft = Number.POSITIVE_INFINITY;
+  cluster.onWrite = (writer, path) => {
+    if (writer.name !== "CSS0") return;
+    if (path === "/dev/raw/raw1") writesLeft = Math.min(writesLeft, 4);
+    if (--writesLeft === 0) writer.freeze();
+  };
   const monitor = cluster.openMonitor(["extend node"]);
-  await cluster.pass(1);
+  await cluster.pass(2);
   for (const word of ["mount", "suspend", "primary", "standby"])
     await expect(query(0, `alter database ${word}`), word).rejects.toMatchObject({ errno: 11803 });
-  cluster.thaw("ASM1");
+  cluster.thaw("CSS0");
   await cluster.until(() => !monitor.isRunning);
   expect(monitor.output()).toContain("execute success");
   expect(await query(0, "select STATUS$, MODE$ from V$INSTANCE")).toEqual(["OPEN NORMAL"]);
@@ -91,6 +99,7 @@ test("the views show who waits for whom across nodes", async () => {
   expect(await query(0, "select TOTAL_SUCCESS > 0, TOTAL_WAIT > 0, TOTAL_DEADLOCK from V$DSC_GLS_SYS")).toEqual(["1 1 0"]);
   const counters = "select T_INFO_NUM >= 2, MAX_PURGABLE_TRIXID < NEXT_TRXID from V$DSC_GTV_SYS";
   expect([await query(0, counters), await query(1, counters)]).toEqual([["1 1"], []]);
+  expect(await query(0, `select WAIT_TIME between 450 and 900 from V$DSC_TRXWAIT where TRX_ID = ${wanted}`)).toEqual(["1"]);
   await complete(Promise.all([holder.execute("rollback"), waiting]));
   expect(await query(1, "select MAL_INST_NAME, MAL_PORT from V$ASM_MAL_INI")).toEqual(["ASM0 7236", "ASM1 7237", "ASM2 7238"]);
 });
@@ -182,11 +191,62 @@ test("why names a failed disk until it is replaced", async () => {
   await cluster.pass(3);
   expect(await cluster.monitor("why")).toMatch(/^DMASMDATA0: this disk of DMDATA has failed.*\n +next: .*replace asmdisk DMASMDATA0/m);
   await cluster.asmcmd("create emptyfile '/dev/raw/new.asm' size 64", "create asmdisk '/dev/raw/new.asm' 'DATA2'");
+  expect(await database.query(0, "select DISK_NAME, DISK_ID, STATUS from V$ASMDISK where DISK_NAME like '%DATA%'")).toEqual([
+    "DMASMDATA0 0 FAIL",
+    "DMASMDATA1 1 NORMAL",
+    "DMASMDATA2 -1 NORMAL",
+  ]);
   const input = ["alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'", "wait diskgroup DMDATA"];
   await cluster.run(runDmasmtool, { argv: [example.dcrIni], input });
   await cluster.pass(3);
   expect(await cluster.monitor("why")).not.toContain("DMASMDATA0");
   await database.expectServing(0, 1);
+});
+
+test("dm.ctl cannot be removed while it is in use, is read from a mirror, and keeps the logs that hold commits", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  expect(await cluster.run(runDmasmtool, { argv: [example.dcrIni], input: [`rm ${controlPath}`] })).toContain("-11021");
+  await database.expectServing(1);
+  cluster.kill("DSC0", "DSC1");
+  cluster.wipe("/dev/raw/raw4", "dbMagic");
+  const convert = (type: number, source: string, target: string) =>
+    cluster.run(runDmctlcvt, { argv: [`TYPE=${type}`, `SRC=${source}`, `DEST=${target}`, `DCR_INI=${example.dcrIni}`] });
+  expect(await convert(1, controlPath, "/home/data/ctl.txt")).toContain("success");
+  const text = await cluster.read(0, "/home/data/ctl.txt");
+  const swapped = text.replace(/DSC1_log01(.*)DSC1_log02/s, "DSC1_log02$1DSC1_log01");
+  for (const edited of [text.slice(0, text.lastIndexOf("ts_name=")), swapped]) {
+    await cluster.write(0, "/home/data/ctl.txt", edited);
+    expect(await convert(2, "/home/data/ctl.txt", controlPath)).toContain("[-12004]");
+  }
+  await bringUp(cluster, [0, 1]);
+  await database.expectServing(0, 1);
+});
+
+test("an idle dmserver halts when it loses its dmasmsvr, even if CSS sees no failure", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster } = database;
+  await database[Symbol.asyncDispose]();
+  await cluster.pass(3);
+  await cluster.monitor("css stop");
+  cluster.kill("ASM1");
+  await cluster.pass(3);
+  expect(cluster.process("DSC1").output()).toContain("[-11041]");
+});
+
+test("every view has DM's columns", async () => {
+  await using database = await simulatedDatabase();
+  const { query } = database;
+  await database.expectServing(0, 1);
+  for (const [name, columns] of Object.entries(viewColumns)) {
+    const found = await query(0, `show columns from information_schema.${name}`);
+    expect(found.map((row) => row.split(" ")[0]).join(" "), name).toBe(columns);
+    await query(0, `select * from ${name}`);
+  }
+  expect(await query(0, "select GROUP_ID, GROUP_NAME from V$ASMGROUP order by 1")).toEqual(["0 DMLOG", "1 DMDATA", "125 VOTE", "126 DCR"]);
+  const slowest = "select max(REQUEST_TIME) from V$DSC_REQUEST_PAGE_STATISTIC where TYPE = 'diskRead'";
+  const times = `select MAX_REQUEST_TIME = (${slowest}), MIN_REQUEST_TIME <= AVERAGE_REQUEST_TIME from V$DSC_REQUEST_STATISTIC`;
+  expect(await query(0, `${times} where TYPE = 'diskRead'`)).toEqual(["1 1"]);
 });
 
 test("adding log files can be repeated after the server was killed in the middle of it", async () => {

@@ -26,8 +26,10 @@ export async function runDmserver(tool: Tool): Promise<number> {
   const given = readArguments(tool, { program: "dmserver", keywords, positional: "PATH" });
   if (given === null) return 0;
   tool.say("DMSERVER V8");
-  const ini = dmIniOf(await readIni(tool, given.required("PATH")));
+  const path = given.required("PATH");
   const dcrIni = dcrIniOf(await readIni(tool, given.required("DCR_INI")));
+  tool.openLog("unknown", dcrIni.file);
+  const ini = dmIniOf(await readIni(tool, path));
   tool.openLog(ini.instanceName, dcrIni.file);
   const member = await joinCluster({ tool, dcrIni, type: "DB" });
   const setup = { tool, ini, dcrIni, member, isSalvaging: given.has("-SALVAGE") };

@@ -2,6 +2,7 @@
 import { assert, Semaphore } from "@skein/base";
 import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
+import { asmErrors } from "../asm/errors.ts";
 import type { Address } from "../config/address.ts";
 import type { DcrIni } from "../config/dcr-ini.ts";
 import type { Tool } from "../config/tool.ts";
@@ -60,6 +61,10 @@ export class Instance implements AsyncDisposable {
     const { tool, ini, dcrIni, member } = setup;
     const peers = await readPeers(tool, ini, member.config, dcrIni.seqno);
     const files = await connectToAsm(tool, { ...dcrIni, lease: member.lease });
+    // Without the connection no page can be read, and CSS cannot see that.
+    files.lost.addEventListener("abort", () => void (asmErrors.connectionLost.is(files.lost.reason) && member.halt(files.lost.reason)));
+    // Every recovery reads dm.ctl. It stays open, so that it cannot be removed or replaced.
+    await files.open(ini.controlPath);
     const instance = new Instance(setup, { files, control: await enterDatabase(setup, files, view), view, peers });
     await instance.#startEngine();
     return instance;
@@ -78,6 +83,10 @@ export class Instance implements AsyncDisposable {
   get engine(): SharedEngine {
     assert(this.#engine !== undefined, "an open instance has an engine");
     return this.#engine;
+  }
+
+  get isControl(): boolean {
+    return this.view.control === this.setup.dcrIni.seqno;
   }
 
   addressOf(seqno: number): Address {

@@ -5,8 +5,9 @@ import { dbVersion, logSetOf, tablespaceIds } from "../database/control-file.ts"
 import { parameterNames, parameters } from "../database/dm-ini.ts";
 import { findFile } from "../database/shared-files.ts";
 import { asmViews } from "./asm-views.ts";
-import { engineViews } from "./engine-views.ts";
 import type { Instance, NodeReport, Setup } from "./instance.ts";
+import { latchViews } from "./latch-views.ts";
+import { transactionViews } from "./transaction-views.ts";
 import { view } from "./view.ts";
 
 export function viewsOf(instance: Instance): Record<string, EngineTable> {
@@ -15,7 +16,8 @@ export function viewsOf(instance: Instance): Record<string, EngineTable> {
     V$INSTANCE: { ...instanceView(instance, () => [instance.report()]), isPublic: true },
     GV$INSTANCE: instanceView(instance, () => instance.allReports()),
     V$RLOGFILE: logFileView(instance),
-    ...engineViews(instance),
+    ...transactionViews(instance),
+    ...latchViews(instance),
     ...asmViews(instance),
     ...clusterViews(instance.setup),
     ...settingViews(instance.setup),

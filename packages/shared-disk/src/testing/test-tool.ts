@@ -30,6 +30,7 @@ export function testTool(world: World, options: TestToolOptions = {}): Tool & { 
     say: (line) => print(`${typeof line === "string" ? line : line[language]}\n`),
     localTime: (ms) => new Date(ms).toISOString().slice(0, 23).replace("T", " "),
     openLog: () => {},
+    sideLog: () => world.log,
     output: () => printed.join(""),
     ...overrides,
   };

@@ -15,6 +15,7 @@ export interface Owner {
   readonly told: number[];
   readonly waiters: Set<() => void>;
   waitsFor: number | null;
+  waitsSinceMs: number;
   isAwaitedByPeer: boolean;
   isOver: boolean;
 }
@@ -82,6 +83,7 @@ export class RowLocks {
     const isForeign = this.#foreign.has(holder.id);
     if (isForeign) this.#awaited.tell(nodeOf(holder), holder.id);
     owner.waitsFor = holder.id;
+    owner.waitsSinceMs = this.#clock.monotonicMs();
     this.counts.waits++;
     try {
       for (let checkMs = deadlockCheckMsMin; this.#isHolding(holder); checkMs = Math.min(2 * checkMs, deadlockCheckMsMax)) {
@@ -165,6 +167,7 @@ const newOwner = (id: number): Owner => ({
   told: [],
   waiters: new Set(),
   waitsFor: null,
+  waitsSinceMs: 0,
   isAwaitedByPeer: false,
   isOver: false,
 });

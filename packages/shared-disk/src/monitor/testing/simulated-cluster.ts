@@ -11,6 +11,7 @@ import type { MemberType } from "../../dcr/core/cluster-config.ts";
 import { allSeqnos } from "../../dcr/core/layout.ts";
 import * as files from "../../local/example-files.ts";
 import { joinCluster } from "../../member/join-cluster.ts";
+import { bufferOf } from "../../pages/page.ts";
 import type { TestToolOptions } from "../../testing/test-tool.ts";
 import { runDmcssm } from "../dmcssm.ts";
 import { type ModelGroup, ModelServer } from "./model-server.ts";
@@ -121,6 +122,12 @@ export class SimulatedCluster {
     const blocks = disks.get(path);
     disks.delete(path);
     return () => void (blocks && disks.set(path, blocks));
+  }
+
+  /** Zeros the blocks of a disk that contain this text. */
+  wipe(path: string, text: string): void {
+    const blocks = this.#storage.disks.get(path) ?? new Map<number, Uint8Array>();
+    for (const [offset, block] of blocks) if (bufferOf(block).includes(text)) blocks.delete(offset);
   }
 
   /** View numbers start again after `init dcrdisk`. */

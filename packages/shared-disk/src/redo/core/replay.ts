@@ -21,7 +21,8 @@ export interface Image {
   readonly mayBeOutdated: boolean;
 }
 
-export function planReplay(logs: readonly ReplayedLog[]): Replay {
+/** A log that is lost with its header may have freed any later version of any page. */
+export function planReplay(logs: readonly ReplayedLog[], isLogLost = false): Replay {
   const images = new Map<number, Image>();
   let highest = Math.max(0, ...logs.map(({ checkpointLsn }) => checkpointLsn));
   for (const log of logs) {
@@ -29,7 +30,7 @@ export function planReplay(logs: readonly ReplayedLog[]): Replay {
     for (const [id, { lsn, cells }] of log.pages) {
       highest = Math.max(highest, lsn);
       if (lsn > (images.get(id)?.page.lsn ?? 0))
-        images.set(id, { page: { lsn, cells, bytes: cellsBytes(cells) }, mayBeOutdated: lsn < freedLsn });
+        images.set(id, { page: { lsn, cells, bytes: cellsBytes(cells) }, mayBeOutdated: isLogLost || lsn < freedLsn });
     }
   }
   return { lsn: highest, images };
