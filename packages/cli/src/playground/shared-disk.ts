@@ -54,6 +54,7 @@ function introduce(screen: Screen, { endpoint: { host, port, user, password } }:
   screen.say(`connect: ${asTyped("disql")} ${user}/${password.reveal()}@${host}:${port}`);
   screen.say(`     or: mysql -h ${host} -P ${port} -u ${user} -p${password.reveal()} test`);
   screen.say(`control it from a second terminal: ${ctlLine(name)} add-node | kill DSC1 | monitor why | restart DSC1 | check`);
+  screen.say("the tools call node N 10.0.2.(101+N), as its files do; where they say to start a server, use ctl restart");
 }
 
 function statusTable({ cluster, ledger }: Playground): string[] {
@@ -112,8 +113,9 @@ async function restart(cluster: LocalCluster, wanted: string): Promise<string> {
   const { node, type } = findServer(cluster, wanted);
   for (const each of groupTypes.slice(groupTypes.indexOf(type)).toReversed())
     await node.servers[each]?.kill(each === type && each === "DB" && node.servers.DB?.state === "running" ? "SIGTERM" : "SIGKILL");
-  for (const each of groupTypes) if ((node.servers[each]?.state ?? "ended") === "ended") await node.start(each);
-  return `node ${node.seqno} has rejoined`;
+  const started = groupTypes.filter((each) => (node.servers[each]?.state ?? "ended") === "ended");
+  for (const each of started) await node.start(each);
+  return `node ${node.seqno} has rejoined; started ${started.map((each) => `${namePrefixes[each]}${node.seqno}`).join(", ")}`;
 }
 
 async function addNode({ cluster, ledger }: Playground): Promise<string> {

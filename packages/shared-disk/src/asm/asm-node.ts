@@ -9,7 +9,7 @@ import { answerCalls } from "../voting/css-connection.ts";
 import { AsmPeer } from "./asm-peer.ts";
 import { CatalogStore } from "./catalog-store.ts";
 import type { Control } from "./control.ts";
-import type { DataDisks } from "./data-disks.ts";
+import type { DataDisks, LabeledDisk } from "./data-disks.ts";
 import { asmErrors } from "./errors.ts";
 import { fileCalls } from "./file-calls.ts";
 import { groupCalls } from "./group-calls.ts";
@@ -66,6 +66,16 @@ export class AsmNode implements AsyncDisposable {
     for (const [seqno] of gone) this.#peers.delete(seqno);
     if (view.control === self) this.#controlCalls ??= this.#takeControl();
     await Promise.all([this.#controlCalls, ...gone.map(([, peer]) => peer[Symbol.asyncDispose]())]);
+  }
+
+  /** The clients of a node that lacks a disk would report it as failed, and so take a mirror from all nodes. */
+  async requireAllDisks(): Promise<void> {
+    const { disks, readRecord } = this.#options;
+    const inUse = Object.values((await readRecord()).currentDisks).flat();
+    const present = (await this.#retrying(true, () => this.#ask(this.#view.control, "disks", {}))) as LabeledDisk[];
+    const own = (await disks.scan()).map(({ key }) => key);
+    const missing = present.find(({ key }) => inUse.includes(key) && !own.includes(key));
+    if (missing !== undefined) throw asmErrors.diskNotAttached(missing.label.name, disks.folders.join(", "));
   }
 
   peersSilentFor(ms: number): number[] {

@@ -28,19 +28,19 @@ export function loadPathOf(config: ClusterConfig, seqno: number): string[] {
 
 /** The disks of this host, found by their labels. Every I/O error is a `DiskFailure`. */
 export class DataDisks implements AsyncDisposable {
+  readonly folders: readonly string[];
   readonly #tool: Tool;
-  readonly #folders: readonly string[];
   readonly #lease: Pick<WriteLease, "guard"> | undefined;
   readonly #devices = new Map<string, Promise<DiskFile>>();
 
   constructor(tool: Tool, folders: readonly string[], lease?: Pick<WriteLease, "guard">) {
     this.#tool = tool;
-    this.#folders = folders;
+    this.folders = folders;
     this.#lease = lease;
   }
 
   async scan(): Promise<LabeledDisk[]> {
-    const found = await findDisks(this.#tool, this.#folders);
+    const found = await findDisks(this.#tool, this.folders);
     return found.flatMap(({ path, label }) => (label ? [{ key: `${label.name}@${label.createdMs}`, path, label }] : []));
   }
 
@@ -81,7 +81,7 @@ export class DataDisks implements AsyncDisposable {
 
   async #open(key: string): Promise<DiskFile> {
     const found = (await this.scan()).find((disk) => disk.key === key);
-    if (found === undefined) throw new Error(`the disk is not in ${this.#folders.join(", ")}`);
+    if (found === undefined) throw new Error(`the disk is not in ${this.folders.join(", ")}`);
     return (await SystemDisk.open(this.#tool, found.path)).device;
   }
 

@@ -3,7 +3,8 @@ import type { Address } from "../config/address.ts";
 import { readArguments } from "../config/arguments.ts";
 import { runConsole } from "../config/console.ts";
 import { type DcrIni, dcrIniOf } from "../config/dcr-ini.ts";
-import { findInstance, type MalIni, malFingerprint, malIniOf } from "../config/mal-ini.ts";
+import { sameName } from "../config/ini.ts";
+import { findInstance, type MalIni, type MalInstance, malFingerprint, malIniOf } from "../config/mal-ini.ts";
 import { readIni } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { type ClusterConfig, endpointName, endpointOf, groupOf } from "../dcr/core/cluster-config.ts";
@@ -83,7 +84,7 @@ class AsmMember implements MemberHandlers {
     };
     const { token } = await readRecord();
     const disks = resources.use(new DataDisks(tool, loadPathOf(member.config, seqno), lease));
-    const malAddressOf = (peer: number) => addressIn(this.#mal, endpointName(member.config, "ASM", peer));
+    const malAddressOf = (peer: number) => this.malOf(peer).address;
     const fileLog = tool.sideLog(`dmasm${String(seqno).padStart(2, "0")}`);
     const node = resources.use(new AsmNode({ world, fileLog, seqno, token, disks, lease, malAddressOf, readRecord, saveRecord }));
     resources.use(await world.network.listen(malAddressOf(seqno), (stream) => node.servePeer(stream)));
@@ -91,8 +92,21 @@ class AsmMember implements MemberHandlers {
     this.#node = node;
   }
 
-  async changeView(view: View): Promise<void> {
+  malOf(seqno: number): { file: string; address: Address } {
+    return { file: this.#mal.file, address: addressIn(this.#mal, endpointName(this.#around.member.config, "ASM", seqno)) };
+  }
+
+  async rereadMal(joiner: number): Promise<void> {
+    const { tool, dcrIni, member } = this.#around;
+    const { instances } = await readMal(tool, dcrIni, member.config).catch(() => this.#mal);
+    const isJoiner = ({ name }: MalInstance) => sameName(name, endpointName(member.config, "ASM", joiner));
+    this.#mal = { ...this.#mal, instances: [...this.#mal.instances.filter((each) => !isJoiner(each)), ...instances.filter(isJoiner)] };
+  }
+
+  async changeView(view: View, signal: AbortSignal): Promise<void> {
     await this.#node?.changeView(view);
+    const { seqno } = this.#around.dcrIni;
+    if (view.kind === "join" && view.joined.includes(seqno) && this.#node) await unlessAborted(this.#node.requireAllDisks(), signal);
     this.#around.tool.say(`ASM Control Node EPNO:${view.control}`);
   }
 

@@ -14,6 +14,12 @@ export const asmErrors = {
       `[${path}]不是所有节点都能访问的 ASM 磁盘，请用 dmasmcmd 的 listdisks 检查`,
     ),
   ),
+  diskNotAttached: defineError(-11009, (disk: string, folders: string) =>
+    text(
+      `the other nodes use the disk [${disk}], which is not in ${folders} here; attach it, or correct DCR_EP_ASM_LOAD_PATH`,
+      `其他节点使用的磁盘[${disk}]不在本节点的 ${folders} 中，请连接该磁盘或修正 DCR_EP_ASM_LOAD_PATH`,
+    ),
+  ),
   notMember: defineError(-11009, (disk: string, group: string) =>
     text(`disk [${disk}] is not in group [${group}]; see lsdsk`, `磁盘[${disk}]不属于磁盘组[${group}]，请查看 lsdsk`),
   ),
@@ -62,6 +68,12 @@ export const asmErrors = {
   ),
   notReady: defineError(-11071, () =>
     text("the ASM cluster is changing; try again, or run why in dmcssm", "ASM 集群状态正在变化，请重试或在 dmcssm 执行 why"),
+  ),
+  tooSmall: defineError(-11100, (name: string, neededMb: number, freeMb: number) =>
+    text(
+      `${neededMb} MB are needed in disk group [${name}], which has ${freeMb} MB free; add a disk`,
+      `磁盘组[${name}]需要 ${neededMb} MB，仅剩 ${freeMb} MB，请添加磁盘`,
+    ),
   ),
   noSpace: defineError(-11100, (name: string, copies: number) =>
     text(

@@ -4,7 +4,7 @@ import { readIni, writeUserText } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { endpointName, groupTypes, memberTypes } from "../dcr/core/cluster-config.ts";
 import type { ClusterState } from "../dcr/core/cluster-state.ts";
-import { checkImport, extensionOf, isSameConfig } from "../dcr/core/config-changes.ts";
+import { checkImport, extensionOf, isSameConfig, oddities } from "../dcr/core/config-changes.ts";
 import { configFileOf, formatConfig } from "../dcr/core/format-config.ts";
 import { offlineWriter } from "../dcr/core/layout.ts";
 import { type ConfigFile, parseConfig, unknownKeys } from "../dcr/core/parse-config.ts";
@@ -59,13 +59,19 @@ export async function extendRegistry(tool: Tool, disks: readonly string[], path:
     const state = await registry.latestState();
     const pending = await registry.pending(state);
     if (pending && !isSameConfig(pending.config, config)) throw dcrErrors.extensionPending(pending.seqno);
-    return isSameConfig(state.config, config) ? null : { generation: state.generation, resize: extensionOf(state.config, config) };
+    const last = (await registry.settings()).extension?.resize.config;
+    const isRepeated = last !== undefined && isSameConfig(last, config) && isSameConfig(state.config, config);
+    return isRepeated ? null : { generation: state.generation, resize: extensionOf(state.config, config) };
   };
   // The first check comes before the lock, so that a refusal writes nothing at all.
   const extension = await plan();
   if (extension === null)
-    return tool.say(text(`[WARNING]${path} has no new node; nothing was written`, `[WARNING]${path} 中没有新增节点，未做修改`));
+    return tool.say(
+      text(`[WARNING]${path} has only nodes that were already added; nothing was written`, `[WARNING]${path} 中的节点均已加入，未做修改`),
+    );
   const { seqno } = extension.resize;
+  for (const { en, zh } of oddities(extension.resize))
+    tool.say(text(`[WARNING]node ${seqno} differs from the others: ${en}`, `[WARNING]节点 ${seqno} 与其他节点不同: ${zh}`));
   const names = groupTypes.map((type) => endpointName(config, type, seqno)).join(", ");
   if (isDryRun)
     return tool.say(text(`Node ${seqno} (${names}) can be added; nothing was written`, `可以增加节点 ${seqno}(${names})，未做修改`));

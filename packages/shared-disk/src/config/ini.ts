@@ -109,6 +109,16 @@ export class IniSection {
     return value;
   }
 
+  /** A name or an IP address. */
+  host(key: string): string {
+    const value = this.required(key);
+    const parts = value.split(".");
+    const isBadAddress = /^[\d.]+$/.test(value) && (parts.length !== 4 || parts.some((part) => part === "" || Number(part) > 255));
+    if (isBadAddress || /[\s,/]|^[^:]*:[^:]*$/.test(value))
+      throw this.problem(key, text("must be a host name or an IP address, without a port", "必须是主机名或 IP 地址，且不带端口"));
+    return value;
+  }
+
   /** A path on this host. */
   path(key: string): string {
     const value = this.required(key);

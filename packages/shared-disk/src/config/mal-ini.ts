@@ -24,7 +24,7 @@ export function malIniOf({ file, top, sections }: Ini): MalIni {
   const instances: MalInstance[] = [];
   for (const section of sections) {
     const name = section.identifier("MAL_INST_NAME");
-    const host = section.required("MAL_HOST");
+    const host = section.host("MAL_HOST");
     const port = section.integer("MAL_PORT", portRange);
     const twin = instances.find((other) => sameName(other.name, name) || (other.host === host && other.port === port));
     if (twin !== undefined) {

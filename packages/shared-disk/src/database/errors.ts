@@ -9,7 +9,7 @@ export const databaseErrors = {
     text(`${path} is not an intact control file; restore it from CTL_BAK_PATH`, `控制文件 ${path} 已损坏，请从 CTL_BAK_PATH 恢复`),
   ),
   exists: defineError(-12001, (path: string) =>
-    text(`${path} exists; remove it or choose another path`, `${path} 已存在，请删除或更换路径`),
+    text(`${path} exists; choose another path, or remove it if nothing needs it`, `${path} 已存在，请更换路径，或确认不再需要后删除`),
   ),
   otherInstances: defineError(-12002, (given: string, known: string) =>
     text(`dminit.ini has the instances [${given}], but the DCR has [${known}]`, `dminit.ini 中的实例为 [${given}]，而 DCR 中为 [${known}]`),

@@ -93,7 +93,7 @@ function instanceOf(section: IniSection): InitInstance {
     name: section.name,
     configPath: section.path("CONFIG_PATH"),
     port: section.integer("PORT_NUM", { ...portRange, default: 5236 }),
-    malHost: section.required("MAL_HOST"),
+    malHost: section.host("MAL_HOST"),
     malPort: section.integer("MAL_PORT", portRange),
     logPaths,
   };

@@ -1,11 +1,13 @@
 import { assert } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
-import { type MemberType, seqnosOf } from "../dcr/core/cluster-config.ts";
+import { type ClusterConfig, endpointName, type MemberType, seqnosOf } from "../dcr/core/cluster-config.ts";
 import type { ClusterState, Command, GroupState, RunningResize } from "../dcr/core/cluster-state.ts";
 import type { View } from "../dcr/core/view.ts";
 import { failureOf } from "../errors.ts";
 import { clipped, type MemberHeartbeat } from "../voting/core/heartbeat.ts";
+import type { VotingFile } from "../voting/voting-file.ts";
 import type { MemberHandlers } from "./member.ts";
+import { probeLink } from "./probe-link.ts";
 import { isWitnessReachable } from "./witness.ts";
 
 export interface DutiesOptions {
@@ -16,6 +18,7 @@ export interface DutiesOptions {
   readonly handlers: MemberHandlers;
   /** Results are written into it. */
   readonly beat: MemberHeartbeat;
+  readonly voting: Pick<VotingFile, "read">;
   /** Runs work while heartbeats go on, and sends one when it is done. A rejection halts the member. */
   readonly inBackground: (work: Promise<void>) => void;
 }
@@ -50,7 +53,7 @@ export class Duties {
     this.#followResize(state);
     const command = group.procedure?.commands.find((each) => each.seqno === seqno);
     if (command?.sequence !== this.#lastCommand) this.#running.abort();
-    if (command && command.sequence > this.#lastCommand) inBackground(this.#obey(command, group));
+    if (command && command.sequence > this.#lastCommand) inBackground(this.#obey(command, group, state.config));
     if (group.linkCheck > this.#lastLinkCheck) inBackground(this.#checkLink(group.linkCheck));
   }
 
@@ -64,7 +67,7 @@ export class Duties {
     if (this.#isServing) beat.status = health.status;
   }
 
-  async #obey(command: Command, group: GroupState): Promise<void> {
+  async #obey(command: Command, group: GroupState, config: ClusterConfig): Promise<void> {
     const { tool, beat } = this.#options;
     const line = `check css cmd: ${command.name}, cmd_seq: ${command.sequence}`;
     tool.world.log.info(line);
@@ -72,7 +75,7 @@ export class Duties {
     this.#running = new AbortController();
     const { signal } = this.#running;
     try {
-      await this.#execute(command, group, signal);
+      await this.#execute(command, group, config, signal);
     } catch (error) {
       if (!signal.aborted) throw error;
     }
@@ -83,15 +86,21 @@ export class Duties {
     tool.say(line);
   }
 
-  async #execute({ name }: Command, { view, seats, procedure }: GroupState, signal: AbortSignal): Promise<void> {
+  async #execute({ name }: Command, { view, seats, procedure }: GroupState, config: ClusterConfig, signal: AbortSignal): Promise<void> {
     assert(view !== null, "commands are issued within a view");
-    const { handlers, beat } = this.#options;
+    const { handlers, beat, seqno } = this.#options;
     switch (name) {
       case "EP START":
         beat.status = "STARTUP";
         await (this.#starting ??= handlers.start(view));
         this.#hasStarted = true;
+        beat.malAddress = handlers.malOf(seqno).address;
         return;
+      case "EP CHECK": {
+        const objection = await this.#probeLinks(view, config).then(() => null, failureOf);
+        if (!signal.aborted) beat.objection = objection && clipped(objection);
+        return;
+      }
       case "EP START2":
       case "EP RECOVER":
       case "EP OPEN":
@@ -110,6 +119,20 @@ export class Duties {
         beat.status = "SHUTDOWN";
         return;
     }
+  }
+
+  /** The joiner tries every member, and every member the joiner. */
+  async #probeLinks({ members, joined }: View, config: ClusterConfig): Promise<void> {
+    const { tool, type, seqno: self, handlers, voting } = this.#options;
+    const isJoining = joined.includes(self);
+    const probe = async (peer: number) => {
+      if (!isJoining) await handlers.rereadMal(peer);
+      const { file, address } = handlers.malOf(peer);
+      const listening = (await voting.read(type, peer))?.malAddress ?? address;
+      const [from, to] = [endpointName(config, type, self), endpointName(config, type, peer)];
+      await probeLink(tool.world, { from, to, file, address, listening });
+    };
+    await Promise.all(members.filter((peer) => joined.includes(peer) !== isJoining).map(probe));
   }
 
   async #enter(view: View, signal: AbortSignal): Promise<void> {

@@ -11,6 +11,18 @@ export const memberErrors = {
   leaseRevoked: defineError(-11814, () =>
     text("this node has left the cluster and may not write; run why in dmcssm", "本节点已退出集群，不能写入；请在 dmcssm 执行 why"),
   ),
+  otherAddress: defineError(-11804, (self: string, file: string, peer: string, wanted: string, actual: string) =>
+    text(
+      `${file} of ${self} has ${peer} at ${wanted}, but ${peer} listens on ${actual}; make the file the same on all nodes`,
+      `${self} 的 ${file} 中 ${peer} 的地址为 ${wanted}，而 ${peer} 监听于 ${actual}；请使所有节点的该文件一致`,
+    ),
+  ),
+  unreachable: defineError(-6021, (self: string, peer: string, address: string, reason: string) =>
+    text(
+      `${self} cannot reach ${peer} at ${address} (${reason}); check the network and the firewalls`,
+      `${self} 无法连接 ${peer} 的 ${address} (${reason})；请检查网络和防火墙`,
+    ),
+  ),
   stopWithoutCss: defineError(-11815, (name: string) =>
     text(
       `${name} exits without a checkpoint because no dmcss ordered its stop; the next start recovers it. Stop dmcss last`,

@@ -25,7 +25,7 @@ const stopSecondsMax = 10;
 export async function joinCluster(options: JoinOptions): Promise<Member> {
   const presence = await openPresence(options.tool, options.dcrIni, options.type);
   const news = { answered: 0, isCrashOver: true, unreachable: [], failedDisks: [], link: null, vote: null, stopRequest: null };
-  return new Agent(options, presence, { ...(await presence.firstBeat()), ...news, status: "INSTALL" });
+  return new Agent(options, presence, { ...(await presence.firstBeat()), ...news, objection: null, malAddress: null, status: "INSTALL" });
 }
 
 class Agent implements Member {
@@ -58,7 +58,16 @@ class Agent implements Member {
         () => presence.alarm.ring(),
         (error: unknown) => this.halt(error),
       );
-    const duties = new Duties({ tool, type, seqno: dcrIni.seqno, witness: dcrIni.linkCheckIp, handlers, beat: this.#beat, inBackground });
+    const duties = new Duties({
+      tool,
+      type,
+      seqno: dcrIni.seqno,
+      witness: dcrIni.linkCheckIp,
+      handlers,
+      beat: this.#beat,
+      voting: presence.voting,
+      inBackground,
+    });
     tool.signal.addEventListener("abort", () => this.requestStop("node"), { once: true });
     if (tool.signal.aborted) return;
     try {
@@ -124,7 +133,7 @@ class Agent implements Member {
     const departure = group.departures[seqno];
     if (departure?.guid === this.#beat.guid) {
       if (isOrderly(departure.cause)) return true;
-      throw memberErrors.halted(name, causes[departure.cause]);
+      throw memberErrors.halted(name, departure.detail ?? causes[departure.cause]);
     }
     const isSeated = seatOf(group, seqno)?.guid === this.#beat.guid;
     if (this.#wasSeated && !isSeated) throw memberErrors.halted(name, causes.silent);

@@ -1,8 +1,9 @@
 /**
  * The contract between CSS and a server that it supervises (dmasmsvr or dmserver).
  *
- *   start → changeView → open → (changeView | prepareResize → commitResize or abortResize)* → stop
+ *   start → changeView → open → (rereadMal → changeView | prepareResize → commitResize or abortResize)* → stop
  */
+import type { Address } from "../config/address.ts";
 import type { ClusterConfig, Endpoint } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
 import type { FailedDisk } from "../voting/core/heartbeat.ts";
@@ -14,6 +15,10 @@ export interface MemberHandlers {
    * now on. A rejection ends this process only.
    */
   start(view: View): Promise<void>;
+  /** What this node's MAL file said about a node, itself included, when it was last read. */
+  malOf(seqno: number): { readonly file: string; readonly address: Address };
+  /** Before a node joins, takes its address from the file again, which may have been corrected. An unusable file changes nothing. */
+  rereadMal(joiner: number): Promise<void>;
   /**
    * Called on all members of the view at once; resolves when this node can serve in it. If a member fails meanwhile, `signal` aborts
    * and the next call follows without waiting for this one. A rejection ends this process, so wait for an unreachable peer instead.

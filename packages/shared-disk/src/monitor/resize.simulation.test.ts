@@ -14,6 +14,11 @@ describe("extend dcrdisk", () => {
     const refusal = (from: string | RegExp, to: string) => cluster.extendDisk([0, 1, 2], (ini) => ini.replace(from, to));
     expect(await cluster.extendDisk([0, 1, 2, 3])).toContain("code:-11801,desc:the file adds the seqnos {2,3} to GRP_CSS");
     expect(await refusal(/CSS1(.*)CSS2/s, "CSS2$1CSS1")).toContain('code:-11802,desc:DCR_EP_NAME of GRP_CSS[1] must stay "CSS1"');
+    expect(await cluster.extendDisk([0, 1])).toContain("code:-11801,desc:the file adds the seqnos {} to GRP_CSS");
+    for (const host of ["10.0.2.1033", "10.0.2", "10.0.2.103:9500"])
+      expect(await refusal("10.0.2.103", host), host).toContain("DCR_EP_HOST must be a host name or an IP address");
+    const odd = await cluster.extendLine([0, 1, 2], (ini) => ini.replace("10.0.2.103", "10.0.2.104").replace(/(93362.*?)raw/s, "$1rwa"));
+    expect(await cluster.asmcmd(`${odd} check`)).toMatch(/WARNING.*DCR_EP_HOST\n.*WARNING.*LOAD_PATH is not \/dev\/raw\n.*can be added/);
     expect(await refusal("9501", "9500")).toContain("CSS2 and ASM2 both have DCR_EP_PORT 9500");
     expect(await refusal(/93362(.*?)103/s, "93361$1102")).toContain("ASM1 and ASM2 both have DCR_EP_SHM_KEY");
     expect(await refusal("{0,1,2}", "{0,1}")).toContain("DCR_GRP_EP_ARR does not match the 3 [GRP_CSS] sections");
@@ -166,6 +171,9 @@ describe("shrink node", () => {
     expect(cluster.running().join()).toBe("CSS1,CSS2,ASM1,ASM2,DSC1,DSC2");
     await cluster.extendDisk([1, 2, 0]);
     await cluster.monitor("extend node");
+    expect(await cluster.extendDisk([1, 2, 0])).toMatch(/already added.*success/s);
+    expect(await cluster.monitor("why")).toMatch(/ASM0: never started.*DSC0: never started/s);
+    expect(await cluster.row("DSC0")).toBe("Normal SHUTDOWN SHUTDOWN ERROR FALSE");
     cluster.start("CSS0");
     await cluster.serves("DSC0", "DSC1", "DSC2");
   });

@@ -27,6 +27,45 @@ test("extend node names every file and log that lacks the node, and succeeds onc
   expect([0, 1].map(database.failuresOf)).toEqual([0, 0]);
 });
 
+test("a joiner that the others cannot reach, or that lacks a disk, is refused with the reason and stalls nobody", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster } = database;
+  const mistakes = [
+    { name: "ASM2", path: "/home/data/dmasvrmal.ini", right: "7238", wrong: "7283" },
+    { name: "DSC2", path: `${configFolder}/dmmal.ini`, right: "9342", wrong: "9432" },
+  ];
+  const editOldNodes = (path: string, from: string, to: string) =>
+    Promise.all([0, 1].map((host) => cluster.edit(host, path, (ini) => ini.replace(from, to))));
+  const refusalOf = async (name: string) => {
+    cluster.start(name);
+    await cluster.until(() => !cluster.running().includes(name));
+    await cluster.pass(1);
+    return cluster.monitor("why");
+  };
+  for (const { path, right, wrong } of mistakes) await editOldNodes(path, right, wrong);
+  await database.query(0, addLogs);
+  await cluster.extendDisk(seqnos);
+  await cluster.monitor("extend node");
+  cluster.start("CSS2");
+  for (const { name, path, right, wrong } of mistakes) {
+    const reason = `mal.ini of \\w+0 has ${name} at 10.0.2.103:${wrong}, but ${name} listens on 10.0.2.103:${right}`;
+    expect(await refusalOf(name)).toMatch(new RegExp(`${reason}.*\\n +next: correct that first`));
+    await editOldNodes(path, wrong, right);
+    if (name === "DSC2") break;
+    cluster.unplugged.add(2);
+    expect(await refusalOf(name)).toContain("ASM0 cannot reach ASM2 at 10.0.2.103:7238");
+    cluster.unplugged.clear();
+    cluster.hiddenDisks.set(2, "/dev/raw/raw4");
+    expect(await refusalOf(name)).toContain("the disk [DMASMDATA0], which is not in /dev/raw here");
+    cluster.hiddenDisks.clear();
+    cluster.start(name);
+  }
+  await bringUp(cluster, seqnos);
+  await database.expectServing(...seqnos);
+  expect([0, 1].map(database.failuresOf)).toEqual([0, 0]);
+  expect(database.longestSilenceMs()).toBeLessThan(1000);
+});
+
 test("the state and the mode cannot change between the votes and the commit", async () => {
   await using database = await simulatedDatabase();
   const { cluster, query } = database;
@@ -257,7 +296,10 @@ test("adding log files can be repeated after the server was killed in the middle
     void (name === "ASM0" && path === "/dev/raw/raw3" && ++catalogWrites === 12 && cluster.kill("DSC1"));
   await expect(query(1, addLogs)).rejects.toThrow();
   await database.expectServing(0);
-  await query(0, addLogs);
+  for (const _ of [1, 2]) await query(0, addLogs);
+  await expect(query(0, addLogs.replace("64", "80"))).rejects.toMatchObject({ errno: 12014 });
+  await expect(query(0, "alter database add logfile '+dmlog/log/DSC1_log01.log' size 64")).rejects.toThrow("(RLOG 1) and must stay");
+  await expect(query(0, "alter database add logfile '+DMLOG/c' size 8000")).rejects.toThrow(/8000 MB are needed .* has 116 MB free/);
   const sizes = await query(
     0,
     "select PATH, SIZE_BYTES >> 20 from V$ASMFILE where PATH like '+DMLOG/%' and PATH not like '%/log%' order by 1",

@@ -65,6 +65,8 @@ async function obeyCss(setup: Setup): Promise<void> {
     start: async (view) => {
       running.instance = await Instance.open(setup, view);
     },
+    malOf: (seqno) => ({ file: "dmmal.ini", address: instance().addressOf(seqno) }),
+    rereadMal: (joiner) => instance().rereadMal(joiner),
     changeView: async (view, signal) => {
       await instance().changeView(view, signal);
       if (view.kind !== "join" && view.control === setup.dcrIni.seqno) await evictLostNodes(instance());

@@ -19,6 +19,12 @@ export const serverErrors = {
       `dm.ctl 中没有节点 ${seqno} 的日志，参见 ALTER DATABASE ADD NODE LOGFILE`,
     ),
   ),
+  fileOfDatabase: defineError(-12001, (path: string, tablespace: string) =>
+    text(
+      `${path} is a file of the database (${tablespace}) and must stay; choose another path`,
+      `${path} 是数据库正在使用的文件(${tablespace})，不能删除；请更换路径`,
+    ),
+  ),
   otherInstance: defineError(-12010, (name: string, expected: string) =>
     text(
       `INSTANCE_NAME is ${name}, but DMDCR_SEQNO belongs to ${expected}; correct one of them`,
@@ -40,7 +46,7 @@ export const serverErrors = {
   ),
   unusedLogSet: defineError(-12014, (seqno: number) =>
     text(
-      `node ${seqno} has log files but is not in the cluster; add it, or run ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
+      `node ${seqno} has other log files but is not in the cluster; add it, or run ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
       `节点 ${seqno} 已有日志但不在集群中，请先增加该节点，或执行 ALTER DATABASE DROP NODE LOGFILE ${seqno}`,
     ),
   ),

@@ -113,6 +113,15 @@ export class Instance implements AsyncDisposable {
     return [...((await this.engine.askPeers("latches")) as NodeLatch[][]), this.#latches()].flat();
   }
 
+  async rereadMal(joiner: number): Promise<void> {
+    const { tool, ini, dcrIni, member } = this.setup;
+    const read = await readPeers(tool, ini, member.config, dcrIni.seqno).catch(() => this.peers);
+    const updated = <T>(known: ReadonlyMap<number, T>, found: ReadonlyMap<number, T>) =>
+      new Map([...known, ...[...found].filter(([seqno]) => seqno === joiner)]);
+    const { addresses, archives } = this.peers;
+    this.peers = { ...this.peers, addresses: updated(addresses, read.addresses), archives: updated(archives, read.archives) };
+  }
+
   async changeView(view: View, signal: AbortSignal): Promise<void> {
     this.view = view;
     await this.engine.changeView(view, signal);
@@ -188,7 +197,7 @@ export class Instance implements AsyncDisposable {
         // A node has one row in the table of checks, and the operator should learn of both problems at once.
         throw noLogs === null ? error : joinFailures(failureOf(error), noLogs);
       });
-      requireUnmoved(this.peers, peers);
+      requireUnmoved(this.view.members, this.peers, peers);
       if (noLogs !== null) throw noLogs;
       if (this.status !== "OPEN") this.admit("write");
       this.#resize = { seqno, peers };

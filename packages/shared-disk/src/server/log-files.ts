@@ -1,7 +1,9 @@
 /** The statements that create, grow, move and delete redo files. */
 import { posix } from "node:path";
 import type { AsmClient } from "../asm/asm-client.ts";
-import { megabyte } from "../asm/core/catalog.ts";
+import { megabyte, totalMb } from "../asm/core/catalog.ts";
+import { groupNameOf, resolvePath } from "../asm/core/paths.ts";
+import { requireFree } from "../asm/core/placement.ts";
 import { sameName } from "../config/ini.ts";
 import { logSetOf, logSetsOf, logSizeRange, type Tablespace } from "../database/control-file.ts";
 import type { StoredControl } from "../database/control-store.ts";
@@ -17,23 +19,21 @@ import type { LogFileRequest } from "./parse-command.ts";
 const filesPerNodeMax = 64;
 
 /** Repeating the statement changes nothing, so that an interrupted extension can be run again. */
-export async function addNodeLogs(
-  { files, setup }: Instance,
-  control: StoredControl,
-  wanted: readonly LogFileRequest[],
-): Promise<StoredControl> {
+export async function addNodeLogs(instance: Instance, control: StoredControl, wanted: readonly LogFileRequest[]): Promise<StoredControl> {
+  const { files, setup } = instance;
   const { tool, member } = setup;
   const paths = checkedPaths(wanted);
   const seqnos = seqnosOf(member.config, "DB");
   const unused = logSetsOf(control).find(({ node }) => !seqnos.includes(node));
   if (unused !== undefined) {
-    if (unused.paths.join() === paths.join()) return control;
+    const sizes = await Promise.all(unused.paths.map(async (path) => (await findFile(files, path))?.sizeBytes));
+    if (unused.paths.join() === paths.join() && wanted.every(({ sizeMb }, index) => sizeMb * megabyte === sizes[index])) return control;
     throw serverErrors.unusedLogSet(unused.node);
   }
   const node = Array.from({ length: nodesMax }, (_, seqno) => logSetOf(control, seqno)).indexOf(undefined);
   if (node === -1) throw serverErrors.full();
   await using undo = new AsyncDisposableStack();
-  await createFiles(files, wanted, undo);
+  await createFiles(instance, wanted, undo);
   const logSet: Tablespace = { name: "RLOG", node, paths, createdAt: tool.localTime(tool.world.clock.nowMs()).slice(0, 19) };
   const changed = { ...control, tablespaces: [...control.tablespaces, logSet] };
   await formatLogSet(tool.world, files, logSet);
@@ -46,7 +46,7 @@ export function addLogs(instance: Instance, wanted: readonly LogFileRequest[]): 
     const paths = [...own, ...checkedPaths(wanted)];
     if (paths.length > filesPerNodeMax) throw serverErrors.tooManyLogFiles(filesPerNodeMax);
     await using undo = new AsyncDisposableStack();
-    await createFiles(instance.files, wanted, undo);
+    await createFiles(instance, wanted, undo);
     undo.move();
     return paths;
   });
@@ -57,6 +57,7 @@ export function resizeLog(instance: Instance, wanted: LogFileRequest): Promise<v
     checkedPaths([wanted]);
     const { path, sizeMb } = await ownFile(instance, own, wanted.path);
     if (wanted.sizeMb < sizeMb) throw serverErrors.logShrinks(path, sizeMb);
+    requireFree(await instance.files.call("catalog", { group: groupNameOf(resolvePath(path)) }), wanted.sizeMb - sizeMb);
     await growInSteps(instance.files, path, sizeMb, wanted.sizeMb);
     return own;
   });
@@ -76,7 +77,7 @@ export async function renameLogs(instance: Instance, from: readonly string[], to
       renamed.set(path, { path: target, sizeMb });
     }
     await using undo = new AsyncDisposableStack();
-    await createFiles(instance.files, [...renamed.values()], undo);
+    await createFiles(instance, [...renamed.values()], undo);
     undo.move();
     return own.map((path) => renamed.get(path)?.path ?? path);
   });
@@ -90,13 +91,19 @@ async function ownFile({ files }: Instance, own: readonly string[], written: str
   return { path, sizeMb: Math.ceil(file.sizeBytes / megabyte) };
 }
 
-async function createFiles(files: AsmClient, wanted: readonly LogFileRequest[], undo: AsyncDisposableStack): Promise<void> {
+async function createFiles({ files, control }: Instance, wanted: readonly LogFileRequest[], undo: AsyncDisposableStack): Promise<void> {
   const paths = wanted.map(({ path }) => path);
-  for (const path of paths) if (await findFile(files, path)) throw databaseErrors.exists(path);
+  for (const path of paths) {
+    const owner = control.tablespaces.find((each) => each.paths.some((own) => resolvePath(own) === resolvePath(path)));
+    if (owner !== undefined) throw serverErrors.fileOfDatabase(path, owner.name === "RLOG" ? `RLOG ${owner.node}` : owner.name);
+    if (await findFile(files, path)) throw databaseErrors.exists(path);
+    await removeIfPresent(files, `${path}.part`);
+  }
+  for (const [group, requests] of Map.groupBy(wanted, ({ path }) => groupNameOf(resolvePath(path))))
+    requireFree(await files.call("catalog", { group }), totalMb(requests));
   // The files get their names last, so a crash during the slow part leaves nothing that a second attempt would refuse.
   for (const { path, sizeMb } of wanted) {
     undo.defer(() => removeIfPresent(files, `${path}.part`));
-    await removeIfPresent(files, `${path}.part`);
     await files.call("create", { path: `${path}.part`, sizeBytes: 0 });
     await growInSteps(files, `${path}.part`, 0, sizeMb);
   }

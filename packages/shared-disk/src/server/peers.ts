@@ -31,9 +31,10 @@ export async function readPeers(tool: Tool, ini: DmIni, config: ClusterConfig, o
   };
 }
 
-export function requireUnmoved(before: Peers, after: Peers): void {
+export function requireUnmoved(running: readonly number[], before: Peers, after: Peers): void {
   for (const [seqno, { name, host, port }] of after.addresses) {
     const old = before.addresses.get(seqno);
-    if (old !== undefined && (old.host !== host || old.port !== port)) throw serverErrors.malMoved(name, "dmmal.ini");
+    if (running.includes(seqno) && old !== undefined && (old.host !== host || old.port !== port))
+      throw serverErrors.malMoved(name, "dmmal.ini");
   }
 }

@@ -32,9 +32,16 @@ export function freeMbOf(catalog: Catalog, disk: GroupDisk): number {
   return totalMb(gapsOf(catalog, disk));
 }
 
+/** Counts every copy. */
+export function requireFree(catalog: Catalog, sizeMb: number): void {
+  const freeMb = totalMb(catalog.disks.flatMap((disk) => (disk.isLeaving ? [] : gapsOf(catalog, disk))));
+  if (sizeMb * catalog.copyCount > freeMb) throw asmErrors.tooSmall(catalog.name, sizeMb * catalog.copyCount, freeMb);
+}
+
 /** Returns the new runs, which still hold old bytes. */
 export function allocate(catalog: Catalog, entry: Entry, sizeMb: number): Run[] {
   const oldMb = totalMb(entry.runs);
+  if (sizeMb > oldMb) requireFree(catalog, sizeMb - oldMb);
   while (totalMb(entry.runs) < sizeMb) {
     const copies: Copy[] = [];
     let runMb = Math.min(sizeMb - totalMb(entry.runs), spreadMb);

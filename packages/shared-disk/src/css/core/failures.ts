@@ -2,6 +2,7 @@
 import { causes } from "../../dcr/core/causes.ts";
 import { groupOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { type Cause, isOrderly, type Seat, seatedSeqnos, seatOf } from "../../dcr/core/cluster-state.ts";
+import type { Text } from "../../text.ts";
 import { lateSeconds, seatedBeat } from "./picture.ts";
 import { note, type Round, siteName, union, without } from "./round.ts";
 
@@ -30,6 +31,15 @@ export function expelAll(round: Round, type: MemberType, seqnos: readonly number
   expel(round, type, new Map(seqnos.map((seqno) => [seqno, cause])));
 }
 
+/** No member has entered the joiner's view, so nobody waits for it, and there is nothing to recover. */
+export function refuseJoin(round: Round, type: MemberType, seqno: number, detail: Text): void {
+  const site = siteName(round, type, seqno);
+  note(round, type, `EP ${site} may not join: ${detail.en}`, `EP ${site}不能加入: ${detail.zh}`);
+  expelAll(round, type, [seqno], "linkLost");
+  const { departures } = round.state.groups[type];
+  if (departures[seqno]) departures[seqno] = { ...departures[seqno], detail };
+}
+
 /** Takes the seats away and abandons the running procedure. Recovery follows when the victims are proven dead. */
 export function expel(round: Round, type: MemberType, failures: ReadonlyMap<number, Cause>): void {
   const group = round.state.groups[type];
@@ -37,7 +47,7 @@ export function expel(round: Round, type: MemberType, failures: ReadonlyMap<numb
   if (leaving.size === 0) return;
   const { procedure } = group;
   const subjects = procedure?.subjects ?? [];
-  const isBeforeView = procedure?.commands[0]?.name === "EP START";
+  const isBeforeView = procedure !== null && ["EP START", "EP CHECK"].includes(procedure.commands[0]?.name ?? "");
   const startsAgain = isBeforeView && procedure.kind === "start";
   if (!startsAgain) for (const seqno of without(subjects, [...leaving.keys()])) leaving.set(seqno, "interrupted");
   if (procedure?.kind === "crash") note(round, type, "CRASH_ROLLBACK: crash handling starts again", "CRASH_ROLLBACK: 重新进行故障处理");

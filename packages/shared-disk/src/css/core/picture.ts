@@ -41,6 +41,13 @@ export function seatedBeat({ state, seen }: Picture, type: MemberType, seqno: nu
   return beat?.guid === seatOf(state.groups[type], seqno)?.guid ? beat : undefined;
 }
 
+/** What a removed node has left in its region says nothing about a new node with its seqno. */
+export function lastBeat({ state, seen }: Picture, type: MemberType, seqno: number): MemberHeartbeat | undefined {
+  const beat = seen[type][seqno]?.beat;
+  const departure = state.groups[type].departures[seqno];
+  return departure?.cause === "removed" && departure.guid === beat?.guid ? undefined : beat;
+}
+
 /** Processes that wait for a seat and have what they need on their own node. */
 export function candidates(picture: Picture, type: MemberType): Seat[] {
   const { config, groups } = picture.state;

@@ -3,7 +3,7 @@ import { assert } from "@skein/base";
 import { groupOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { type CommandName, type Procedure, type Seat, type Step, seatedSeqnos } from "../../dcr/core/cluster-state.ts";
 import type { View } from "../../dcr/core/view.ts";
-import { expelAll } from "./failures.ts";
+import { expelAll, refuseJoin } from "./failures.ts";
 import { seatedBeat } from "./picture.ts";
 import { note, noteCommand, noteControl, type Round, without } from "./round.ts";
 
@@ -28,7 +28,7 @@ export function beginJoin(round: Round, type: MemberType, seat: Seat): void {
   setView(round, type, "join", joined);
   const steps = [
     ...stepsFor(joined, "EP START"),
-    ...stepsFor(seatedSeqnos(group), "EP RECOVER"),
+    ...stepsFor(seatedSeqnos(group), "EP CHECK", "EP RECOVER"),
     ...stepsFor(joined, "EP OPEN", "EP REAL OPEN"),
   ];
   begin(round, type, "join", joined, steps);
@@ -47,6 +47,12 @@ export function advance(round: Round, type: MemberType, procedure: Procedure): v
   const unanswered = procedure.commands.find(({ seqno, sequence }) => (seatedBeat(round, type, seqno)?.answered ?? 0) < sequence);
   if (unanswered === undefined) {
     const name = procedure.commands[0]?.name;
+    const [objection] =
+      name === "EP CHECK" ? procedure.commands.flatMap(({ seqno }) => seatedBeat(round, type, seqno)?.objection ?? []) : [];
+    if (objection !== undefined) {
+      for (const seqno of procedure.subjects) refuseJoin(round, type, seqno, objection.text);
+      return;
+    }
     note(round, type, `command [${name}] finished`, `命令[${name}]处理结束`);
     issueNext(round, type, procedure);
   } else if (procedure.kind === "join" || procedure.kind === "stop") {

@@ -105,8 +105,7 @@ function commit(round: Round, resize: RunningResize): void {
   for (const type of memberTypes) {
     const group = state.groups[type];
     group.errors = (resize.kind === "extend" ? union : without)(group.errors, [resize.seqno]);
-    if (resize.kind === "extend") delete group.departures[resize.seqno];
-    else if (isActive(round, type, resize.seqno)) dismiss(round, type, resize.seqno, "stopped");
+    if (resize.kind === "shrink") dismiss(round, type, resize.seqno, "removed");
   }
   state.config = resize.config;
   state.generation++;

@@ -11,7 +11,7 @@ import {
 } from "../../dcr/core/cluster-config.ts";
 import { type CommandName, type GroupState, isOrderly, seatOf } from "../../dcr/core/cluster-state.ts";
 import { controlCss } from "./election.ts";
-import { candidates, isActive, isCrashOver, type Picture } from "./picture.ts";
+import { candidates, isActive, isCrashOver, lastBeat, type Picture } from "./picture.ts";
 import { without } from "./round.ts";
 
 export const closingRule = "=".repeat(114);
@@ -35,6 +35,7 @@ type Column = keyof typeof widths;
 
 const subStates: Readonly<Record<CommandName, string>> = {
   "EP START": "WAIT_STARTUP",
+  "EP CHECK": "WAIT_LINK_CHECK",
   "EP START2": "WAIT_REDO",
   "EP RECOVER": "WAIT_EP_RECOVER",
   EP_CRASH: "WAIT_EP_CRASH",
@@ -122,7 +123,7 @@ function statusOf(group: GroupState, hasCandidates: boolean): readonly [string, 
 }
 
 function rowOf(picture: Picture, type: GroupType, { name, seqno, port }: Endpoint): Record<Exclude<Column, "css_time">, string | number> {
-  const beat = picture.seen[type][seqno]?.beat;
+  const beat = type === "CSS" ? picture.seen.CSS[seqno]?.beat : lastBeat(picture, type, seqno);
   const { instance, voting, isOk } = type === "CSS" ? cssStatus(picture, seqno) : memberStatus(picture, type, seqno);
   return {
     inst_name: name,
@@ -154,7 +155,7 @@ function cssStatus(picture: Picture, seqno: number): RowStatus {
 
 function memberStatus(picture: Picture, type: MemberType, seqno: number): RowStatus {
   const group = picture.state.groups[type];
-  const beat = picture.seen[type][seqno]?.beat;
+  const beat = lastBeat(picture, type, seqno);
   const isOk = !group.errors.includes(seqno);
   if (beat === undefined) return { instance: "SHUTDOWN", voting: "SHUTDOWN", isOk };
   const status = (voting: string) => ({ instance: beat.status, voting: beat.end ?? voting, isOk });

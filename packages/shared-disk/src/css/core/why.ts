@@ -3,7 +3,7 @@ import { causes } from "../../dcr/core/causes.ts";
 import { endpointName, type GroupType, groupOf, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { isOpen, seatOf } from "../../dcr/core/cluster-state.ts";
 import { type Text, text } from "../../text.ts";
-import { absentees, isActive, isCrashOver, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
+import { absentees, isActive, isCrashOver, lastBeat, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
 import { unreadyMember } from "./supervise.ts";
 
 export interface Explanation {
@@ -128,14 +128,19 @@ function waiting(picture: Picture, type: MemberType, seqno: number): Finding {
 }
 
 function down(picture: Picture, type: MemberType, seqno: number): Finding {
-  const beat = picture.seen[type][seqno]?.beat;
+  const beat = lastBeat(picture, type, seqno);
   const departure = picture.state.groups[type].departures[seqno];
   const isAutomatic = isActive(picture, "CSS", seqno) && picture.seen.CSS[seqno]?.beat.autoRestart[type] === true;
   const next = isAutomatic ? text("wait; its dmcss restarts it", "请等待 dmcss 自动拉起") : startHint(picture, type, seqno);
   if (beat === undefined) return { reason: text("never started", "从未启动"), next };
   const cause = departure?.guid === beat.guid ? departure.cause : "exited";
-  const { en, zh } = (cause === "exited" && beat.failure?.text) || causes[cause];
-  return { reason: text(`not running: ${en}`, `未运行: ${zh}`), next };
+  const problem = cause === "exited" ? beat.failure?.text : departure?.detail;
+  const { en, zh } = problem ?? causes[cause];
+  const needsRepair = problem !== undefined || cause === "linkLost";
+  return {
+    reason: text(`not running: ${en}`, `未运行: ${zh}`),
+    next: needsRepair ? text(`correct that first; then ${next.en}`, `请先排除该问题，然后${next.zh}`) : next,
+  };
 }
 
 function startHint({ state: { config } }: Picture, type: GroupType, seqno: number): Text {

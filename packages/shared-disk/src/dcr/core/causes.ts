@@ -5,6 +5,7 @@ import type { Cause } from "./cluster-state.ts";
 export const causes: Readonly<Record<Cause, Text>> = {
   stopped: text("it was stopped", "节点已停止"),
   groupStopped: text("its group was stopped", "所在组已停止"),
+  removed: text("it was removed with shrink node", "节点已被 shrink node 删除"),
   exited: text("its process ended", "进程已退出"),
   silent: text("its disk heartbeat stopped", "磁盘心跳已停止"),
   halted: text("an operator halted it with ep halt", "被 ep halt 命令强制退出"),

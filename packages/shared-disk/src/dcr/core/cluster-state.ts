@@ -4,6 +4,7 @@
  */
 
 import type { Failure } from "../../errors.ts";
+import type { Text } from "../../text.ts";
 import type { ProcessIdentity } from "../process-identity.ts";
 import type { ClusterConfig, MemberType } from "./cluster-config.ts";
 import type { Resize, View } from "./view.ts";
@@ -52,11 +53,14 @@ export interface Seat {
 export interface Departure {
   readonly guid: number;
   readonly cause: Cause;
+  /** Says more than the cause does. */
+  readonly detail?: Text;
 }
 
 export type Cause =
   | "stopped"
   | "groupStopped"
+  | "removed"
   | "exited"
   | "silent"
   | "halted"
@@ -87,7 +91,7 @@ export interface Command {
   readonly sequence: number;
 }
 
-export type CommandName = "EP START" | "EP START2" | "EP RECOVER" | "EP_CRASH" | "EP OPEN" | "EP REAL OPEN" | "EP STOP";
+export type CommandName = "EP START" | "EP CHECK" | "EP START2" | "EP RECOVER" | "EP_CRASH" | "EP OPEN" | "EP REAL OPEN" | "EP STOP";
 
 export interface RunningResize extends Resize {
   readonly id: number;
@@ -152,5 +156,5 @@ export function isOpen(group: GroupState): boolean {
 }
 
 export function isOrderly(cause: Cause): boolean {
-  return cause === "stopped" || cause === "groupStopped";
+  return cause === "stopped" || cause === "groupStopped" || cause === "removed";
 }

@@ -1,6 +1,7 @@
 /** Which changes of the configuration `extend`, `import` and `shrink` may make. */
+import { type Text, text } from "../../text.ts";
 import { dcrErrors } from "../errors.ts";
-import { type ClusterConfig, type GroupType, groupOf, type OtherSettings, seqnosOf } from "./cluster-config.ts";
+import { type ClusterConfig, endpointOf, type GroupType, groupOf, hostOf, type OtherSettings, seqnosOf } from "./cluster-config.ts";
 import { endpointSettings, groupSettings, topSettings } from "./format-config.ts";
 import type { Resize } from "./view.ts";
 
@@ -22,6 +23,21 @@ export function extensionOf(current: ClusterConfig, next: ClusterConfig): Resize
     if (added.length !== 1 || added[0] !== seqno) throw dcrErrors.notOneNode(name, added.join());
   }
   return { kind: "extend", seqno, config: next };
+}
+
+/** Where the new node breaks a pattern that all the others follow. That is allowed, but more often a mistake. */
+export function oddities({ config, seqno: added }: Resize): Text[] {
+  const others = seqnosOf(config, "ASM").filter((seqno) => seqno !== added);
+  const asm = (seqno: number) => endpointOf(config, "ASM", seqno);
+  const hasOneHost = (seqno: number) => hostOf(config, "CSS", seqno) === hostOf(config, "ASM", seqno);
+  const loadPaths = new Set(others.map((seqno) => asm(seqno)?.loadPath));
+  const [usual] = loadPaths;
+  const found: Text[] = [];
+  if (others.every(hasOneHost) && !hasOneHost(added))
+    found.push(text("its CSS and its ASM have different values of DCR_EP_HOST", "其 CSS 与 ASM 的 DCR_EP_HOST 不同"));
+  if (loadPaths.size === 1 && asm(added)?.loadPath !== usual)
+    found.push(text(`its DCR_EP_ASM_LOAD_PATH is not ${usual}`, `其 DCR_EP_ASM_LOAD_PATH 不是 ${usual}`));
+  return found;
 }
 
 export function removalOf(current: ClusterConfig, seqno: number): Resize {

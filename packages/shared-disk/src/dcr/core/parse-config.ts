@@ -102,7 +102,7 @@ function parseEndpoint(
   return {
     name: section.identifier("DCR_EP_NAME"),
     seqno,
-    host: type === "ASM" ? section.required("DCR_EP_HOST") : (section.optional("DCR_EP_HOST") ?? ""),
+    host: type === "ASM" || section.optional("DCR_EP_HOST") !== undefined ? section.host("DCR_EP_HOST") : "",
     port: section.integer("DCR_EP_PORT", type === "DB" ? { ...portRange, default: 0 } : portRange),
     shmKey: section.integer("DCR_EP_SHM_KEY", { min: 1, max: 2 ** 32 - 1, default: 0 }),
     shmSizeMb: section.integer("DCR_EP_SHM_SIZE", { min: 10, max: 40_000, default: 0 }),

@@ -1,4 +1,5 @@
 import { assert } from "@skein/base";
+import type { Address } from "../../config/address.ts";
 import type { Tool } from "../../config/tool.ts";
 import type { MemberType } from "../../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../../dcr/core/view.ts";
@@ -51,7 +52,14 @@ export class ModelServer implements MemberHandlers {
     this.#require(this.#firstView === Number.POSITIVE_INFINITY, "started twice");
     this.#firstView = view.number;
     await this.#work("start");
+    await this.#tool.world.network.listen(this.malOf(this.seqno).address, (stream) => void stream.destroy());
   }
+
+  malOf(seqno: number): { file: string; address: Address } {
+    return { file: "mal.ini", address: { host: `${this.#group.type}${seqno}`, port: 7236 } };
+  }
+
+  async rereadMal(): Promise<void> {}
 
   async changeView(view: View, signal: AbortSignal): Promise<void> {
     this.#checkView(view);

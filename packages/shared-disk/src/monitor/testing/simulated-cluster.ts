@@ -49,6 +49,8 @@ export class SimulatedCluster {
   readonly names: string[];
   /** Hosts without a network. */
   readonly unplugged = new Set<number>();
+  /** By host: a shared disk that it does not list. */
+  readonly hiddenDisks = new Map<number, string>();
   isPowerSwitchBroken = false;
   /** Called as a write reaches a shared disk. If it kills the writer, the write is torn. */
   onWrite: (writer: SimulatedProcess, path: string) => void = () => {};
@@ -309,7 +311,12 @@ export class SimulatedCluster {
       return process.isRunning;
     };
     const systemFile = (path: string) => this.#systemFile(process, path);
-    const disk = this.#storage.attach(world, { local: this.#localDisk(process.host), systemFile, survivesWrite });
+    const disk = this.#storage.attach(world, {
+      local: this.#localDisk(process.host),
+      systemFile,
+      survivesWrite,
+      isHidden: (path) => this.hiddenDisks.get(process.host) === path,
+    });
     const connect: World["network"]["connect"] = async (options) => {
       if (options.host === "witness" && this.unplugged.has(process.host)) throw new Error("no route");
       return world.network.connect(options);

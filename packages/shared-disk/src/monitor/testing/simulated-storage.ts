@@ -9,6 +9,7 @@ export interface Attachment {
   readonly systemFile: (path: string) => string | undefined;
   /** Called as a write reaches the disk. False if the writer died, which tears the write. */
   readonly survivesWrite: (path: string) => boolean;
+  readonly isHidden: (path: string) => boolean;
 }
 
 const folder = "/dev/raw";
@@ -31,7 +32,7 @@ export class SimulatedStorage {
     this.#unsynced.clear();
   }
 
-  attach(world: World, { local, systemFile, survivesWrite }: Attachment): Disk {
+  attach(world: World, { local, systemFile, survivesWrite, isHidden }: Attachment): Disk {
     const overrides: Partial<Disk> = {
       open: async (path, options) => {
         if (!path.startsWith(folder)) return local.open(path, options);
@@ -39,7 +40,8 @@ export class SimulatedStorage {
         this.#blocksOf(path);
         return this.#open(world, path, survivesWrite);
       },
-      list: async (path) => (path === folder ? [...this.disks.keys()].map((each) => posix.basename(each)) : local.list(path)),
+      list: async (path) =>
+        path === folder ? [...this.disks.keys()].filter((each) => !isHidden(each)).map((each) => posix.basename(each)) : local.list(path),
       stat: async (path) => {
         if (path !== folder && !this.disks.has(path)) return local.stat(path);
         return { kind: path === folder ? "folder" : "file", sizeBytes: bytesOf(path), modifiedMs: 0 };

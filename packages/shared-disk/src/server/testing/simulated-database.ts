@@ -43,6 +43,7 @@ export async function simulatedDatabase({ isArchiving = false, ...options }: Clu
     /** Each row as its values with blanks between them. */
     query: (seqno: number, statement: string) => complete(rowsOf(seqno, statement)),
     addWriter: (seqno: number) => ledger.addWriter(node(seqno)),
+    longestSilenceMs: () => ledger.longestSilenceMs,
     failuresOf: (seqno: number) => ledger.figures.get(seqno)?.failures,
     /** Waits for a further commit of each node's writer, and checks that each node sees all acknowledged ones. */
     expectServing: async (...seqnos: number[]) => {

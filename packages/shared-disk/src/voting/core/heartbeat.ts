@@ -1,4 +1,5 @@
 /** What each process writes to its own region of the voting file, once a second and whenever it has news. */
+import type { Address } from "../../config/address.ts";
 import type { GroupType, MemberType } from "../../dcr/core/cluster-config.ts";
 import type { ProcessIdentity } from "../../dcr/process-identity.ts";
 import type { Failure } from "../../errors.ts";
@@ -39,6 +40,10 @@ export interface MemberHeartbeat extends Heartbeat {
   status: "INSTALL" | "STARTUP" | "AFTER REDO" | "OPEN" | "MOUNT" | "SUSPEND" | "CRASH_RECV" | "SHUTDOWN";
   /** The number of the last command finished. */
   answered: number;
+  /** Set when the last EP CHECK has failed. */
+  objection: Failure | null;
+  /** Where it listens for its peers, from EP START on. */
+  malAddress: Address | null;
   isCrashOver: boolean;
   unreachable: readonly number[];
   /** Reported by the ASM control node. */
