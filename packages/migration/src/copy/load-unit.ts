@@ -27,7 +27,7 @@ import { type DumpFolder, readWhole } from "./dump-folder.ts";
 import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, saveDump, saveOffset, wasLoaded } from "./loaded-dump.ts";
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
-import { insertRefusal } from "./refuse-values.ts";
+import { insertRefusal, listedColumns } from "./refuse-values.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
 import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
@@ -318,6 +318,7 @@ class LoadUnit implements Unit {
     const rewrite = {
       verb: insertVerb(this.#config, table.place, false),
       name: targetName(table.route),
+      names: listedColumns(table.definition).map(({ name }) => quoteIdentifier(bytesOf(name))),
       extraNames: table.route.extracted.map(({ column }) => quoteIdentifier(bytesOf(column))),
       extraLiterals: table.route.extracted.map(({ value }) => `_utf8mb4${quoteByteString(bytesOf(value))}`),
     };

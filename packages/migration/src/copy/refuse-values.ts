@@ -1,8 +1,8 @@
-/** Stops a copy or a load from MariaDB at a value that MySQL would cut without an error. */
-import { type ColumnDefinition, parseTextRow, quoteTable, type RowPacketBatch, type TableDefinition } from "@skein/mysql";
+/** Stops a copy or a load at a value that the target would change without an error. */
+import { type ColumnDefinition, parseTextRow, quoteTable, type RowPacketBatch, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { onlyInMariadb } from "../target/core/strictness.ts";
+import { changesValue, onlyInMariadb, replacesNull } from "../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { insertedColumns, insertedRows } from "./core/split-sql.ts";
 import type { TargetTablePlace } from "./structures.ts";
@@ -10,9 +10,17 @@ import type { TargetTablePlace } from "./structures.ts";
 type Batches = AsyncIterable<RowPacketBatch>;
 type Servers = Pick<CopyRun, "flavor" | "target">;
 
+interface ValueCheck {
+  /** Rows whose text does not match pass unread. */
+  readonly trace: RegExp;
+  readonly refuse: (value: string | null) => void;
+}
+
+type ChecksOf = (column: ColumnDefinition, there: ColumnDefinition) => ValueCheck[];
+
 export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTablePlace, batches: Batches): Batches {
   const { fields } = place.columns;
-  const check = rowCheck(run, quoteTable(table.schema, table.table), fields, place.definition);
+  const check = rowCheck(fields, place.definition, familyChecks(run, quoteTable(table.schema, table.table)));
   if (check === null) return batches;
   return (async function* () {
     for await (const batch of batches) {
@@ -25,33 +33,77 @@ export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTabl
   })();
 }
 
+/** The columns of an INSERT that names none. */
+export const listedColumns = ({ columns }: TableDefinition): ColumnDefinition[] => columns.filter(({ invisible }) => invisible !== true);
+
 /** Returns a check for each INSERT of a table's dump files; null if the target holds all its values. */
-export function insertRefusal(servers: Servers, source: TableDefinition, there: TableDefinition): ((statement: string) => void) | null {
-  const table = quoteTable(source.schema, source.name);
-  const whole = rowCheck(servers, table, source.columns, there);
+export function insertRefusal(servers: Servers, source: TableDefinition, target: TableDefinition): ((statement: string) => void) | null {
+  const ofFamily = familyChecks(servers, quoteTable(source.schema, source.name));
+  const checksOf: ChecksOf = (column, there) => [...ofFamily(column, there), ...typeChecks(column, there), ...charsetChecks(column, there)];
+  const whole = rowCheck(source.columns, target, checksOf);
   if (whole === null) return null;
   const columnOf = (name: string) => source.columns.find((column) => column.name.toLowerCase() === textOf(name).toLowerCase()) ?? null;
   return (statement) => {
     if (!whole.trace.test(statement)) return;
-    const fields = insertedColumns(statement)?.map(columnOf) ?? source.columns.filter(({ invisible }) => invisible !== true);
-    const check = rowCheck(servers, table, fields, there);
+    const check = rowCheck(insertedColumns(statement)?.map(columnOf) ?? listedColumns(source), target, checksOf);
     for (const row of insertedRows(statement)) check?.refuse(row);
   };
 }
 
-function rowCheck({ flavor, target }: Servers, table: string, fields: readonly (ColumnDefinition | null)[], there: TableDefinition) {
-  if (flavor !== "mariadb" || target.flavor !== "mysql" || target.isTiDB) return null;
-  const byName = new Map(there.columns.map((column) => [column.name.toLowerCase(), column]));
+function rowCheck(fields: readonly (ColumnDefinition | null)[], target: TableDefinition, checksOf: ChecksOf) {
+  const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   const checks = fields.flatMap((column, at) => {
-    const values = column && onlyInMariadb(column, byName.get(column.name.toLowerCase()));
-    return column === null || values === null ? [] : [{ at, name: column.name, values }];
+    const there = column && byName.get(column.name.toLowerCase());
+    return column && there ? checksOf(column, there).map((check) => ({ ...check, at })) : [];
   });
   if (checks.length === 0) return null;
   return {
-    trace: new RegExp([...new Set(checks.map(({ values }) => values.trace.source))].join("|")),
+    trace: new RegExp([...new Set(checks.map(({ trace }) => trace.source))].join("|")),
     refuse(row: readonly (string | null)[]): void {
-      const found = checks.find(({ at, values }) => values.has(row[at] ?? ""));
-      if (found !== undefined) throw dmErrors.valueNotInMysql([table, found.name]);
+      for (const { at, refuse } of checks) refuse(row[at] ?? null);
     },
   };
+}
+
+function valueCheck(trace: RegExp, isRefused: (value: string | null) => boolean, errorOf: (value: string | null) => Error): ValueCheck {
+  return {
+    trace,
+    refuse: (value) => {
+      if (isRefused(value)) throw errorOf(value);
+    },
+  };
+}
+
+function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
+  return (column, there) => {
+    const values = flavor === "mariadb" && target.flavor === "mysql" && !target.isTiDB ? onlyInMariadb(column, there) : null;
+    if (values === null) return [];
+    return [
+      valueCheck(
+        values.trace,
+        (value) => values.has(value ?? ""),
+        () => dmErrors.valueNotInMysql([table, column.name]),
+      ),
+    ];
+  };
+}
+
+/** What `lostDigits` asks the source in a copy. */
+function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueCheck[] {
+  const changes = changesValue(column, there);
+  const errorOf = (value: string | null) => dmErrors.valueChanged([there.name, value ?? "NULL"]);
+  return [
+    ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
+    ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
+  ];
+}
+
+/** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */
+function charsetChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  const { family } = typeFacts[own.name];
+  const charsets = [own.charset ?? "binary", there.charset ?? "binary"].map((charset) => charset.replace(/^utf8(?:mb[34])?$/, "utf8"));
+  if ((family !== "text" && family !== "members") || charsets[0] === charsets[1] || charsets.includes("binary")) return [];
+  const differing = charsets.some((charset) => /^(?:ucs2|utf16|utf32)/.test(charset)) ? /[^]/ : /[\x80-\xff]/;
+  const errorOf = () => dmErrors.valueChanged([name, `of a dump file: a load does not convert ${own.charset} to ${there.charset}`]);
+  return [valueCheck(differing, (value) => differing.test(value ?? ""), errorOf)];
 }

@@ -46,11 +46,11 @@ test("statements are the same wherever the stream is cut", () => {
 });
 
 test("an INSERT for another table keeps its rows", () => {
-  const to = { verb: "REPLACE", name: "`x`.`y`", extraNames: [], extraLiterals: [] };
+  const to = { verb: "REPLACE", name: "`x`.`y`", names: ["`c`"], extraNames: [], extraLiterals: [] };
   expect(rewriteInsert("\nINSERT INTO `t` (`a`,`b``)`) VALUES\n(1,')'),(2,'')", to)).toBe(
     "REPLACE INTO `x`.`y` (`a`,`b``)`) VALUES (1,')'),(2,'')",
   );
-  expect(rewriteInsert("INSERT INTO `d`.`t` VALUES (1)", to)).toBe("REPLACE INTO `x`.`y`  VALUES (1)");
+  expect(rewriteInsert("INSERT INTO `d`.`t` VALUES (1)", to)).toBe("REPLACE INTO `x`.`y` (`c`) VALUES (1)");
   expect(rewriteInsert("INSERT INTO t (`a`) VALUES ('(\\')'),(NOW(6))", { ...to, extraNames: ["`p`"], extraLiterals: ["'1'"] })).toBe(
     "REPLACE INTO `x`.`y` (`a`,`p`) VALUES ('(\\')','1'),(NOW(6),'1')",
   );
@@ -58,11 +58,12 @@ test("an INSERT for another table keeps its rows", () => {
 });
 
 test("the columns and quoted values of an INSERT are read back", () => {
-  const statement = "INSERT INTO `t` (`a``,b`, c) VALUES\n(1,_latin1'it''s \\'),(\\0'),\n(CONVERT(\"x\" USING ascii), '')";
+  const statement = "INSERT INTO `t` (`a``,b`, c) VALUES\n(1,_latin1'it''s \\'),(\\0'),\n(CONVERT(\"x\" USING ascii), ''),(NULL, 'NULL')";
   expect(insertedColumns(statement)).toEqual(["a`,b", "c"]);
   expect([...insertedRows(statement)]).toEqual([
-    ["", "it's '),(\0"],
+    ["1", "it's '),(\0"],
     ["x", ""],
+    [null, "NULL"],
   ]);
   expect(insertedColumns("INSERT INTO t VALUES (1)")).toBeNull();
 });

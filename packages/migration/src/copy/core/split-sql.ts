@@ -69,14 +69,20 @@ const insertHead =
  */
 export function rewriteInsert(
   statement: string,
-  to: { readonly verb: string; readonly name: string; readonly extraNames: readonly string[]; readonly extraLiterals: readonly string[] },
+  to: {
+    readonly verb: string;
+    readonly name: string;
+    /** Quoted; for a statement without a column list, since the target's order may differ. */
+    readonly names: readonly string[];
+    readonly extraNames: readonly string[];
+    readonly extraLiterals: readonly string[];
+  },
 ): string | null {
   const head = insertHead.exec(statement);
   if (head === null) return null;
-  let columns = head[1] ?? "";
+  let columns = head[1] ?? `(${to.names.join(",")})`;
   const rows = statement.slice(head[0].length);
   if (to.extraNames.length === 0) return `${to.verb} INTO ${to.name} ${columns} VALUES ${rows}`;
-  if (columns === "") return null;
   columns = `${columns.slice(0, -1)},${to.extraNames.join(",")})`;
   const extra = `,${to.extraLiterals.join(",")}`;
   let out = "";
@@ -106,22 +112,26 @@ export function insertedColumns(statement: string): string[] | null {
 
 const escapes: Readonly<Record<string, string>> = { "0": "\0", b: "\b", n: "\n", r: "\r", t: "\t", Z: "\x1a" };
 
-/** The rows of an INSERT. A value is the bytes between its quotes, and empty if it has none. */
-export function* insertedRows(statement: string): Generator<string[]> {
-  let row: string[] = [];
-  let value = "";
+/** The rows of an INSERT. A value is the bytes between its quotes, or its text if it has none. */
+export function* insertedRows(statement: string): Generator<(string | null)[]> {
+  let row: (string | null)[] = [];
+  let quoted: string | null = null;
+  let valueStart = 0;
   let depth = 0;
   for (let at = insertHead.exec(statement)?.[0].length ?? statement.length; at < statement.length; at++) {
     const character = statement[at];
     if (character === "'" || character === '"') {
-      if (statement[at - 1] === character) value += character; // a doubled quote
+      quoted ??= "";
+      if (statement[at - 1] === character) quoted += character; // a doubled quote
       const start = ++at;
       while (at < statement.length && statement[at] !== character) at += statement[at] === "\\" ? 2 : 1;
-      value += statement.slice(start, at).replaceAll(/\\(.)/gs, (_, letter: string) => escapes[letter] ?? letter);
-    } else if (character === "(") depth++;
+      quoted += statement.slice(start, at).replaceAll(/\\(.)/gs, (_, letter: string) => escapes[letter] ?? letter);
+    } else if (character === "(" && ++depth === 1) valueStart = at + 1;
     else if (depth === 1 && (character === "," || character === ")")) {
-      row.push(value);
-      value = "";
+      const text = statement.slice(valueStart, at).trim();
+      row.push(quoted ?? (/^NULL$/i.test(text) ? null : text));
+      quoted = null;
+      valueStart = at + 1;
     }
     if (character !== ")" || --depth > 0) continue;
     yield row;

@@ -84,8 +84,8 @@ export async function reportedDifferences(source: DatabaseServer, target: Databa
 }
 
 /** Runs the statements in the source, and migrates the result through dump files. */
-export async function dumpAndLoad(source: DatabaseServer, target: DatabaseServer, sql: string): Promise<void> {
-  await prepare(source, target, { copied: "", logged: sql });
+export async function dumpAndLoad(source: DatabaseServer, target: DatabaseServer, sql: string, prepared = "DO 0"): Promise<void> {
+  await prepare(source, target, { prepared, copied: "", logged: sql });
   await target.sql("DROP DATABASE dm_meta");
   await using folder = await mkdtempDisposable(`${tmpdir()}/skein-json-`);
   const usual = testSubtask(source, target, { mode: "full" });
