@@ -163,14 +163,19 @@ test("a MySQL server that takes the source's place is reported while it lacks ap
   const before = start(config);
   await synced(before, config);
   await before.unit.stop(10_000);
-  const after = start({ ...config, from: testSubtask(second, target).from });
+  const applied = await positionOf(first);
+  await first.sql("CREATE DATABASE copied_later");
+  const copy: CopyWatermarks = { lowest: applied, end: await positionOf(first), table: () => null };
+  const after = start({ ...config, from: testSubtask(second, target).from }, "w1", world, copy);
   const codes = () => {
     const status = after.unit.status();
     return status.kind === "Sync" ? status.sync.warnings?.map(({ code }) => code) : null;
   };
   try {
     await expect.poll(codes, { timeout: 30_000 }).toEqual([36157]);
-    await second.sql(`SET GLOBAL gtid_purged = '+${(await positionOf(first)).gtidSet?.toString()}'`);
+    const status = after.unit.status();
+    expect(status.kind === "Sync" && status.sync.warnings?.[0]?.detail).toContain(copy.end.gtidSet?.toString());
+    await second.sql(`SET GLOBAL gtid_purged = '+${copy.end.gtidSet?.toString()}'`);
     await expect.poll(codes, { timeout: 30_000 }).toEqual([]);
   } finally {
     await after.kill();

@@ -12,6 +12,7 @@ import {
   formatPosition,
   type GtidSet,
   gtidSetSubtract,
+  gtidSetUnion,
   logStatus,
   type MysqlEndpoint,
   mariadbGtidsByReading,
@@ -72,7 +73,11 @@ export class LogWatch {
     const beyond = watermarks.filter((mark) => comparePositions(mark, { file: now.file, offset: now.sizeBytes, gtidSet: null }) > 0);
     if (beyond[0] !== undefined && (order.by === "file" || (await this.#reuses(beyond, log, "through", signal))))
       throw dmErrors.logReset([formatPosition(beyond[0])]);
-    if (known !== null && known.owner !== log.owner && log.flavor === "mysql") this.#unconfirmed = this.#options.applied().gtidSet;
+    if (known !== null && known.owner !== log.owner && log.flavor === "mysql") {
+      // The copy has brought transactions that replication has yet to pass.
+      const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
+      this.#unconfirmed = sets.length === 0 ? null : sets.reduce((all, set) => gtidSetUnion(all, set));
+    }
     this.#note(now);
   }
 
