@@ -74,6 +74,8 @@ interface Turn {
 export class ShardDdl {
   readonly #options: ShardDdlOptions;
   readonly #logged: LoggedStatement;
+  /** For the clauses that a tool's swap stands for: their own ALTER, which SQL patterns of filters are meant for. */
+  readonly #toolTexts = new Map<DdlStatement, string>();
   #hasWatched = false;
   #hasHeld = false;
 
@@ -209,8 +211,12 @@ export class ShardDdl {
       return await this.#plainly(part, { ...turn, isWhole: false });
     const action = online.handle({ kind: "rename", schema, table, toSchema: part.to.schema, toTable: part.to.table, sql: "" });
     if (action.kind !== "execute") return nothingDone;
-    const saved = action.ddls.flatMap((sql) => this.#logged.parse(sql)).map((statement) => withDefaultSchema(statement, part.to.schema));
-    const statements = saved.flatMap(partsOf).flatMap((each) => each.statements);
+    const statements = action.ddls.flatMap((sql) => {
+      const saved = this.#logged.parse(sql).map((statement) => withDefaultSchema(statement, part.to.schema));
+      const clauses = saved.flatMap(partsOf).flatMap((each) => each.statements);
+      for (const clause of clauses) this.#toolTexts.set(clause, sql);
+      return clauses;
+    });
     const outcome = await this.#tablePart({ kind: "alter", table: part.to, statements }, { ...turn, isWhole: false });
     if (shards.holds.standing(shards.holdKey(part.to), this.#logged.place) === "held") return outcome;
     online.forget(action.record);
@@ -293,7 +299,7 @@ export class ShardDdl {
   async #runAlter(part: TablePart, { steps }: Run, turn: Turn, before: TableDefinition): Promise<DdlOutcome> {
     if (turn.isWhole) return await this.#plainly(part, turn);
     const { rebuilt, flavor, tracker, tables } = this.#options;
-    const { event, signal } = this.#logged;
+    const { signal } = this.#logged;
     for (const statement of part.statements.filter((_, at) => steps[at] === "run")) {
       const outline = outlineStatement(printStatement(statement, { dialect: flavor }), { flavor });
       if (outline !== null && !this.#isFiltered(statement, part.table, before))
@@ -302,7 +308,8 @@ export class ShardDdl {
     const outcomes: DdlOutcome[] = [];
     for (const [at, statement] of part.statements.entries()) {
       if (steps[at] !== "run") this.#tracked(statement, part.table, turn);
-      if (steps[at] !== "skip") outcomes.push(await rebuilt.run([steps[at] === "run" ? statement : asModify(statement)], event, signal));
+      if (steps[at] !== "skip")
+        outcomes.push(await rebuilt.run([steps[at] === "run" ? statement : asModify(statement)], this.#eventOf(statement), signal));
     }
     tables.forget();
     const table = tracker.table(before.schema, before.name) ?? before;
@@ -436,8 +443,13 @@ export class ShardDdl {
     return tracker.table(schema, table);
   }
 
+  #eventOf(statement: DdlStatement): QueryEvent {
+    const { event } = this.#logged;
+    return { ...event, sql: this.#toolTexts.get(statement) ?? event.sql };
+  }
+
   #isFiltered(statement: DdlStatement, { schema, table }: TableRef, before?: TableDefinition): boolean {
-    const question = { schema, table, eventTypes: ddlEventTypes(statement, before), sql: this.#logged.event.sql };
+    const question = { schema, table, eventTypes: ddlEventTypes(statement, before), sql: this.#eventOf(statement).sql };
     const { decision, eventType } = this.#options.eventFilter.decideStatement(question);
     if (decision === "error") throw dmErrors.eventFilter([eventType, tableName({ schema, table })]);
     return decision === "ignore";

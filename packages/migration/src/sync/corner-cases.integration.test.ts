@@ -317,6 +317,50 @@ test("a new table that has rows in the target is reported", async () => {
   expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([{ code: 36156, detail: expect.stringContaining("`n`") }]);
 });
 
+test("an update brings its whole row after a row filter has skipped an earlier one", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, title TEXT, draft BOOL); INSERT INTO t VALUES (1, 'first', TRUE)",
+    logged: "UPDATE t SET title = 'final'; UPDATE t SET draft = FALSE",
+  });
+  const unused = { insertValueExpr: "", updateOldValueExpr: "", deleteValueExpr: "" };
+  await catchUp({ ...config, expressionFilters: [{ name: "drafts", schema: "d", table: "t", updateNewValueExpr: "draft", ...unused }] });
+  await expectEqual(mariadb, other, "d");
+});
+
+test("within MySQL: an update changes only the sign of a zero", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, v DOUBLE); INSERT INTO t VALUES (1, 0)";
+  await catchUp(await prepare(mysql8, mysql, { copied, logged: "UPDATE t SET v = -0e0" }));
+  for (const server of [mysql8, mysql]) expect(await server.sql("SELECT CAST(v AS CHAR) v FROM d.t")).toEqual([{ v: "-0" }]);
+});
+
+test.each(["", "pessimistic"] as const)("an SQL pattern filters the ALTER of gh-ost, with shard-mode '%s'", async (shardMode) => {
+  const config = await prepare(mariadb, other, {
+    copied: twoRows,
+    logged: "CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho DROP COLUMN a; RENAME TABLE t TO _t_del, _t_gho TO t",
+  });
+  const rule = {
+    schemaPattern: "d",
+    tablePattern: "t",
+    events: [],
+    sqlPatterns: ["^ALTER TABLE .* DROP COLUMN"],
+    action: "Ignore",
+  } as const;
+  await catchUp({ ...config, shardMode, filters: [rule] });
+  expect(await other.sql("SELECT a FROM d.t WHERE k = 0")).toEqual([{ a: "1.55" }]);
+});
+
+test.each([
+  ["VARCHAR(9) CHARSET latin1", "VARCHAR(9) CHARSET utf8mb4", "'café'", "'cafe'"],
+  ["DECIMAL(5,2)", "DECIMAL(5,1)", "1.25", "1.20"],
+  ["TIMESTAMP NULL", "TIMESTAMP NOT NULL", "NULL", "'2020-01-01'"],
+])("a load of %s into %s stops at %s, and takes %s", async (own, there, changed, kept) => {
+  const load = (value: string) =>
+    dumpAndLoad(mariadb, other, `CREATE TABLE t (v ${own}); INSERT INTO t VALUES (${value})`, `CREATE TABLE t (v ${there})`);
+  await expect(load(changed)).rejects.toMatchObject({ code: 36104 });
+  await load(kept);
+  expect(await other.sql(`SELECT 1 FROM d.t WHERE v = ${kept}`)).toHaveLength(1);
+});
+
 test("a temporary table is still known after a restart", async () => {
   const config = await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" });
   await using session = await openSql(mariadb, { database: "d" });

@@ -146,7 +146,9 @@ export class RebuiltDdl {
                 ? { schema: online.realSchema, name: online.realTable }
                 : { schema, name: table },
             );
-            for (const single of this.#split(real, event)) outcomes.push(await this.#real(single, copying, signal));
+            // SQL patterns of filters are meant for the ALTER, not for the RENAME that stands for it.
+            const alter = { ...copying, sql: ddl };
+            for (const single of this.#split(real, alter)) outcomes.push(await this.#real(single, alter, signal));
           }
         }
         // Deleted together with the checkpoint, since an earlier restart still needs the record.
@@ -166,8 +168,8 @@ export class RebuiltDdl {
       const outline = outlineStatement(sql, { flavor });
       if (outline !== null) await refuseOwnValues(this.#options, outline, table, signal);
     }
+    for (const sql of ddls) await refuseSharedAlter(this.#options, table, this.#parse(sql), { ...event, sql }, signal);
     const saved = ddls.flatMap((sql) => this.#parse(sql));
-    await refuseSharedAlter(this.#options, table, saved, event, signal);
     const changes = saved.flatMap((one) => (one.kind === "alterTable" ? one.changes : []));
     const difference = toolDifference(changes, ghostTable);
     if (difference === null) return;

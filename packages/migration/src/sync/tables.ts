@@ -274,16 +274,17 @@ export class Tables {
       jsonColumns,
       hasLongTimestamps: hasLongTimestamps(server),
     });
+    const filter = expressionFilter.isEmpty ? null : expressionFilter.forTable(definition);
     const exactJson = plan.columns.filter(({ isExactJson }) => isExactJson).map(({ sourceIndex }) => sourceIndex);
     return {
       schema,
       table,
       map,
       rows: {
-        plan,
+        plan: filter?.skipsUpdates === true ? { ...plan, mayBeStale: true } : plan,
         decoder: createRowDecoder(map, definition, exactJson),
         periodEnd: periodEndOf(definition),
-        filter: expressionFilter.isEmpty ? null : expressionFilter.forTable(definition),
+        filter,
         ignoresInsert: ignores("insert"),
         ignoresUpdate: ignores("update"),
         ignoresDelete: ignores("delete"),

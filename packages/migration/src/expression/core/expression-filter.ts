@@ -11,6 +11,7 @@ import { ExpressionError } from "./parse.ts";
 import { truth } from "./values.ts";
 
 export interface RowFilter {
+  readonly skipsUpdates: boolean;
   /** `before` for update and delete, `after` for insert and update; values in the order of the table's columns. */
   keepRow(kind: "insert" | "update" | "delete", before: Row | null, after: Row | null): boolean;
 }
@@ -40,6 +41,7 @@ export function createExpressionFilter(
       if (own.length === 0) return null;
       const compiled = own.map((rule) => compileRule(rule, table, localTime, nowMs));
       const filter: RowFilter = {
+        skipsUpdates: compiled.some(({ updateOld, updateNew }) => updateOld !== null || updateNew !== null),
         keepRow: (kind, before, after) => !compiled.some((rule) => isDropped(rule, kind, before ?? [], after ?? [])),
       };
       byTable.set(table, filter);

@@ -66,7 +66,7 @@ export function guardedFilter(plan: TablePlan, filter: RowFilter): RowFilter {
         throw lacking(plan, `an expression filter needs column ${column.name}`);
       },
     });
-  return { keepRow: (kind, before, after) => filter.keepRow(kind, guarded(before), guarded(after)) };
+  return { ...filter, keepRow: (kind, before, after) => filter.keepRow(kind, guarded(before), guarded(after)) };
 }
 
 /** Throws 36107 if the log has too little for a correct result, and 36108 if the target may be too far ahead for one. */

@@ -305,7 +305,7 @@ class Updates {
     let isChanged = false;
     for (const column of plan.columns) {
       const { sourceIndex: index } = column;
-      if (index < 0 || before[index] === after[index] || (Number.isNaN(before[index]) && Number.isNaN(after[index]))) continue;
+      if (index < 0 || (Object.is(before[index], after[index]) && !plan.mayBeStale)) continue;
       table.changed.add(column);
       isChanged = true;
     }

@@ -73,6 +73,8 @@ export interface TablePlan {
   readonly countsRows: boolean;
   /** A row that is removed and put again loses nothing. */
   readonly isWhole: boolean;
+  /** A row filter skips some updates, so the target's row may be older than an update's before image. */
+  readonly mayBeStale: boolean;
   readonly isSequence: boolean;
   /** The target may find rows by their values without scanning the table. */
   readonly hasIndex: boolean;
@@ -210,6 +212,7 @@ export function planTable(
     ownRowStart: role === "cascades" ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
     countsRows: keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
+    mayBeStale: false,
     isSequence,
     hasIndex: target.indexes.some(({ parts }) => position.has(parts[0]?.column?.toLowerCase() ?? "")),
     scansInOrder:
