@@ -76,6 +76,7 @@ export { Secret } from "./core/secret.ts";
 export { formatSize, parseSize } from "./core/size.ts";
 export { decodePem, decodeText } from "./core/text.ts";
 export { readTlsFiles, type TlsFilePaths } from "./core/tls-paths.ts";
+export { TransientMap } from "./core/transient-map.ts";
 export { crc32, type DigestAlgorithm, hexDigest } from "./digest.ts";
 export { Backoff, Semaphore } from "./limits.ts";
 export {

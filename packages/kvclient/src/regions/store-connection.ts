@@ -2,7 +2,7 @@
  * The connection to one store: one stream of batched commands, on which the requests of one turn go out together and answers come
  * in any order, and unary calls for the few that have no place on it.
  */
-import type { TlsFiles, World } from "@skein/base";
+import { type TlsFiles, TransientMap, type World } from "@skein/base";
 import { type CallOptions, type ClientStream, createRpcClient, type Input, type RpcClient, RpcError, type UnaryMethod } from "@skein/rpc";
 import { tikvpb } from "@skein/store/wire";
 
@@ -26,7 +26,7 @@ export class StoreConnection implements Disposable {
   readonly address: string;
   private readonly world: World;
   private readonly client: RpcClient;
-  private readonly pending = new Map<number, Pending>();
+  private readonly pending = new TransientMap<number, Pending>();
   private requests: tikvpb.BatchRequest[] = [];
   private ids: number[] = [];
   private stream: ClientStream<tikvpb.BatchCommandsRequest> | null = null;

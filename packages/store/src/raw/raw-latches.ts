@@ -1,4 +1,5 @@
 /** Blind writes of a key run together; a compare-and-swap runs alone, and in the order in which it came. */
+import { TransientMap } from "@skein/base";
 
 interface Line {
   shared: number;
@@ -7,7 +8,7 @@ interface Line {
 }
 
 export class RawLatches {
-  readonly #lines = new Map<string, Line>();
+  readonly #lines = new TransientMap<string, Line>();
 
   /** Null if the key was free and is now held. Call `release` either way. */
   acquire(name: string, alone: boolean): Promise<void> | null {

@@ -7,28 +7,23 @@
  * A reader whose 1 came before a is older than the writer's timestamp. One whose 1 came after a meets the lock in 2, or what c
  * left behind in 3. So nobody reads at a timestamp twice and sees two states.
  */
-import { compareBytes, isInRange, keyText } from "@skein/base";
+import { compareBytes, isInRange, keyText, TransientMap } from "@skein/base";
 import type { KeyRange } from "../engine/engine.ts";
 import type { RegionDescription } from "../region-kv.ts";
 import { type KeyError, lockInfoOf } from "./core/key-state.ts";
 import { decodeKey, maxTs } from "./core/keys.ts";
+import type { MemoryLock } from "./core/prewrite.ts";
 import { blockedBy, lockForReader, type ReadOptions } from "./core/read.ts";
-import type { Lock } from "./core/records.ts";
 import type { LedTerm } from "./recent-writes.ts";
 
-interface HeldLock {
-  readonly key: Uint8Array;
-  readonly lock: Lock;
-}
-
-interface Held extends HeldLock {
+interface Held extends MemoryLock {
   /** Notified when the command's locks are released. */
   readonly waiters: (() => void)[];
 }
 
 export class ConcurrencyManager {
   #maxTs = 0n;
-  readonly #locks = new Map<string, Held>();
+  readonly #locks = new TransientMap<string, Held>();
   /** The greatest timestamp that a correct client can have; null if unknown. */
   #limit: bigint | null = null;
 
@@ -57,9 +52,9 @@ export class ConcurrencyManager {
   }
 
   /** In the same synchronous step as the decision that read `maxTs`. */
-  hold(locks: readonly HeldLock[]): Disposable {
+  hold(locks: readonly MemoryLock[]): Disposable {
     const waiters: (() => void)[] = [];
-    const held = locks.map(({ key, lock }) => ({ name: keyText(key), key, lock, waiters }));
+    const held = locks.map(({ name, key, lock }) => ({ name, key, lock, waiters }));
     for (const each of held) this.#locks.set(each.name, each);
     return {
       [Symbol.dispose]: () => {
@@ -97,8 +92,8 @@ export class ConcurrencyManager {
     return found === null ? null : { locked: lockInfoOf(found.userKey, found.lock) };
   }
 
-  #first(range: KeyRange, matches: (held: HeldLock, userKey: Uint8Array) => boolean) {
-    let first: { held: HeldLock; userKey: Uint8Array } | null = null;
+  #first(range: KeyRange, matches: (held: MemoryLock, userKey: Uint8Array) => boolean) {
+    let first: { held: MemoryLock; userKey: Uint8Array } | null = null;
     for (const held of this.#locks.values()) {
       const { key } = held;
       if (!isInRange(key, range.start, range.end)) continue;

@@ -1,4 +1,5 @@
 /** Serialises commands that touch the same keys. A command joins all its queues at once, which rules out deadlock. */
+import { TransientMap } from "@skein/base";
 
 interface Holder {
   /** Earlier holders of its keys that have not released them. */
@@ -9,7 +10,7 @@ interface Holder {
 
 export class Latches {
   /** The last in each key's queue. */
-  readonly #last = new Map<string, Holder>();
+  readonly #last = new TransientMap<string, Holder>();
   #waiting = 0;
 
   /** Commands that wait. */

@@ -61,8 +61,8 @@ export class RecentWrites {
     const recent = this.#at(name);
     if (recent === undefined) return isPresent ? null : [];
     if (recent.maxTs >= startTs) return null;
-    if (recent.newest !== null && recent.led === led) return [versionOf(recent.newest, recent.newestTs)];
-    return isPresent ? null : [];
+    if (!isPresent) return [];
+    return recent.newest !== null && recent.led === led ? [versionOf(recent.newest, recent.newestTs)] : null;
   }
 
   /** The newest put or delete at or before `ts`; null if the engine must be asked. */

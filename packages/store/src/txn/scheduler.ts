@@ -9,7 +9,7 @@ import type { EngineReader } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionWrite } from "../region-kv.ts";
 import type { ConcurrencyManager } from "./concurrency.ts";
 import { Changes } from "./core/key-state.ts";
-import type { Lock } from "./core/records.ts";
+import type { MemoryLock } from "./core/prewrite.ts";
 import { Latches } from "./latches.ts";
 import type { LedTerm, RecentWrites } from "./recent-writes.ts";
 
@@ -21,7 +21,7 @@ export interface Acting {
   readonly led: LedTerm | null;
   readonly changes: Changes;
   /** In the step that read `maxTs`: from now on readers meet these. */
-  hold(locks: readonly { readonly key: Uint8Array; readonly lock: Lock }[]): void;
+  hold(locks: readonly MemoryLock[]): void;
   /** Runs when the writes are decided, or there are none, while the latches are still held. */
   afterwards(run: () => void): void;
 }

@@ -2,7 +2,7 @@
  * One region's replica on this store: its Raft state, what waits on it, and what is known of it. It decides nothing about other
  * regions and does no I/O.
  */
-import { assert } from "@skein/base";
+import { assert, TransientMap } from "@skein/base";
 import { type CommitGroups, type Entry, type HardState, type LogView, Raft } from "@skein/raft";
 import type { LogPosition, RegionLog } from "../../raftlog/region-log.ts";
 import { RegionError, type RegionWrite } from "../../region-kv.ts";
@@ -107,7 +107,7 @@ export class Peer {
   queuedBytes = 0;
   /** Until this tick, writes wait to learn the new leader after a transfer. */
   #heldToTick = 0;
-  readonly proposals = new Map<number, Proposal[]>();
+  readonly proposals = new TransientMap<number, Proposal[]>();
   readsNew: PendingRead[] = [];
   readonly readsAsked = new Map<string, PendingRead[]>();
   readsReady: { readonly index: number; readonly reads: readonly PendingRead[] }[] = [];

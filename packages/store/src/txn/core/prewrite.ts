@@ -50,6 +50,10 @@ export interface PrewriteOptions {
   readonly maxTs: bigint;
 }
 
+export interface MemoryLock extends Pick<KeyState, "key" | "name"> {
+  readonly lock: Lock;
+}
+
 export interface Prewritten {
   readonly errors: readonly KeyError[];
   /** 0: the client must ask for a commit timestamp and commit. */
@@ -57,7 +61,7 @@ export interface Prewritten {
   /** Non-zero if the transaction is committed. */
   readonly onePcCommitTs: bigint;
   /** Readers must meet these until the writes are applied. */
-  readonly memoryLocks: readonly { readonly key: Uint8Array; readonly lock: Lock }[];
+  readonly memoryLocks: readonly MemoryLock[];
 }
 
 const lockKinds: Partial<Record<kvrpcpb.Op, LockKind>> = { Put: "put", Insert: "put", Del: "delete", Lock: "lock" };
@@ -122,7 +126,7 @@ export function prewrite(options: PrewriteOptions, items: readonly PrewriteItem[
   }
   if (errors.length > 0) return { errors, minCommitTs: 0n, onePcCommitTs: 0n, memoryLocks: [] };
 
-  const memoryLocks: { key: Uint8Array; lock: Lock }[] = [];
+  const memoryLocks: MemoryLock[] = [];
   for (const { state, mutation } of items) {
     const kind = lockKinds[mutation.op];
     if (kind === undefined) continue; // only checked
@@ -151,7 +155,7 @@ export function prewrite(options: PrewriteOptions, items: readonly PrewriteItem[
       generation: 0n,
     };
     if (value !== null && shortValue === null) changes.putValue(state, startTs, value);
-    if (isAsync || onePc) memoryLocks.push({ key: state.key, lock });
+    if (isAsync || onePc) memoryLocks.push({ key: state.key, name: state.name, lock });
     if (!onePc) {
       changes.putLock(state, lock);
       continue;
