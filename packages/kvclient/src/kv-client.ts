@@ -13,6 +13,7 @@ import type { StoreConnection } from "./regions/store-connection.ts";
 import type { CommitTools } from "./txn/committer.ts";
 import { Coordinator, type CoordinatorOptions } from "./txn/coordinator.ts";
 import { destroyRange } from "./txn/destroy-range.ts";
+import { LockCommits } from "./txn/lock-commits.ts";
 import { LockResolver } from "./txn/lock-resolver.ts";
 import { RegionSnapshot, type Snapshot } from "./txn/snapshot.ts";
 import { KvTransaction, type Transaction, type TransactionOptions } from "./txn/transaction.ts";
@@ -105,23 +106,18 @@ export function createKvClient(world: World, options: KvClientOptions): KvClient
   const requests = new RegionRequests(new RegionCache(world, pd, "txn", connections, tls));
   const resolver = new LockResolver(world, pd, requests, controller.signal);
   const background = new Set<Promise<void>>();
-  const tools: CommitTools = {
-    world,
-    pd,
-    requests,
-    resolver,
-    closing: controller.signal,
-    background: (work) => {
-      const watched = work
-        .catch((error: unknown) => {
-          // The next transaction to meet these locks resolves them.
-          if (!isAbort(error) && !kvErrors.closed.is(error))
-            world.log.warn("a transaction's locks were left behind", { error: error instanceof CodedError ? error.detail : String(error) });
-        })
-        .finally(() => background.delete(watched));
-      background.add(watched);
-    },
+  const inBackground = (work: Promise<void>) => {
+    const watched = work
+      .catch((error: unknown) => {
+        // The next transaction to meet these locks resolves them.
+        if (!isAbort(error) && !kvErrors.closed.is(error))
+          world.log.warn("a transaction's locks were left behind", { error: error instanceof CodedError ? error.detail : String(error) });
+      })
+      .finally(() => background.delete(watched));
+    background.add(watched);
   };
+  const lockCommits = new LockCommits(world, requests, controller.signal, inBackground);
+  const tools: CommitTools = { world, pd, requests, resolver, lockCommits, closing: controller.signal, background: inBackground };
 
   const settled = async () => {
     while (background.size > 0) await Promise.all(background);

@@ -9,7 +9,7 @@ export interface RegionWork<T> {
   /** With it, a region's items are divided into batches of limited size. Without it, they are one batch. */
   readonly sizeOf?: (item: T) => number;
   /** Batches in flight; 2 to 16 by default. */
-  readonly concurrencyMax?: number;
+  readonly concurrencyMax?: number | undefined;
   /** Returns the items to send again in the next round. */
   readonly send: (region: CachedRegion, batch: readonly T[]) => Promise<readonly T[]>;
   readonly afterRound?: () => Promise<void>;

@@ -10,6 +10,7 @@ import { type KeyMode, RegionCache } from "../regions/region-cache.ts";
 import { RegionRequests } from "../regions/region-requests.ts";
 import type { StoreConnection } from "../regions/store-connection.ts";
 import type { CommitTools } from "../txn/committer.ts";
+import { LockCommits } from "../txn/lock-commits.ts";
 import { LockResolver } from "../txn/lock-resolver.ts";
 import { RegionSnapshot } from "../txn/snapshot.ts";
 import { KvTransaction, type TransactionOptions } from "../txn/transaction.ts";
@@ -121,7 +122,8 @@ export function createSimulatedCluster(simulation: Simulation, options: Simulate
       if (dies === "behind the answer") end();
       work.catch(() => {}); // readers resolve any locks that it leaves
     };
-    const tools: CommitTools = { world: mortal, pd, requests, resolver, closing: signal, background };
+    const lockCommits = new LockCommits(mortal, requests, signal, background);
+    const tools: CommitTools = { world: mortal, pd, requests, resolver, lockCommits, closing: signal, background };
     return {
       death,
       begin: async (transaction = {}) => new KvTransaction(tools, await timestamp(), transaction),

@@ -91,3 +91,29 @@ test.each(["locking", "committing"])("the many locks of a client that died after
   await simulation.complete(takeOver());
   expect(messages).toBeLessThan(100);
 });
+
+test("transactions that commit together share one request per region for their locks, also across a split", async () => {
+  const simulation = new Simulation({ seed: 1 });
+  const { clock } = simulation.world("network");
+  let messageCount = 0;
+  using cluster = createSimulatedCluster(simulation, { pause: async () => void messageCount++ });
+  const keysOf = (id: number) => ["a", "n", "z"].map((letter) => Buffer.from(`${letter}${id}`));
+  const ids = [1, 2, 3, 4, 5];
+  const writeAndRead = async () => {
+    await cluster.regions.split([encodeKey(Buffer.from("m"))]);
+    const client = cluster.client();
+    const write = async (id: number) => {
+      const transaction = await client.begin();
+      for (const key of keysOf(id)) transaction.put(key, key);
+      await transaction.commit();
+    };
+    await Promise.all(ids.map(write));
+    await cluster.regions.split([encodeKey(Buffer.from("x"))]);
+    await clock.sleep(100);
+    const requestCount = messageCount / 2;
+    const values = await (await client.snapshot()).batchGet(ids.flatMap(keysOf));
+    return { requestCount, readCount: messageCount / 2 - requestCount, valueCount: values.length };
+  };
+  // Ten prewrites; two requests for the locks, of which one is refused and sent again in halves; a read per region that meets no lock.
+  expect(await simulation.complete(writeAndRead())).toEqual({ requestCount: 14, readCount: 3, valueCount: 15 });
+});

@@ -7,15 +7,16 @@
  *
  * If a store declines either of the first two, the commit falls back to 2PC.
  */
-import { compareBytes, keyText, type World } from "@skein/base";
+import { compareBytes, isInRange, type World } from "@skein/base";
 import type { PdClient } from "@skein/placement/client";
-import type { Input } from "@skein/rpc";
 import type { kvrpcpb } from "@skein/store/wire";
 import type { CachedRegion } from "../core/region-index.ts";
 import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import { batchesOf, batchKeysMax, type RegionWork, sendByRegion, wholeKeys } from "../regions/by-region.ts";
 import { moved, type RegionRequests } from "../regions/region-requests.ts";
+import { aboutKey, keyError } from "./key-errors.ts";
+import { type LockCommits, settledLockBytes } from "./lock-commits.ts";
 import type { LockResolver } from "./lock-resolver.ts";
 
 export interface Mutation {
@@ -58,6 +59,7 @@ export interface CommitTools {
   readonly pd: PdClient;
   readonly requests: RegionRequests;
   readonly resolver: LockResolver;
+  readonly lockCommits: LockCommits;
   readonly closing: AbortSignal;
   /** For work that may continue after the answer. */
   readonly background: (work: Promise<void>) => void;
@@ -67,11 +69,17 @@ const asyncKeysMax = 256;
 const asyncKeyBytesMax = 4096;
 /** Bounds the commit timestamp, so that a commit cannot take effect long after a schema change or a hung store. */
 const commitWindowMs = 2000;
-/** What a store reads and writes to settle a lock, besides its key. */
-const lockBytes = 256;
 const physicalShift = 18n;
 /** Enough for the locks of a transaction that has just committed to disappear. */
 const yieldAfterMs = 250;
+
+interface Attempt {
+  readonly minCommitTs: bigint;
+  /** 0 if the stores do not choose the timestamp. */
+  readonly maxCommitTs: bigint;
+  readonly tryAsync: boolean;
+  readonly tryOnePhase: boolean;
+}
 
 interface Prewritten {
   isAsync: boolean;
@@ -119,21 +127,31 @@ export class Committer {
     if (this.keys().length === 0) return null;
     if (state.onePhaseTs > 0n) return state.onePhaseTs;
     if (state.isAsync) {
-      tools.background(this.commitKeys(this.keys(), state.minCommitTs));
+      tools.lockCommits.add({ startTs: plan.startTs, commitTs: state.minCommitTs }, this.keys());
       return state.minCommitTs;
     }
     const commitTs = await this.commitPrimary();
     const secondaries = this.keys().filter((key) => compareBytes(key, plan.primary) !== 0);
-    if (secondaries.length > 0) tools.background(this.commitKeys(secondaries, commitTs));
+    tools.lockCommits.add({ startTs: plan.startTs, commitTs }, secondaries);
     return commitTs;
   }
 
   /** Releases the locks taken for the commit. */
   async rollback(): Promise<void> {
     const patience = new Patience(this.tools.world, "a rollback", 20_000 + this.plan.mutations.length, this.tools.closing);
-    await this.settle(this.keys(), patience, (region, keys) => {
-      const request = { start_version: this.plan.startTs, keys };
-      return this.tools.requests.command(region, "BatchRollback", request, patience);
+    const { startTs } = this.plan;
+    await sendByRegion(this.tools.requests.regions, this.keys(), patience, {
+      ...wholeKeys,
+      sizeOf: settledLockBytes,
+      send: async (region, keys) => {
+        for (;;) {
+          const answer = await this.tools.requests.command(region, "BatchRollback", { start_version: startTs, keys }, patience);
+          if (answer === moved) return keys;
+          if (answer.error === null || answer.error.abort === "") return [];
+          // Retry after a store failure, or other transactions would wait until the locks expire.
+          await patience.wait("store", keyError(answer.error, startTs));
+        }
+      },
     });
   }
 
@@ -156,23 +174,11 @@ export class Committer {
     if (tryAsync || tryOnePhase) minCommitTs = (await patience.race(tools.pd.tso())) + 1n;
     const maxCommitTs = this.latestCommitTs(minCommitTs);
     const state: Prewritten = { isAsync: tryAsync, minCommitTs: 0n, onePhaseTs: 0n };
-    const common: Input<kvrpcpb.PrewriteRequest> = {
-      primary_lock: plan.primary,
-      start_version: plan.startTs,
-      for_update_ts: plan.forUpdateTs,
-      min_commit_ts: minCommitTs,
-      max_commit_ts: tryAsync || tryOnePhase ? maxCommitTs : 0n,
-      use_async_commit: tryAsync,
-      try_one_pc: tryOnePhase,
-    };
+    const attempt: Attempt = { minCommitTs, maxCommitTs: tryAsync || tryOnePhase ? maxCommitTs : 0n, tryAsync, tryOnePhase };
     const work: RegionWork<Mutation> = {
       keyOf: ({ key }) => key,
       sizeOf,
-      send: async (region, batch) => {
-        // After a split, the last batch to be retried is alone in its round, but is only a part of the transaction.
-        const isWhole = batch.length === plan.mutations.length;
-        return (await this.prewrite(region, batch, { ...common, try_one_pc: tryOnePhase && isWhole }, state)) ? [] : batch;
-      },
+      send: (region, batch) => this.prewrite(region, batch, attempt, state),
     };
     for (const stage of this.stages()) await sendByRegion(tools.requests.regions, stage, patience, work);
     return state;
@@ -181,7 +187,8 @@ export class Committer {
   private async fitsOneRequest(): Promise<boolean> {
     const { mutations } = this.plan;
     if (mutations.length > batchKeysMax || batchesOf(mutations, sizeOf).length > 1) return false;
-    return (await this.tools.requests.regions.group(mutations, ({ key }) => key, this.patience)).size === 1;
+    const { startKey, endKey } = await this.tools.requests.regions.locate((mutations[0] as Mutation).key, this.patience);
+    return mutations.every(({ key }) => isInRange(key, startKey, endKey));
   }
 
   /** A large transaction writes its primary first: until that exists, readers cannot pass its locks and no heartbeat keeps them alive. */
@@ -201,18 +208,25 @@ export class Committer {
     return (BigInt(latestMs + 1) << physicalShift) - 1n;
   }
 
-  /** False when the region moved. */
+  /** Returns the batch if its region moved. */
   private async prewrite(
     region: CachedRegion,
     batch: readonly Mutation[],
-    common: Input<kvrpcpb.PrewriteRequest>,
+    attempt: Attempt,
     state: Prewritten,
-  ): Promise<boolean> {
+  ): Promise<readonly Mutation[]> {
     const { plan, tools, patience } = this;
-    const listsSecondaries = common.use_async_commit === true && batch.some(({ key }) => compareBytes(key, plan.primary) === 0);
+    const listsSecondaries = attempt.tryAsync && batch.some(({ key }) => compareBytes(key, plan.primary) === 0);
     const context: { is_retry_request?: boolean } = {};
     const request = {
-      ...common,
+      primary_lock: plan.primary,
+      start_version: plan.startTs,
+      for_update_ts: plan.forUpdateTs,
+      min_commit_ts: attempt.minCommitTs,
+      max_commit_ts: attempt.maxCommitTs,
+      use_async_commit: attempt.tryAsync,
+      // After a split, the last batch to be retried is alone in its round, but is only a part of the transaction.
+      try_one_pc: attempt.tryOnePhase && batch.length === plan.mutations.length,
       mutations: batch,
       pessimistic_actions: plan.forUpdateTs === 0n ? [] : batch.map((mutation) => pessimisticAction(mutation, this.options)),
       lock_ttl: plan.lockTtlMs(),
@@ -227,12 +241,12 @@ export class Committer {
           context.is_retry_request = true;
         },
       });
-      if (answer === moved) return false;
+      if (answer === moved) return batch;
       if (answer.errors.length === 0) {
         if (answer.one_pc_commit_ts > 0n) state.onePhaseTs = answer.one_pc_commit_ts;
         else if (answer.min_commit_ts === 0n) state.isAsync = false;
         else if (answer.min_commit_ts > state.minCommitTs) state.minCommitTs = answer.min_commit_ts;
-        return true;
+        return [];
       }
       const conflict = answer.errors[0]?.conflict;
       if (this.options.trustsLocks === true && conflict?.reason === "Optimistic" && conflict.conflict_ts !== plan.startTs) {
@@ -321,35 +335,6 @@ export class Committer {
     if (error.abort === "") this.verdicts.add(refusal);
     return refusal;
   }
-
-  /** Leftover locks are resolved by the next transaction that meets them. */
-  private async commitKeys(keys: readonly Uint8Array[], commitTs: bigint): Promise<void> {
-    const patience = new Patience(this.tools.world, "the commit of secondaries", 20_000 + this.plan.mutations.length, this.tools.closing);
-    await this.settle(keys, patience, (region, batch) => {
-      const request = { start_version: this.plan.startTs, keys: batch, commit_version: commitTs };
-      return this.tools.requests.command(region, "Commit", request, patience);
-    });
-  }
-
-  /** Retry after a store failure, or other transactions would wait until the locks expire. */
-  private settle(
-    keys: readonly Uint8Array[],
-    patience: Patience,
-    ask: (region: CachedRegion, batch: readonly Uint8Array[]) => Promise<{ readonly error: kvrpcpb.KeyError | null } | typeof moved>,
-  ): Promise<void> {
-    return sendByRegion(this.tools.requests.regions, keys, patience, {
-      ...wholeKeys,
-      sizeOf: (key) => key.length + lockBytes,
-      send: async (region, batch) => {
-        for (;;) {
-          const answer = await ask(region, batch);
-          if (answer === moved) return batch;
-          if (answer.error === null || answer.error.abort === "") return [];
-          await patience.wait("store", keyError(answer.error, this.plan.startTs));
-        }
-      },
-    });
-  }
 }
 
 /** Keys written without a lock are checked as in an optimistic transaction: they must be unchanged since the start. */
@@ -359,26 +344,3 @@ function pessimisticAction({ isLocked }: Mutation, { trustsLocks }: CommitOption
 }
 
 const sizeOf = ({ key, value }: Mutation) => key.length + value.length;
-
-/** Converts a store's key error to a client error. */
-export function keyError(error: kvrpcpb.KeyError, startTs: bigint): Error {
-  const { conflict, already_exist, deadlock, txn_not_found, assertion_failed } = error;
-  if (conflict !== null)
-    return aboutKey(conflict.key, kvErrors.writeConflict([conflict.key, startTs, conflict.conflict_commit_ts || conflict.conflict_ts]));
-  if (already_exist !== null) return aboutKey(already_exist.key, kvErrors.alreadyExists([already_exist.key]));
-  if (deadlock !== null) return kvErrors.deadlock([deadlock.lock_key, deadlock.lock_ts]);
-  if (txn_not_found !== null) return kvErrors.transactionLost([startTs, "its primary is gone"]);
-  if (assertion_failed !== null) return kvErrors.refused(["a write", "an assertion failed"]);
-  if (error.retryable !== "") return kvErrors.transactionLost([startTs, error.retryable]);
-  return kvErrors.transactionLost([startTs, error.abort || "the store gave no reason"]);
-}
-
-const failedKeys = new WeakMap<Error, string>();
-
-function aboutKey(key: Uint8Array, error: Error): Error {
-  failedKeys.set(error, keyText(key));
-  return error;
-}
-
-/** The whole key, as `keyText`, of a commit's `writeConflict` or `alreadyExists`; their messages shorten it. */
-export const failedKeyOf = (error: Error): string => failedKeys.get(error) ?? "";

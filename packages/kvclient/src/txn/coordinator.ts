@@ -6,7 +6,8 @@ import { kvErrors } from "../errors.ts";
 import { Patience } from "../patience.ts";
 import { batchedKeys, sendByRegion } from "../regions/by-region.ts";
 import { moved } from "../regions/region-requests.ts";
-import { type CommitOptions, type CommitTools, Committer, keyError, type Mutation } from "./committer.ts";
+import { type CommitOptions, type CommitTools, Committer, type Mutation } from "./committer.ts";
+import { keyError } from "./key-errors.ts";
 
 export interface CoordinatorOptions {
   readonly isPessimistic?: boolean;

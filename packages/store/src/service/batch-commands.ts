@@ -187,14 +187,16 @@ const countedBytesMin = 4096;
 
 /** The size of a request's potentially large fields; 0 if it is not counted. */
 function countedBytes(request: object): number {
-  const { value, keys, mutations, pairs } = request as {
+  const { value, keys, mutations, pairs, txn_infos } = request as {
     readonly value?: Uint8Array;
+    readonly txn_infos?: readonly { readonly keys: readonly Uint8Array[] }[];
     readonly keys?: readonly Uint8Array[];
     readonly mutations?: readonly { readonly key?: Uint8Array; readonly value?: Uint8Array }[];
     readonly pairs?: readonly { readonly key?: Uint8Array; readonly value?: Uint8Array }[];
   };
   let bytes = value?.length ?? 0;
   if (keys !== undefined) for (const key of keys) bytes += key.length;
+  if (txn_infos !== undefined) for (const info of txn_infos) for (const key of info.keys) bytes += key.length;
   const list = mutations ?? pairs;
   if (list !== undefined) for (const { key, value: its } of list) bytes += (key?.length ?? 0) + (its?.length ?? 0);
   return bytes < countedBytesMin ? 0 : bytes;

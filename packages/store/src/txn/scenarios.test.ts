@@ -155,6 +155,13 @@ function runner() {
             kvrpcpb.ResolveLockRequest.complete({ start_version: ts("start"), commit_version: ts("commit"), keys: keys() }),
             at,
           );
+        case "resolve-listed": {
+          // Each argument is START:COMMIT:KEY,KEY.
+          const txn_infos = args
+            .map((arg) => arg.split(":") as [string, string, string])
+            .map(([start, commit, listed]) => ({ txn: tsOf(start), status: tsOf(commit), keys: listed.split(",").map(bytes) }));
+          return transactions.resolveLock(kvrpcpb.ResolveLockRequest.complete({ txn_infos }), at);
+        }
         case "lock":
           return transactions.pessimisticLock(
             kvrpcpb.PessimisticLockRequest.complete({

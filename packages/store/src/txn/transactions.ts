@@ -351,26 +351,28 @@ export class Transactions {
     });
   }
 
-  /** With keys: those; without: all of the region's locks of the transactions. */
+  /** Settles the keys of the request, or the locks that its transactions list, or else all of their locks in the region. */
   async resolveLock(request: kvrpcpb.ResolveLockRequest, context: RegionContext): Promise<Answer<kvrpcpb.ResolveLockResponse>> {
-    const commits = new Map(request.txn_infos.map(({ txn, status }) => [txn, status]));
+    const { txn_infos: infos } = request;
+    const commits = new Map(infos.map(({ txn, status }) => [txn, status]));
     if (commits.size === 0) commits.set(request.start_version, request.commit_version);
-    const settle = (keys: readonly Uint8Array[], wanted: ReadonlyMap<string, bigint>) =>
+    const settle = (keys: readonly Uint8Array[], owner: bigint | null) =>
       this.#commands.run(context, keysOf(keys), async (acting, states): Promise<Answer<kvrpcpb.ResolveLockResponse>> => {
-        const settled = new Set(
-          // The lock has been resolved since the scan found it.
-          request.keys.length > 0 ? states : states.filter((state) => state.lock?.startTs === wanted.get(keyText(state.key))),
-        );
-        const unsure = [...settled].filter((state) => {
-          const startTs = wanted.get(keyText(state.key)) as bigint;
-          return state.lock?.startTs !== startTs || (commits.get(startTs) ?? 0n) === 0n;
-        });
+        const due: { readonly state: KeyState; readonly startTs: bigint; readonly commitTs: bigint }[] = [];
+        const unsure: KeyState[] = [];
         let oldest = maxTs;
-        for (const startTs of wanted.values()) if (startTs < oldest) oldest = startTs;
-        await loadVersionsOf(acting.reader, unsure, oldest);
-        for (const state of settled) {
-          const startTs = wanted.get(keyText(state.key)) as bigint;
-          const commitTs = commits.get(startTs) ?? 0n;
+        for (const state of new Set(states)) {
+          const startTs = owner ?? state.lock?.startTs;
+          const commitTs = startTs === undefined ? undefined : commits.get(startTs);
+          // The lock has been resolved meanwhile.
+          if (startTs === undefined || (owner === null && commitTs === undefined)) continue;
+          due.push({ state, startTs, commitTs: commitTs ?? 0n });
+          if (commitTs && state.lock?.startTs === startTs) continue;
+          unsure.push(state);
+          if (startTs < oldest) oldest = startTs;
+        }
+        if (unsure.length > 0) await loadVersionsOf(acting.reader, unsure, oldest);
+        for (const { state, startTs, commitTs } of due) {
           if (commitTs !== 0n) {
             const error = commitKey(state, startTs, commitTs, acting.changes);
             if (error !== null) return nothing(acting, { error });
@@ -381,15 +383,19 @@ export class Transactions {
         }
         return {};
       });
-    if (request.keys.length > 0)
-      return settle(request.keys, new Map(request.keys.map((key) => [keyText(encodeKey(key)), request.start_version])));
+    if (request.keys.length > 0) return settle(request.keys, request.start_version);
+    if (infos.length > 0 && infos.every(({ keys }) => keys.length > 0))
+      return settle(
+        infos.flatMap(({ keys }) => keys),
+        null,
+      );
     let from: Uint8Array | null = null;
     for (;;) {
       const found = await this.#commands.locksIn(context, from, (lock) => commits.has(lock.startTs));
       if (found.length === 0) return {};
       const answer = await settle(
         found.map(({ userKey }) => userKey),
-        new Map(found.map(({ key, lock }) => [keyText(key), lock.startTs])),
+        null,
       );
       if (answer.error !== undefined) return answer;
       from = after((found.at(-1) as { key: Uint8Array }).key);

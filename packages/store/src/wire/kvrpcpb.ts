@@ -648,8 +648,13 @@ export const ScanLockResponse = message<ScanLockResponse>("kvrpcpb.ScanLockRespo
   locks: many(embed(3, LockInfo)),
 });
 
-export type TxnInfo = { readonly txn: bigint; readonly status: bigint };
-export const TxnInfo = message<TxnInfo>("kvrpcpb.TxnInfo", { txn: big(1), status: big(2) });
+export type TxnInfo = {
+  readonly txn: bigint;
+  readonly status: bigint;
+  /** Skein's own field: where the locks are. A store that ignores it finds them by a scan. */
+  readonly keys: readonly Uint8Array[];
+};
+export const TxnInfo = message<TxnInfo>("kvrpcpb.TxnInfo", { txn: big(1), status: big(2), keys: many(bytes(100)) });
 
 export type ResolveLockRequest = {
   readonly context: Context | null;

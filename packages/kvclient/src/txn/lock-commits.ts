@@ -1,0 +1,90 @@
+/**
+ * Turns the locks of committed transactions into versions. Nobody waits for this, so small transactions that commit in one turn share a
+ * request per region. Locks that are left over are resolved by the next transaction that meets them.
+ */
+import type { World } from "@skein/base";
+import { Patience } from "../patience.ts";
+import { sendByRegion } from "../regions/by-region.ts";
+import { moved, type RegionRequests } from "../regions/region-requests.ts";
+import { keyError } from "./key-errors.ts";
+
+export interface Committed {
+  readonly startTs: bigint;
+  readonly commitTs: bigint;
+}
+
+interface CommittedLock {
+  readonly key: Uint8Array;
+  readonly of: Committed;
+}
+
+/** A larger transaction fills requests by itself, and would hold up the others. */
+const sharingKeysMax = 256;
+
+/** What a store reads and writes to settle a lock. */
+export const settledLockBytes = (key: Uint8Array): number => key.length + 256;
+
+export class LockCommits {
+  readonly #world: World;
+  readonly #requests: RegionRequests;
+  readonly #closing: AbortSignal;
+  readonly #background: (work: Promise<void>) => void;
+  #gathered: CommittedLock[] = [];
+
+  constructor(world: World, requests: RegionRequests, closing: AbortSignal, background: (work: Promise<void>) => void) {
+    this.#world = world;
+    this.#requests = requests;
+    this.#closing = closing;
+    this.#background = background;
+  }
+
+  add(of: Committed, keys: readonly Uint8Array[]): void {
+    if (keys.length === 0) return;
+    const locks = keys.map((key) => ({ key, of }));
+    if (keys.length > sharingKeysMax) return this.#background(this.#commit(locks, this.#patienceFor(locks)));
+    if (this.#gathered.length === 0) this.#background(this.#commitGathered());
+    this.#gathered.push(...locks);
+  }
+
+  async #commitGathered(): Promise<void> {
+    await new Promise<void>((resolve) => this.#world.clock.afterTurn(resolve));
+    const locks = this.#gathered;
+    this.#gathered = [];
+    // All regions at once, so that one without a leader does not delay the transactions of the others.
+    await this.#commit(locks, this.#patienceFor(locks), Number.POSITIVE_INFINITY);
+  }
+
+  #patienceFor(locks: readonly CommittedLock[]): Patience {
+    return new Patience(this.#world, "the commit of secondaries", 20_000 + locks.length, this.#closing);
+  }
+
+  #commit(locks: readonly CommittedLock[], patience: Patience, concurrencyMax?: number): Promise<void> {
+    return sendByRegion(this.#requests.regions, locks, patience, {
+      keyOf: ({ key }) => key,
+      sizeOf: ({ key }) => settledLockBytes(key),
+      concurrencyMax,
+      send: async (region, batch) => {
+        const request = { txn_infos: byTransaction(batch) };
+        for (;;) {
+          const answer = await this.#requests.command(region, "ResolveLock", request, patience);
+          // Not in the next round, which waits for the slowest region.
+          if (answer === moved) await this.#commit(batch, patience, concurrencyMax);
+          if (answer === moved || answer.error === null || answer.error.abort === "") return [];
+          // Retry after a store failure, or other transactions would wait until the locks expire.
+          await patience.wait("store", keyError(answer.error, (batch[0] as CommittedLock).of.startTs));
+        }
+      },
+    });
+  }
+}
+
+/** The locks of one transaction are adjacent. */
+function byTransaction(locks: readonly CommittedLock[]) {
+  const infos: { txn: bigint; status: bigint; keys: Uint8Array[] }[] = [];
+  for (const { key, of } of locks) {
+    const last = infos.at(-1);
+    if (last?.txn === of.startTs) last.keys.push(key);
+    else infos.push({ txn: of.startTs, status: of.commitTs, keys: [key] });
+  }
+  return infos;
+}
