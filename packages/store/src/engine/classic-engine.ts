@@ -96,6 +96,18 @@ function keyOf(family: Family, key: Uint8Array): Buffer {
   return out;
 }
 
+/** One for each length of key. */
+const reusedKeys = Array.from({ length: 129 }, (_, length) => Buffer.allocUnsafe(length + 1));
+
+/** Valid until the next call. LevelDB's batches copy what they are given. */
+function briefKeyOf(family: Family, key: Uint8Array): Buffer {
+  const out = reusedKeys[key.length];
+  if (out === undefined) return keyOf(family, key);
+  out[0] = prefixes[family];
+  out.set(key, 1);
+  return out;
+}
+
 function boundsOf(family: Family, { start, end }: KeyRange): Bounds {
   return { gte: keyOf(family, start), lt: end.length === 0 ? Buffer.from([prefixes[family] + 1]) : keyOf(family, end) };
 }
@@ -302,7 +314,7 @@ class ClassicEngine extends ClassicReader implements Engine {
     if (mayTurn) await files.sync();
     await using batch = this.level.batch();
     for (const write of writes) {
-      const key = keyOf(write.family, write.key);
+      const key = briefKeyOf(write.family, write.key);
       if (write.kind === "put") batch.put(key, view(write.value));
       else batch.del(key);
       files.wrote(key.length, write.kind === "put" ? write.value.length : 0);

@@ -17,7 +17,9 @@ describe.each([1, 700, 1e9])("with layers of %d bytes", (layerBytes) => {
 test("a lock that came and went is never stored, and a key that changed twice is stored once", async () => {
   const below = createMemoryEngine();
   const written: EngineWrite[] = [];
-  vi.spyOn(below, "write").mockImplementation(async (writes) => void written.push(...writes));
+  vi.spyOn(below, "write").mockImplementation(async (writes) => {
+    for (const write of writes) written.push("key" in write ? { ...write, key: Buffer.from(write.key) } : write);
+  });
   await using engine = await BufferedEngine.open(below);
   await engine.write([put("lock", "a"), put("local", "applied")]);
   await engine.write([{ kind: "delete", family: "lock", key: bytes("a") }, put("write", "a1"), put("local", "applied")], { sync: true });

@@ -80,7 +80,7 @@ export class BufferedEngine implements Engine {
 
   write(batch: Batch, options: { readonly sync?: boolean } = {}): Promise<void> {
     if (this.#hasFailed) return this.#queue;
-    const writes = [...batch];
+    const writes = "length" in batch ? batch : [...batch];
     if (!writes.every((write) => write.kind !== "deleteRange")) return this.#writeThrough(writes, options);
     for (const write of writes) this.#open[write.family].add(write.key, write.kind === "put" ? write.value : null);
     if (options.sync === true) return this.sync();
@@ -135,7 +135,7 @@ export class BufferedEngine implements Engine {
   #seal(): void {
     const layer = this.#open;
     if (sizeOf(layer) === 0) return;
-    this.#open = emptyLayer();
+    this.#open = emptyLayer(layer);
     this.#layers = [this.#open, ...this.#layers];
     void this.#enqueue(() => this.#flush(layer));
   }
@@ -156,7 +156,8 @@ export class BufferedEngine implements Engine {
       const log = layer[family];
       const stored = family === "lock" ? this.#stored.locks : null;
       for (let change = 1; change <= log.count; change++) {
-        if (!log.isLastOfKey(change)) continue;
+        // Versions rarely repeat, so finding those that do would cost more than storing them.
+        if (family !== "write" && !log.isLastOfKey(change)) continue;
         const key = log.key(change);
         const value = log.value(change);
         if (value !== null) yield { kind: "put", family, key, value };

@@ -4,8 +4,10 @@ import { OrderedChanges } from "./ordered-changes.ts";
 
 export type Layer = Readonly<Record<Family, OrderedChanges>>;
 
-export function emptyLayer(): Layer {
-  return { default: new OrderedChanges(), lock: new OrderedChanges(), write: new OrderedChanges(), local: new OrderedChanges() };
+/** It is expected to grow like the one before. */
+export function emptyLayer(before?: Layer): Layer {
+  const log = (family: Family) => new OrderedChanges(before?.[family]);
+  return { default: log("default"), lock: log("lock"), write: log("write"), local: log("local") };
 }
 
 /** Overwritten values count too, so the size also bounds the log that is replayed after a crash. */

@@ -39,6 +39,7 @@ export class CachedEngine implements Engine {
 
   write(batch: Batch, options?: { readonly sync?: boolean }): Promise<void> {
     return this.#change(() => {
+      if (this.#cache.bytes === 0) return this.#engine.write(batch, options);
       if (!("length" in batch)) return this.#engine.write(this.#invalidating(batch), options);
       for (const write of batch) this.#invalidate(write);
       return this.#engine.write(batch, options);
