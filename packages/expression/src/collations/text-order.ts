@@ -69,7 +69,6 @@ const isPrintableAscii = (byte: number): boolean => byte >= 32 && byte < 127;
 /** Most comparisons are decided by an ASCII character, without building keys. */
 function comparing(table: CodePointTable, key: TextOrder["key"]): TextOrder["compare"] {
   return (a, b) => {
-    if (a === b) return 0;
     const length = Math.min(a.length, b.length);
     for (let at = 0; at < length; at++) {
       const left = a.charCodeAt(at);
@@ -79,7 +78,7 @@ function comparing(table: CodePointTable, key: TextOrder["key"]): TextOrder["com
       const difference = (table(left)[0] as number) - (table(right)[0] as number);
       if (difference !== 0) return Math.sign(difference);
     }
-    return compareNatively(key(a), key(b));
+    return a === b ? 0 : compareNatively(key(a), key(b));
   };
 }
 
