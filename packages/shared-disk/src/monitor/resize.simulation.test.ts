@@ -118,6 +118,14 @@ describe("extend node", () => {
     expect(await cluster.monitor("extend node")).toContain("execute success");
   });
 
+  test("a node that is stopping does not count as open", async () => {
+    const cluster = await runningCluster();
+    await cluster.extendDisk([0, 1, 2]);
+    cluster.server("DSC1").holds = "stop";
+    cluster.process("DSC1").terminate();
+    expect(await cluster.monitor("extend node")).toMatch(/EP DSC1 is not OK\/OPEN.*\[-1105\]/s);
+  });
+
   async function preparingCluster() {
     const cluster = await runningCluster();
     await cluster.extendDisk([0, 1, 2]);

@@ -78,7 +78,8 @@ function isFit(round: Round, type: GroupType, seqno: number, resize: RunningResi
   if (hasHeir && round.state.groups.ASM.errors.includes(seqno)) return true;
   if (!isActive(round, type, seqno)) return false;
   if (type === "CSS") return true;
-  const status = seatedBeat(round, type, seqno)?.status;
+  const { status, stopRequest } = seatedBeat(round, type, seqno) ?? {};
+  if (stopRequest) return false;
   // A node in one of the last two states is about to be OPEN, and votes then.
   return !round.state.groups[type].errors.includes(seqno) && ["OPEN", "AFTER REDO", "CRASH_RECV"].includes(status ?? "");
 }
