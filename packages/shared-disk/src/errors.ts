@@ -65,6 +65,7 @@ export const errors = {
   syntax: defineError(-2007, (statement: string) =>
     text(`syntax error in "${statement}"; type help for the commands`, `语法分析出错: "${statement}"，输入 help 查看命令`),
   ),
+  malformed: defineError(-2007, (form: string) => text(`syntax error; write ${form}`, `语法分析出错，应为 ${form}`)),
   notFound: defineError(-2405, (path: string) => text(`file or directory [${path}] does not exist`, `文件或目录[${path}]不存在`)),
   cannotOpen: defineError(-4546, (path: string, reason: string) =>
     text(`cannot open [${path}]: ${reason}`, `打开文件失败 [${path}]: ${reason}`),

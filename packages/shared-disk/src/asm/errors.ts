@@ -75,6 +75,12 @@ export const asmErrors = {
       `磁盘组[${name}]需要 ${neededMb} MB，仅剩 ${freeMb} MB，请添加磁盘`,
     ),
   ),
+  failGroupTooSmall: defineError(-11100, (failGroup: string, name: string, neededMb: number, roomMb: number) =>
+    text(
+      `failure group [${failGroup}] of [${name}] would have room for ${roomMb} MB, but must hold ${neededMb} MB; use a larger disk`,
+      `磁盘组[${name}]的故障组[${failGroup}]将只能容纳 ${roomMb} MB，而需要 ${neededMb} MB，请使用更大的磁盘`,
+    ),
+  ),
   noSpace: defineError(-11100, (name: string, copies: number) =>
     text(
       `disk group [${name}] needs free space in ${copies} failure group(s); add a disk`,

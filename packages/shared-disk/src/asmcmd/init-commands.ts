@@ -52,7 +52,10 @@ export async function recoverSystemGroup(tool: Tool, folders: readonly string[])
   const missing = [...Array(set.count).keys()].filter((index) => !set.present.some((header) => header.index === index));
   for (const [rebuilt, index] of missing.entries()) {
     const path = blanks[rebuilt]?.path;
-    if (path === undefined) throw dcrErrors.needsRecovery(set.count - missing.length + rebuilt, set.count);
+    if (path === undefined) {
+      const intact = await set.intactPaths();
+      throw dcrErrors.needsRecovery(intact.length, set.count, intact.join(", "));
+    }
     const content = await Promise.all(
       [...dcrPlaces, ...votingPlaces].map(async (place) => [place, (await set.newest(place)) ?? empty] as const),
     );

@@ -95,8 +95,8 @@ export async function checkRegistry(tool: Tool, disks: readonly string[]): Promi
   await using registry = await Registry.open(tool, disks);
   await registry.settings();
   await using _voting = await VotingFile.open(tool, (await registry.latestState()).config);
-  const { present, count } = registry.disks;
-  if (present.length < count) throw dcrErrors.needsRecovery(present.length, count);
+  const intact = await registry.disks.intactPaths();
+  if (intact.length < registry.disks.count) throw dcrErrors.needsRecovery(intact.length, registry.disks.count, intact.join(", "));
 }
 
 async function editOffline(tool: Tool, disks: readonly string[], edit: (state: ClusterState) => void): Promise<void> {

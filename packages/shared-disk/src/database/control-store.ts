@@ -6,7 +6,7 @@ import { readRecord, writeRecord } from "../dcr/checked-record.ts";
 import type { BlockFile } from "../pages/files.ts";
 import type { ControlFile } from "./control-file.ts";
 import { databaseErrors } from "./errors.ts";
-import { findFile, keepNewest } from "./shared-files.ts";
+import { findFile, keepNewest, numberedFiles } from "./shared-files.ts";
 
 export interface StoredControl extends ControlFile {
   readonly firstAccounts: readonly Account[];
@@ -34,6 +34,17 @@ export async function writeControl(files: Opener, path: string, control: StoredC
 export async function createControl(files: AsmClient, path: string, control: StoredControl): Promise<void> {
   if ((await findFile(files, path)) === undefined) await files.call("create", { path, sizeBytes: 4 * megabyte });
   await writeControl(files, path, control);
+}
+
+/** Null if there is none that can be read. */
+export async function newestBackup(files: AsmClient, folder: string): Promise<{ path: string; control: StoredControl } | null> {
+  const path = (await numberedFiles(files, `${folder}/DM_`).catch(() => [])).at(-1);
+  return path === undefined
+    ? null
+    : readControl(files, path).then(
+        (control) => ({ path, control }),
+        () => null,
+      );
 }
 
 /** Writes `DM_YYYYMMDDhhmmss_ms.ctl` and removes the oldest copies. */

@@ -1,16 +1,15 @@
 /** dmctlcvt: converts dm.ctl to text and back. */
 import { causeText } from "@skein/base";
-import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
+import { connectToAsm } from "../asm/asm-client.ts";
 import { readArguments } from "../config/arguments.ts";
 import { dcrIniOf } from "../config/dcr-ini.ts";
 import { readIni, readUserText, writeUserText } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { errors } from "../errors.ts";
 import { text } from "../text.ts";
-import { type ControlFile, logSetOf, logSetsOf } from "./control-file.ts";
 import { createControl, readControl, writeControl } from "./control-store.ts";
 import { formatControlText, parseControlText } from "./control-text.ts";
-import { holdsRedo } from "./engine-files.ts";
+import { abandonedLog } from "./engine-files.ts";
 import { databaseErrors } from "./errors.ts";
 import { requireStopped } from "./require-stopped.ts";
 
@@ -43,20 +42,12 @@ export async function runDmctlcvt(tool: Tool): Promise<number> {
   if (node !== null) await requireStopped(tool, node.dcrPaths);
   // The old file may be missing or damaged. Its accounts matter only until the database is first opened.
   const old = await readControl(files, target).catch(() => null);
-  if (shared !== null && old !== null) await requireRedoKept(shared, old, edited);
+  const seqno = shared && old && (await abandonedLog(shared, old, edited));
+  if (seqno !== null) throw databaseErrors.redoInUse(seqno);
   const control = { ...edited, firstAccounts: old?.firstAccounts ?? [] };
   await (shared === null ? writeControl(files, target, control) : createControl(shared, target, control));
   tool.say("convert txt to ctl success!");
   return 0;
-}
-
-/** A recovery would not notice that a log is missing from dm.ctl, or that its files have changed places. */
-async function requireRedoKept(files: AsmClient, old: ControlFile, edited: ControlFile): Promise<void> {
-  for (const logSet of logSetsOf(old)) {
-    const paths = logSetOf(edited, logSet.node)?.paths;
-    const isKept = paths !== undefined && logSet.paths.every((path, index) => [-1, index].includes(paths.indexOf(path)));
-    if (!isKept && (await holdsRedo(files, logSet))) throw databaseErrors.redoInUse(logSet.node);
-  }
 }
 
 function localFiles({ world }: Tool, isWriting: boolean) {

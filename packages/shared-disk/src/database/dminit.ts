@@ -12,10 +12,11 @@ import { readRegistry } from "../dcr/read-registry.ts";
 import { createDatabase } from "../engine/create-database.ts";
 import { text } from "../text.ts";
 import { type ControlFile, dbVersion, logSetsOf, type Tablespace } from "./control-file.ts";
-import { createControl } from "./control-store.ts";
+import { backUpControl, createControl } from "./control-store.ts";
+import { parameters } from "./dm-ini.ts";
 import { formatLogSet, openDataFile } from "./engine-files.ts";
 import { databaseErrors } from "./errors.ts";
-import { type InitIni, initIniOf, renderDmIni, renderMalIni, sharedPathsOf } from "./init-ini.ts";
+import { backupFolderOf, type InitIni, initIniOf, renderDmIni, renderMalIni, sharedPathsOf } from "./init-ini.ts";
 import { requireStopped } from "./require-stopped.ts";
 import { findFile, removeIfPresent } from "./shared-files.ts";
 
@@ -39,7 +40,10 @@ export async function runDminit(tool: Tool): Promise<number> {
   await createDatabase(tool.world, data, control.pageKb * 1024);
   for (const logSet of logSetsOf(control)) await formatLogSet(tool.world, files, logSet);
   // The control file comes last, so no server opens a database that is half made.
-  await createControl(files, init.controlPath, { ...control, firstAccounts: await accountsOf(init, tool.world.random) });
+  const stored = { ...control, firstAccounts: await accountsOf(init, tool.world.random) };
+  const localTime = tool.localTime(tool.world.clock.nowMs());
+  await backUpControl(files, stored, { folder: backupFolderOf(init), localTime, countMax: parameters.CTL_BAK_NUM.default });
+  await createControl(files, init.controlPath, stored);
   tool.say(`write to dir [${init.folder}].\ncreate dm database success. ${control.startedAt}`);
   return 0;
 }

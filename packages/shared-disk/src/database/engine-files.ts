@@ -7,7 +7,7 @@ import { errors } from "../errors.ts";
 import { pageErrors } from "../pages/errors.ts";
 import type { LogFile } from "../pages/files.ts";
 import { formatLog, LogRing } from "../redo/log-ring.ts";
-import { type ControlFile, type Tablespace } from "./control-file.ts";
+import { type ControlFile, logSetOf, logSetsOf, type Tablespace } from "./control-file.ts";
 
 /** All pages are in MAIN. */
 export function openDataFile(files: AsmClient, { tablespaces }: ControlFile): Promise<AsmFile> {
@@ -23,8 +23,18 @@ export async function formatLogSet(world: World, files: AsmClient, logSet: Table
   await formatLog(world, await openLogSet(files, logSet, opened));
 }
 
+/** A node whose log holds commits, but is missing from `next` or has its files in another order. A recovery would not notice either. */
+export async function abandonedLog(files: AsmClient, known: ControlFile, next: ControlFile): Promise<number | null> {
+  for (const logSet of logSetsOf(known)) {
+    const paths = logSetOf(next, logSet.node)?.paths;
+    const isKept = paths !== undefined && logSet.paths.every((path, index) => [-1, index].includes(paths.indexOf(path)));
+    if (!isKept && (await holdsRedo(files, logSet))) return logSet.node;
+  }
+  return null;
+}
+
 /** A log that cannot be read has nothing to lose. */
-export async function holdsRedo(files: AsmClient, logSet: Tablespace): Promise<boolean> {
+async function holdsRedo(files: AsmClient, logSet: Tablespace): Promise<boolean> {
   await using opened = new AsyncDisposableStack();
   try {
     const ring = await LogRing.open(logSet.node, await openLogSet(files, logSet, opened));

@@ -6,7 +6,16 @@ export const databaseErrors = {
     text(`${name} is running; stop all dmservers first`, `${name} 正在运行，请先停止所有 dmserver`),
   ),
   badControlFile: defineError(-105, (path: string) =>
-    text(`${path} is not an intact control file; restore it from CTL_BAK_PATH`, `控制文件 ${path} 已损坏，请从 CTL_BAK_PATH 恢复`),
+    text(
+      `${path} is not an intact control file; in dmasmtool, replace it with cp -f by the newest copy in CTL_BAK_PATH`,
+      `控制文件 ${path} 已损坏，请在 dmasmtool 用 cp -f 以 CTL_BAK_PATH 中最新的备份替换它`,
+    ),
+  ),
+  outdatedControl: defineError(-105, (seqno: number, backup: string) =>
+    text(
+      `dm.ctl is outdated: it would lose commits in the log of node ${seqno}; in dmasmtool, replace it with cp -f by ${backup}`,
+      `dm.ctl 已过期，会丢失节点 ${seqno} 日志中已提交的事务；请在 dmasmtool 用 cp -f 以 ${backup} 替换它`,
+    ),
   ),
   exists: defineError(-12001, (path: string) =>
     text(`${path} exists; choose another path, or remove it if nothing needs it`, `${path} 已存在，请更换路径，或确认不再需要后删除`),

@@ -63,10 +63,12 @@ export function sharedPathsOf(init: InitIni): string[] {
   return [init.controlPath, ...init.dataFiles.map(({ path }) => path), ...init.instances.flatMap(({ logPaths }) => logPaths)];
 }
 
+export const backupFolderOf = (init: InitIni): string => `${init.folder}/ctl_bak`;
+
 export function renderDmIni(init: InitIni, instance: InitInstance): string {
   const settings = [
     ["CTL_PATH", init.controlPath],
-    ["CTL_BAK_PATH", `${init.folder}/ctl_bak`],
+    ["CTL_BAK_PATH", backupFolderOf(init)],
     ["SYSTEM_PATH", init.folder],
     ["CONFIG_PATH", instance.configPath],
     ["INSTANCE_NAME", instance.name],

@@ -12,10 +12,14 @@ export async function removeIfPresent(files: AsmClient, path: string): Promise<v
   if (await findFile(files, path)) await files.call("remove", { path });
 }
 
-/** Of the files whose paths begin with `prefix`, removes all but the last in the order of their names. */
-export async function keepNewest(files: AsmClient, prefix: string, count: number): Promise<void> {
+/** The files whose paths are `prefix`, a number and an extension, in the order of their names. */
+export async function numberedFiles(files: AsmClient, prefix: string): Promise<string[]> {
   const start = resolvePath(prefix);
   const { entries } = await files.call("catalog", { group: groupNameOf(start) });
   const paths = entries.map(({ path }) => path).filter((path) => path.startsWith(start) && /^[\d_]+\.\w+$/.test(path.slice(start.length)));
-  for (const path of paths.toSorted().slice(0, -count)) await files.call("remove", { path });
+  return paths.toSorted();
+}
+
+export async function keepNewest(files: AsmClient, prefix: string, count: number): Promise<void> {
+  for (const path of (await numberedFiles(files, prefix)).slice(0, -count)) await files.call("remove", { path });
 }

@@ -54,6 +54,13 @@ export class DiskSet implements AsyncDisposable {
     return [...this.#copies.values()].map(({ header }) => header);
   }
 
+  /** The paths of the disks that are in order now. */
+  async intactPaths(): Promise<string[]> {
+    await this.#scanning;
+    if (this.count > 1) await this.#startScan();
+    return [...this.#copies.values()].map(({ disk }) => disk.path).toSorted();
+  }
+
   async read<Value>(place: Place): Promise<Value | null> {
     return (await this.newest<Value>(place))?.value ?? null;
   }
@@ -117,9 +124,14 @@ export class DiskSet implements AsyncDisposable {
   #rescanIfDue(): void {
     const dueMs = this.#scannedMs + rescanMs[this.#isDegraded ? "degraded" : "healthy"];
     if (this.count === 1 || this.#scanning || this.#tool.world.clock.monotonicMs() < dueMs) return;
-    this.#scanning = this.#rescan().finally(() => {
+    void this.#startScan();
+  }
+
+  #startScan(): Promise<void> {
+    this.#scanning ??= this.#rescan().finally(() => {
       this.#scanning = undefined;
     });
+    return this.#scanning;
   }
 
   async #rescan(): Promise<void> {

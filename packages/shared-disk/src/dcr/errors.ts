@@ -97,10 +97,10 @@ export const dcrErrors = {
     ),
   ),
   diskCount: defineError(-11808, () => text("name 1, 3 or 5 different DCRV disks", "请指定 1、3 或 5 块不同的 DCRV 磁盘")),
-  needsRecovery: defineError(-11809, (usable: number, total: number) =>
+  needsRecovery: defineError(-11809, (usable: number, total: number, paths: string) =>
     text(
-      `${usable} of ${total} DCRV disks are intact; run create dcrvdisk on a new disk, then recover dcrvdisk`,
-      `${total} 块 DCRV 磁盘中 ${usable} 块完好，请对新磁盘执行 create dcrvdisk，再执行 recover dcrvdisk`,
+      `${usable} of ${total} DCRV disks are intact (${paths}); in dmasmcmd, run create dcrvdisk on a new disk, then recover dcrvdisk`,
+      `${total} 块 DCRV 磁盘中 ${usable} 块完好(${paths})，请在 dmasmcmd 对新磁盘执行 create dcrvdisk，再执行 recover dcrvdisk`,
     ),
   ),
   unknownGroup: defineError(-1019, (name: string, known: string) =>

@@ -63,7 +63,9 @@ export async function runCommand(monitor: Monitor, statement: string): Promise<v
     const match = pattern.exec(statement.replace(/\s+/g, " "));
     if (match) return run(monitor, match[1] ?? "", match[2] ?? "");
   }
-  throw errors.syntax(statement);
+  const verb = statement.toLowerCase().split(/\s+/, 2).join(" ");
+  const form = Object.keys(help).find((usage) => usage.startsWith(`${verb} `));
+  throw form === undefined ? errors.syntax(statement) : errors.malformed(form);
 }
 
 function printHelp({ tool }: Monitor): void {

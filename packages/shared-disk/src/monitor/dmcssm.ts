@@ -3,6 +3,7 @@ import { formatFailure, runConsole } from "../config/console.ts";
 import { type CssmIni, cssmIniOf } from "../config/cssm-ini.ts";
 import { readIni } from "../config/read-ini.ts";
 import type { Tool } from "../config/tool.ts";
+import { isControlSilent } from "../css/core/election.ts";
 import { failureOf } from "../errors.ts";
 import { type Text, text } from "../text.ts";
 import { runCommand } from "./commands.ts";
@@ -50,6 +51,7 @@ async function greet(monitor: Monitor): Promise<void> {
   monitor.report(text("CSS MONITOR SYSTEM IS READY.\n"));
   monitor.report(text("Wait CSS Control Node choosed..."));
   try {
+    if (isControlSilent((await monitor.status()).picture)) throw monitorErrors.noControl();
     await monitor.control();
     monitor.report(text("Wait CSS Control Node choosed succeed.\n"));
   } catch (error) {

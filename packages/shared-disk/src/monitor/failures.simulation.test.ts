@@ -128,6 +128,16 @@ describe("CSS", () => {
     expect(cluster.process("ASM1").output()).toContain("VTD_CMD_SYS_HALT");
   });
 
+  test("why answers while the control CSS is frozen", async () => {
+    const cluster = await runningCluster({ diskCheckSeconds: 20 });
+    cluster.freeze("CSS0");
+    const startMs = cluster.simulation.clock.nowMs;
+    expect(await cluster.monitor("why", "ep halt DSC1")).toMatch(/CSS0: no heartbeat for \d s.*write ep halt group_name.ep_name/s);
+    expect(cluster.simulation.clock.nowMs - startMs).toBeLessThan(7000);
+    await cluster.pass(20);
+    expect(await cluster.monitor("why")).toContain("CSS0: not running, or frozen");
+  });
+
   test("monitors need the OGUID, and there are ten at most", async () => {
     const cluster = await runningCluster();
     for (let count = 0; count < 10; count++) cluster.openMonitor();
@@ -258,6 +268,8 @@ describe("failures", () => {
     for (const lost of ["raw1", "raw2", "raw5"]) {
       cluster.loseDisk(`/dev/raw/${lost}`);
       expect(await cluster.asmcmd("check dcrvdisk '/dev/raw'")).toContain("code:-11809");
+      const [, intact] = /DCRV: 2 of 3 DCRV disks are intact \((.*)\)/.exec(await cluster.monitor("why")) ?? [];
+      expect(intact?.split(", ").filter((path) => path !== `/dev/raw/${lost}`)).toHaveLength(2);
       const disk = `'/dev/raw/${lost}.asm'`;
       const steps = [
         `create emptyfile ${disk} size 64`,

@@ -2,6 +2,7 @@ import { TaskGroup } from "@skein/base";
 import { type Address, formatAddress } from "../config/address.ts";
 import type { CssmIni } from "../config/cssm-ini.ts";
 import type { Tool } from "../config/tool.ts";
+import { controlCss, isControlSilent } from "../css/core/election.ts";
 import { activeSeqnos, type Picture } from "../css/core/picture.ts";
 import { cssErrors } from "../css/errors.ts";
 import { type CssCalls, type CssStatus, stamp } from "../css/protocol.ts";
@@ -18,6 +19,7 @@ export interface Css {
 
 const allInactive = text("CSSM detected all EP inactive, the entire cluster may be faulty or the entire cluster has already exited");
 const pollMs = 100;
+const patienceMs = 1000;
 const electionMsMax = 10_000;
 /** Longer than any limit of CSS itself. */
 const commandMsMax = 20 * 60_000;
@@ -43,20 +45,23 @@ export class Monitor implements AsyncDisposable {
     this.tool.say(`${`[${source}]`.padEnd(19)}${stamp(this.tool.localTime(timeMs))} ${line[this.tool.language]}`);
   }
 
-  /** From the control CSS, or else from any. */
+  /** From the control CSS, or else from any. A frozen one keeps its connection, so the others are asked whether it still works. */
   async status(): Promise<CssStatus> {
-    const asked = [...this.#addresses.values()].map(async (address) => {
-      const status = await (await this.#connect(address)).connection.call("status", null);
-      for (const seqno of activeSeqnos(status.picture, "CSS")) if (!this.#bySeqno.has(seqno)) this.#learn(status.picture, seqno);
-      return status;
-    });
+    const asked = this.#askAll();
     const fromControl = asked.map(async (status) => ((await status).isControl ? status : Promise.reject(cssErrors.notControl())));
-    return Promise.any(fromControl)
+    const answer = Promise.any(fromControl)
       .catch(() => Promise.any(asked))
       .catch(({ errors }: AggregateError) => {
         const refusal = errors.find((error) => cssErrors.wrongOguid.is(error) || cssErrors.tooManyMonitors.is(error));
         throw refusal ?? monitorErrors.noCss([...this.#addresses.keys()].join(", "));
       });
+    for (;;) {
+      const { promise, resolve } = Promise.withResolvers<CssStatus | undefined>();
+      const askOthers = () => Promise.any(this.#askAll()).then((other) => (isAwaitingControl(other) ? undefined : other));
+      const timer = this.tool.world.clock.timer(patienceMs, () => resolve(askOthers().catch(() => undefined)));
+      const status = await Promise.race([answer, promise]).finally(() => timer.cancel());
+      if (status !== undefined) return status;
+    }
   }
 
   async control(): Promise<Css & CssStatus> {
@@ -78,6 +83,14 @@ export class Monitor implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#tasks[Symbol.asyncDispose]();
+  }
+
+  #askAll(): Promise<CssStatus>[] {
+    return [...this.#addresses.values()].map(async (address) => {
+      const status = await (await this.#connect(address)).connection.call("status", null);
+      for (const seqno of activeSeqnos(status.picture, "CSS")) if (!this.#bySeqno.has(seqno)) this.#learn(status.picture, seqno);
+      return status;
+    });
   }
 
   async #poll(msMax: number, isDone: (picture: Picture) => boolean): Promise<CssStatus | undefined> {
@@ -134,4 +147,8 @@ export class Monitor implements AsyncDisposable {
       if (wasCurrent && this.#bySeqno.size === 0 && !signal.aborted) this.report(allInactive);
     }
   }
+}
+
+function isAwaitingControl({ isControl, picture }: CssStatus): boolean {
+  return !isControl && controlCss(picture) !== undefined && !isControlSilent(picture);
 }

@@ -235,6 +235,8 @@ test("why names a failed disk until it is replaced", async () => {
     "DMASMDATA1 1 NORMAL",
     "DMASMDATA2 -1 NORMAL",
   ]);
+  const tooSmall = ["alter diskgroup DMLOG replace asmdisk DMASMLOG0 with '/dev/raw/new.asm'"];
+  expect(await cluster.run(runDmasmtool, { argv: [example.dcrIni], input: tooSmall })).toContain("room for 52 MB, but must hold 256 MB");
   const input = ["alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'", "wait diskgroup DMDATA"];
   await cluster.run(runDmasmtool, { argv: [example.dcrIni], input });
   await cluster.pass(3);
@@ -260,6 +262,28 @@ test("dm.ctl cannot be removed while it is in use, is read from a mirror, and ke
   }
   await bringUp(cluster, [0, 1]);
   await database.expectServing(0, 1);
+});
+
+test("a lost dm.ctl is restored from its newest copy, but not from one that lacks a log with commits", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, query } = database;
+  await query(0, addLogs);
+  await cluster.extendDisk(seqnos);
+  await cluster.monitor("extend node");
+  database.addWriter(2);
+  await bringUp(cluster, seqnos);
+  await database.expectServing(2);
+  const [oldest, newest] = await query(0, "select PATH from V$ASMFILE where PATH like '%/ctl_bak/%' order by 1");
+  const restore = (copy = "") => cluster.run(runDmasmtool, { argv: [example.dcrIni], input: [`cp -f ${copy} ${controlPath}`] });
+  const servers = ["DSC0", "DSC1", "DSC2"];
+  cluster.kill(...servers);
+  await restore(oldest);
+  cluster.start(...servers);
+  await cluster.until(() => !cluster.running().some((name) => servers.includes(name)));
+  expect(await cluster.monitor("why")).toContain(`log of node 2; in dmasmtool, replace it with cp -f by ${newest}`);
+  await restore(newest);
+  await bringUp(cluster, seqnos);
+  await database.expectServing(...seqnos);
 });
 
 test("an idle dmserver halts when it loses its dmasmsvr, even if CSS sees no failure", async () => {

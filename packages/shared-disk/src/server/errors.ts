@@ -6,7 +6,6 @@ export const serverErrors = {
   mounted: defineError(-510, () => text("the instance is in MOUNT; run ALTER DATABASE OPEN", "系统处于MOUNT状态")),
   notMounted: defineError(-514, () => text("the instance is not in MOUNT; run ALTER DATABASE MOUNT", "系统未处于MOUNT状态")),
   suspended: defineError(-515, () => text("the instance is suspended; run ALTER DATABASE OPEN", "系统处于SUSPEND状态")),
-  malformed: defineError(-2007, (form: string) => text(`syntax error; write ${form}`, `语法分析出错，应为 ${form}`)),
   resizing: defineError(-11803, (seqno: number) =>
     text(`node ${seqno} is being added or removed; try again afterwards`, `正在增加或删除节点 ${seqno}，请稍后重试`),
   ),

@@ -8,9 +8,10 @@ import type { DcrIni } from "../config/dcr-ini.ts";
 import type { Tool } from "../config/tool.ts";
 import { archiveRedo } from "../database/archive-redo.ts";
 import { logSetOf, logSetsOf, type Tablespace } from "../database/control-file.ts";
-import { backUpControl, readControl, type StoredControl, writeControl } from "../database/control-store.ts";
+import { backUpControl, newestBackup, readControl, type StoredControl, writeControl } from "../database/control-store.ts";
 import { type DmIni, parameterNames, parameters } from "../database/dm-ini.ts";
-import { OpenLogs, openDataFile } from "../database/engine-files.ts";
+import { abandonedLog, OpenLogs, openDataFile } from "../database/engine-files.ts";
+import { databaseErrors } from "../database/errors.ts";
 import { seqnosOf } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
 import { openEngine } from "../engine/open-engine.ts";
@@ -285,6 +286,9 @@ async function enterDatabase({ tool, ini, dcrIni }: Setup, files: AsmClient, vie
     if (own.join() !== control.syncedParameters.join()) throw serverErrors.notInSync(own.join(), control.syncedParameters.join());
     return control;
   }
+  const backup = await newestBackup(files, ini.controlBackupPath);
+  const abandoned = backup?.control.dbMagic === control.dbMagic ? await abandonedLog(files, backup.control, control) : null;
+  if (backup !== null && abandoned !== null) throw databaseErrors.outdatedControl(abandoned, backup.path);
   const startedAt = tool.localTime(tool.world.clock.nowMs()).slice(0, 19);
   const started = { ...control, startedAt, startCount: control.startCount + 1, syncedParameters: own };
   await writeControl(files, ini.controlPath, started);

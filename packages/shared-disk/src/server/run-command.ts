@@ -1,4 +1,5 @@
 import { assertNever } from "@skein/base";
+import { errors } from "../errors.ts";
 import { serverErrors } from "./errors.ts";
 import type { Instance } from "./instance.ts";
 import { addLogs, addNodeLogs, dropNodeLogs, renameLogs, resizeLog } from "./log-files.ts";
@@ -35,7 +36,7 @@ export async function runCommand(instance: Instance, command: Command): Promise<
     case "unsupported":
       throw serverErrors.unsupported(command.what);
     case "malformed":
-      throw serverErrors.malformed(command.form);
+      throw errors.malformed(command.form);
     default:
       return assertNever(command);
   }

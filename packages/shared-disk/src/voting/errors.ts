@@ -19,8 +19,8 @@ export const votingErrors = {
   ),
   regionOwned: defineError(-11812, (seqno: number, pid: number, host: string) =>
     text(
-      `region ${seqno} is owned by pid ${pid} on host ${host}; check DMDCR_SEQNO`,
-      `区域 ${seqno} 已被主机 ${host} 上的进程 ${pid} 占用，请检查 DMDCR_SEQNO`,
+      `region ${seqno} is owned by pid ${pid} on host ${host}: this server is already running, unless DMDCR_SEQNO is wrong`,
+      `区域 ${seqno} 已被主机 ${host} 上的进程 ${pid} 占用: 该服务已在运行，或 DMDCR_SEQNO 有误`,
     ),
   ),
   diskLost: defineError(-11813, (name: string, reason: string) =>

@@ -116,6 +116,14 @@ export function checkRoom(catalog: Catalog): void {
   if (new Set(staying.map(({ failGroup }) => failGroup)).size < catalog.copyCount || staying.every(({ isFailed }) => isFailed))
     throw asmErrors.noSpace(catalog.name, catalog.copyCount);
   if (staying.length === catalog.disks.length) return;
+  if (new Set(staying.map(({ failGroup }) => failGroup)).size === catalog.copyCount && catalog.copyCount > 1) {
+    // Then every failure group holds a copy of everything.
+    const neededMb = totalMb(runsOf(catalog));
+    for (const [failGroup, disks] of Map.groupBy(staying, (disk) => disk.failGroup)) {
+      const roomMb = totalMb(disks) - disks.length * firstDataMb;
+      if (roomMb < neededMb) throw asmErrors.failGroupTooSmall(failGroup, catalog.name, neededMb, roomMb);
+    }
+  }
   const trial = structuredClone(catalog);
   for (let repair = nextRepair(trial, spreadMb); repair; repair = nextRepair(trial, spreadMb)) applyRepair(trial, repair);
 }

@@ -3,13 +3,19 @@
  * epoch, which the control node checks after every write of the state.
  */
 import { nodesMax, seqnosOf } from "../../dcr/core/cluster-config.ts";
-import { activeSeqnos, electionSeconds, type Picture } from "./picture.ts";
+import { activeSeqnos, electionSeconds, lateSeconds, type Picture } from "./picture.ts";
 
 export function controlCss(picture: Picture): number | undefined {
   return activeSeqnos(picture, "CSS").find((seqno) => {
     const beat = picture.seen.CSS[seqno]?.beat;
     return beat?.isControl === true && beat.epoch === highestEpoch(picture);
   });
+}
+
+/** It has missed heartbeats, but keeps its role until the tolerance is over. */
+export function isControlSilent(picture: Picture): boolean {
+  const control = controlCss(picture);
+  return control !== undefined && (picture.seen.CSS[control]?.stillSeconds ?? 0) >= lateSeconds;
 }
 
 /** Of nodes that start together, the lowest seqno wins, so it alone need not wait for the others. */

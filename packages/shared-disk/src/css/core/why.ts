@@ -47,7 +47,13 @@ export function explainDisks(picture: Picture): Explanation[] {
 
 function explainCss(picture: Picture, seqno: number): Finding | undefined {
   if (isActive(picture, "CSS", seqno)) return late(picture, "CSS", seqno);
-  return { reason: text("not running", "未运行"), next: startHint(picture, "CSS", seqno) };
+  const next = startHint(picture, "CSS", seqno);
+  const beat = picture.seen.CSS[seqno]?.beat;
+  if (beat === undefined || picture.dead.includes(beat.guid)) return { reason: text("not running", "未运行"), next };
+  return {
+    reason: text("not running, or frozen: its disk heartbeat stopped", "未运行或已挂起: 磁盘心跳已停止"),
+    next: text(`end pid ${beat.pid} if it is still there; then ${next.en}`, `如进程 ${beat.pid} 仍存在请先结束它，然后${next.zh}`),
+  };
 }
 
 function explainMember(picture: Picture, type: MemberType, seqno: number): Finding | undefined {
