@@ -53,8 +53,9 @@ export async function recoverSystemGroup(tool: Tool, folders: readonly string[])
   for (const [rebuilt, index] of missing.entries()) {
     const path = blanks[rebuilt]?.path;
     if (path === undefined) {
-      const intact = await set.intactPaths();
-      throw dcrErrors.needsRecovery(intact.length, set.count, intact.join(", "));
+      const problem = await set.problem();
+      if (problem !== null) throw problem;
+      return;
     }
     const content = await Promise.all(
       [...dcrPlaces, ...votingPlaces].map(async (place) => [place, (await set.newest(place)) ?? empty] as const),

@@ -95,8 +95,8 @@ export async function checkRegistry(tool: Tool, disks: readonly string[]): Promi
   await using registry = await Registry.open(tool, disks);
   await registry.settings();
   await using _voting = await VotingFile.open(tool, (await registry.latestState()).config);
-  const intact = await registry.disks.intactPaths();
-  if (intact.length < registry.disks.count) throw dcrErrors.needsRecovery(intact.length, registry.disks.count, intact.join(", "));
+  const problem = await registry.disks.problem();
+  if (problem !== null) throw problem;
 }
 
 async function editOffline(tool: Tool, disks: readonly string[], edit: (state: ClusterState) => void): Promise<void> {

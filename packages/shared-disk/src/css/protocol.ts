@@ -10,8 +10,8 @@ export type CssCalls = DoorbellCalls & {
   register(request: { readonly name: string }): { readonly seqno: number; readonly name: string; readonly lastNote: number };
   /** From a scan of the disks that began after the request. */
   status(request: null): CssStatus;
-  /** Of the DCR: how many disks it has, and which of them this CSS can use. */
-  registryDisks(request: null): { readonly count: number; readonly intact: readonly string[] };
+  /** What is wrong with the DCR, voting or DCRV disks, as this CSS sees them. */
+  diskProblems(request: null): Text[];
   /** Waits up to a second for new lines. */
   notes(request: { readonly after: number }): Note[];
   /** The caller comes first. */

@@ -45,7 +45,10 @@ function handlersFor(node: CssNode, monitors: Map<number, MonitorInfo>, caller: 
       return { seqno: presence.endpoint.seqno, name: presence.endpoint.name, lastNote: journal.lastId };
     },
     status: () => node.status(),
-    registryDisks: async () => ({ count: presence.registry.disks.count, intact: await presence.registry.disks.intactPaths() }),
+    diskProblems: async () => {
+      const sets = presence.state.config.votingPath === "" ? [presence.registry.disks] : [presence.registry.disks, presence.voting];
+      return (await Promise.all(sets.map((set) => set.problem()))).flatMap((problem) => problem?.text ?? []);
+    },
     notes: ({ after }) => journal.after(after),
     monitors: async () => [...monitors.values()].sort((a, b) => Number(b.id === caller.id) - Number(a.id === caller.id)),
     order: async (order) => ({ resizeId: await node.order(order) }),

@@ -1,6 +1,6 @@
 import { causeText } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
-import { errors } from "../errors.ts";
+import { type DscError, errors } from "../errors.ts";
 import type { Place } from "./core/layout.ts";
 import { dcrErrors } from "./errors.ts";
 import { findDisks, type Header, inspectDisk, type Stored, SystemDisk } from "./system-disk.ts";
@@ -54,11 +54,17 @@ export class DiskSet implements AsyncDisposable {
     return [...this.#copies.values()].map(({ header }) => header);
   }
 
-  /** The paths of the disks that are in order now. */
-  async intactPaths(): Promise<string[]> {
+  /** Looks at the disks again. An open disk may still take records although a new process would not recognize it. */
+  async problem(): Promise<DscError | null> {
+    if (this.count === 1) {
+      const { path } = (this.#copies.get(0) as Copy).disk;
+      const found = await inspectDisk(this.#tool, path).catch(() => null);
+      return found?.header?.setId === this.header.setId ? null : dcrErrors.labelLost(path);
+    }
     await this.#scanning;
-    if (this.count > 1) await this.#startScan();
-    return [...this.#copies.values()].map(({ disk }) => disk.path).toSorted();
+    await this.#startScan();
+    const paths = [...this.#copies.values()].map(({ disk }) => disk.path).toSorted();
+    return paths.length < this.count ? dcrErrors.needsRecovery(paths.length, this.count, paths.join(", ")) : null;
   }
 
   async read<Value>(place: Place): Promise<Value | null> {

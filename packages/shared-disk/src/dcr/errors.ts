@@ -75,6 +75,15 @@ export const dcrErrors = {
       `配置文件为 ${group} 新增了节点 {${added}}，每次必须为所有组增加同一个节点`,
     ),
   ),
+  noNodeAdded: defineError(-11801, (group: string) =>
+    text(`the file adds no node to ${group}; add one to every group`, `配置文件没有为 ${group} 新增节点，请为所有组增加同一个节点`),
+  ),
+  labelLost: defineError(-11809, (path: string) =>
+    text(
+      `[${path}] has lost its header, so no process can start; run export dcrdisk if you can, then stop the cluster and format it again`,
+      `[${path}]的磁盘头已丢失，任何进程都无法启动；如有可能请先执行 export dcrdisk，再停止集群并重新初始化该磁盘`,
+    ),
+  ),
   settingChanged: defineError(-11802, (owner: string, key: string, before: string, after: string) =>
     text(
       `${key} of ${owner} must stay "${before}", but the file has "${after}"; export again, and put new endpoints last`,

@@ -25,6 +25,12 @@ test("a statement that breaks off is not run", async () => {
   expect(tool.output()).toMatch(/^\[-12051\]:not connected.*\n\[-12054\]:the last statement has no semicolon/);
 });
 
+test("piped input that is not UTF-8 ends the session", async () => {
+  const tool = testTool(nodeWorld(), { argv: ["-S", "/nolog"], input: ["insert into t values ('\ufffd');", "select 1;"] });
+  await expect(runDisql(tool)).rejects.toMatchObject({ code: -12053 });
+  expect(tool.output()).toBe("");
+});
+
 test("columns line up around Chinese text", () => {
   expect(formatTable(["A", "B"], [["中文", null]], "zh")).toEqual(["行号       A    B", "---------- ---- ----", "1          中文 NULL"]);
 });

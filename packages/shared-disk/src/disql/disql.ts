@@ -83,8 +83,15 @@ class Shell implements AsyncDisposable {
 
   async read(lines: Iterable<string> | AsyncIterable<string>, depth = 0): Promise<void> {
     if (this.#isOver) return;
-    const buffer = new StatementBuffer();
+    let buffer = new StatementBuffer();
     for await (const line of lines) {
+      if (line.includes("\ufffd")) {
+        // Its quotes cannot be trusted, so nothing tells where a script's next statement begins.
+        if (!this.#tool.terminal.isTerminal) throw disqlErrors.inputNotUtf8();
+        await this.#attempt(() => Promise.reject(disqlErrors.inputNotUtf8()));
+        buffer = new StatementBuffer();
+        continue;
+      }
       const command = buffer.isEmpty ? this.#commandOf(line.trim().replace(/\s*;$/, ""), depth) : null;
       if (command !== null) await this.#attempt(command);
       else await this.#runAll(buffer.add(line), depth);

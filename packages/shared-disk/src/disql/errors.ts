@@ -16,6 +16,18 @@ export const disqlErrors = {
     text(`${file} is not UTF-8; for GBK, set DM_INI_ENCODING=GBK`, `${file} 不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK`),
   ),
   unfinished: defineError(-12054, () => text("the last statement has no semicolon and was not run", "最后一条语句缺少分号，未执行")),
+  inputNotUtf8: defineError(-12053, () =>
+    text(
+      "the input is not UTF-8; for GBK, set DM_INI_ENCODING=GBK and run the file with START",
+      "输入不是 UTF-8 编码；GBK 文件请设置 DM_INI_ENCODING=GBK 并用 START 执行",
+    ),
+  ),
+  transactionLost: defineError(-12055, () =>
+    text("not run, because its transaction was lost with the connection; run ROLLBACK", "事务已随连接丢失，本语句未执行；请执行 ROLLBACK"),
+  ),
+  notCommitted: defineError(-12055, () =>
+    text("nothing was committed: the transaction was lost with the connection; repeat it", "事务已随连接丢失，未提交任何内容；请重新执行"),
+  ),
   connectionLost: defineError(-70019, (reason: string) => text(`the connection was lost: ${reason}`, `网络通讯失败: ${reason}`)),
   cannotConnect: defineError(-70028, (reasons: string) => text(`cannot connect: ${reasons}`, `创建SOCKET连接失败: ${reasons}`)),
   switched: defineError(-70065, () =>

@@ -24,6 +24,8 @@ export class ServiceSession {
   #autocommit = "1";
   /** The session may hold variables or locks, so it does not move of its own accord. */
   #isPinned = false;
+  /** The rest of a transaction must not be committed without its beginning. */
+  #isTransactionLost = false;
 
   constructor(world: World, login: Login, signal: AbortSignal) {
     this.#world = world;
@@ -53,6 +55,12 @@ export class ServiceSession {
     await this.#returnIfDue();
     if (this.#server === null) throw disqlErrors.notConnected();
     const { connection } = this.#server;
+    const ending = /^(commit|rollback)\b(?!\s+(work\s+)?to\b)/i.exec(statement)?.[1]?.toUpperCase();
+    if (this.#isTransactionLost) {
+      this.#isTransactionLost = ending === undefined;
+      if (ending !== "ROLLBACK") throw ending === "COMMIT" ? disqlErrors.notCommitted() : disqlErrors.transactionLost();
+    }
+    const isInTransaction = connection.isInTransaction || this.#autocommit === "0" || /^(begin|start\s+transaction)\b/i.test(statement);
     try {
       const result = await send(connection);
       await this.#noteEffects(statement, connection);
@@ -60,6 +68,7 @@ export class ServiceSession {
     } catch (error) {
       if (!(error instanceof MysqlConnectionError)) throw error;
       if (!this.#login.service.reconnects) throw disqlErrors.connectionLost(error.message);
+      this.#isTransactionLost = isInTransaction && ending === undefined;
       await this.connect();
       throw disqlErrors.switched();
     }

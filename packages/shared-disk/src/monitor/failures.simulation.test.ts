@@ -58,6 +58,7 @@ describe("starting and stopping", () => {
     await cluster.monitor("ep stop GRP_DSC", "ep stop GRP_ASM");
     expect(cluster.server("DSC1").stoppedAs).toBe("group");
     expect(await cluster.row("DSC1")).toBe("Normal SHUTDOWN SHUTDOWN OK FALSE");
+    expect(await cluster.monitor("why")).toContain("DSC1: not running: its group was stopped\n    next: ep startup GRP_DSC; or on");
     expect(await cluster.monitor("ep startup GRP_DSC", "set GRP_DSC auto restart on")).toMatch(/-1058.*-1077/s);
     expect(await cluster.monitor("ep startup GRP_ASM", "ep startup GRP_DSC")).toContain("EP STARTUP GRP_DSC execute success");
     await cluster.serves("DSC0", "DSC1");
@@ -256,6 +257,12 @@ describe("failures", () => {
     await cluster.until(() => monitor.output().includes("CSSM detected all EP inactive"));
   });
 
+  test("why names a voting disk that has lost its label", async () => {
+    const cluster = await runningCluster();
+    cluster.wipe("/dev/raw/raw2", "DMASMvote");
+    expect(await cluster.monitor("why")).toContain("[/dev/raw/raw2] has lost its header");
+  });
+
   test("everything halts without the voting disk", async () => {
     const cluster = await runningCluster();
     cluster.loseDisk("/dev/raw/raw2");
@@ -268,7 +275,7 @@ describe("failures", () => {
     for (const lost of ["raw1", "raw2", "raw5"]) {
       cluster.loseDisk(`/dev/raw/${lost}`);
       expect(await cluster.asmcmd("check dcrvdisk '/dev/raw'")).toContain("code:-11809");
-      const [, intact] = /DCRV: 2 of 3 DCRV disks are intact \((.*)\)/.exec(await cluster.monitor("why")) ?? [];
+      const [, intact] = /2 of 3 DCRV disks are intact \((.*)\)/.exec(await cluster.monitor("why")) ?? [];
       expect(intact?.split(", ").filter((path) => path !== `/dev/raw/${lost}`)).toHaveLength(2);
       const disk = `'/dev/raw/${lost}.asm'`;
       const steps = [

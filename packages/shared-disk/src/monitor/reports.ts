@@ -46,11 +46,7 @@ export async function why(monitor: Monitor): Promise<void> {
   const explanations = explain(picture);
   for (const { name, reason, next } of [...explanations, ...explainDisks(picture)])
     say(text(`${name}: ${reason.en}\n    next: ${next.en}`, `${name}: ${reason.zh}\n    下一步: ${next.zh}`));
-  if (picture.state.config.diskLoadPath !== "") {
-    const { count, intact } = await (await monitor.css(picture, seqno)).connection.call("registryDisks", null);
-    const { en, zh } = dcrErrors.needsRecovery.describe(intact.length, count, intact.join(", "));
-    if (intact.length < count) say(text(`DCRV: ${en}`, `DCRV: ${zh}`));
-  }
+  for (const problem of await (await monitor.css(picture, seqno)).connection.call("diskProblems", null)) say(problem);
   if (explanations.length === 0) say(text("All nodes are OK and OPEN.", "所有节点均为 OK、OPEN 状态。"));
   if (pendingSeqno !== null) say(dcrErrors.extensionPending.describe(pendingSeqno));
 }

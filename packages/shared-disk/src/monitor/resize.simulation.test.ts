@@ -14,7 +14,7 @@ describe("extend dcrdisk", () => {
     const refusal = (from: string | RegExp, to: string) => cluster.extendDisk([0, 1, 2], (ini) => ini.replace(from, to));
     expect(await cluster.extendDisk([0, 1, 2, 3])).toContain("code:-11801,desc:the file adds the seqnos {2,3} to GRP_CSS");
     expect(await refusal(/CSS1(.*)CSS2/s, "CSS2$1CSS1")).toContain('code:-11802,desc:DCR_EP_NAME of GRP_CSS[1] must stay "CSS1"');
-    expect(await cluster.extendDisk([0, 1])).toContain("code:-11801,desc:the file adds the seqnos {} to GRP_CSS");
+    expect(await cluster.extendDisk([0, 1])).toContain("code:-11801,desc:the file adds no node to GRP_CSS");
     for (const host of ["10.0.2.1033", "10.0.2", "10.0.2.103:9500"])
       expect(await refusal("10.0.2.103", host), host).toContain("DCR_EP_HOST must be a host name or an IP address");
     const odd = await cluster.extendLine([0, 1, 2], (ini) => ini.replace("10.0.2.103", "10.0.2.104").replace(/(93362.*?)raw/s, "$1rwa"));

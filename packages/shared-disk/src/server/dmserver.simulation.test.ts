@@ -2,6 +2,7 @@ import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
 import { runDmasmtool } from "../asmtool/dmasmtool.ts";
 import { runDmctlcvt } from "../database/dmctlcvt.ts";
+import { runDisql } from "../disql/disql.ts";
 import { controlPath, example } from "../local/example-files.ts";
 import { namesOf, type SimulatedCluster } from "../monitor/testing/simulated-cluster.ts";
 import { addLogs, bringUp, configFolder, simulatedDatabase } from "./testing/simulated-database.ts";
@@ -117,6 +118,22 @@ test("a dead control node's open transaction vanishes, and its commits stay", as
   expect(await query(1, "select id from test.t for update")).toEqual(["1"]);
   expect(await query(1, "select DSC_ROLE from V$INSTANCE")).toEqual(["Control Node"]);
   expect(database.failuresOf(1)).toBe(0);
+});
+
+test("disql does not commit the rest of a transaction on another node", async () => {
+  await using database = await simulatedDatabase();
+  const { cluster, query } = database;
+  await query(0, "create table test.t (id int primary key)");
+  await cluster.write(0, "/etc/dm_svc.conf", "dsc=(10.0.2.102,10.0.2.101)\nEP_SELECTOR=(1)\n");
+  const insert = (id: number) => `insert into t values (${id});`;
+  function* input() {
+    yield* ["begin;", insert(1)];
+    cluster.kill("DSC1");
+    yield* [insert(2), insert(3), "rollback to s;", "commit;", insert(4)];
+  }
+  const output = await cluster.run(runDisql, { argv: ["-S", `SYSDBA/${example.password}@dsc`], input: input() });
+  expect(output.match(/\[-\d+\]/g)).toEqual(["[-70065]", "[-12055]", "[-12055]", "[-12055]"]);
+  expect(await query(0, "select id from test.t")).toEqual(["4"]);
 });
 
 test("the views show who waits for whom across nodes", async () => {

@@ -4,7 +4,7 @@ import { places } from "../dcr/core/layout.ts";
 import { DiskSet } from "../dcr/disk-set.ts";
 import { dcrErrors } from "../dcr/errors.ts";
 import { probeProcess } from "../dcr/process-identity.ts";
-import { errors } from "../errors.ts";
+import { type DscError, errors } from "../errors.ts";
 import type { Heartbeat, HeartbeatOf } from "./core/heartbeat.ts";
 import { votingErrors } from "./errors.ts";
 
@@ -39,6 +39,10 @@ export class VotingFile implements AsyncDisposable {
 
   write(type: GroupType, seqno: number, beat: Heartbeat): Promise<void> {
     return this.#disks.write(places.heartbeat(type, seqno), beat);
+  }
+
+  problem(): Promise<DscError | null> {
+    return this.#disks.problem();
   }
 
   /** The running process that a region belongs to. One on another host is watched for up to `secondsMax`. */

@@ -140,6 +140,13 @@ function down(picture: Picture, type: MemberType, seqno: number): Finding {
   const next = isAutomatic ? text("wait; its dmcss restarts it", "请等待 dmcss 自动拉起") : startHint(picture, type, seqno);
   if (beat === undefined) return { reason: text("never started", "从未启动"), next };
   const cause = departure?.guid === beat.guid ? departure.cause : "exited";
+  if (cause === "groupStopped" && !isAutomatic) {
+    const command = `ep startup ${groupOf(picture.state.config, type).name}`;
+    return {
+      reason: text(`not running: ${causes[cause].en}`, `未运行: ${causes[cause].zh}`),
+      next: text(`${command}; or ${next.en}`, `${command}；或${next.zh}`),
+    };
+  }
   const problem = cause === "exited" ? beat.failure?.text : departure?.detail;
   const { en, zh } = problem ?? causes[cause];
   const needsRepair = problem !== undefined || cause === "linkLost";

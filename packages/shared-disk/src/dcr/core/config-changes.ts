@@ -20,6 +20,7 @@ export function extensionOf(current: ClusterConfig, next: ClusterConfig): Resize
   const [seqno = -1] = addedSeqnos(current, next, "CSS");
   for (const { type, name } of next.groups) {
     const added = addedSeqnos(current, next, type);
+    if (added.length === 0) throw dcrErrors.noNodeAdded(name);
     if (added.length !== 1 || added[0] !== seqno) throw dcrErrors.notOneNode(name, added.join());
   }
   return { kind: "extend", seqno, config: next };
