@@ -53,7 +53,7 @@ function oldVersions(key: string, count: number): EngineWrite[] {
 async function run({
   seed,
   concurrency,
-  recent = () => new RecentWrites({ keysMax: 1 + (seed % 5) }),
+  recent = () => new RecentWrites({ writesMax: 1 + (seed % 5) }),
   isCalm = false,
   modes = ["2pc", "async", "1pc"],
   pairs: how,
@@ -241,33 +241,32 @@ async function isAnyWrong(optionsOf: (seed: number) => RunOptions): Promise<bool
 describe("every rule that lets a store skip reading versions is necessary", () => {
   test("writes are noted before they are handed on", async () => {
     class Unaware extends RecentWrites {
-      override begin(): void {}
+      override begin(): () => void {
+        return () => {};
+      }
     }
     expect(await isAnyWrong((seed) => ({ seed, recent: () => new Unaware() }))).toBe(true);
   });
   test("the newest version is that of the term in which it was written", async () => {
     class Trusting extends RecentWrites {
       #led: LedTerm | null = null;
-      override versionsOf(name: string, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
+      override versionsOf(key: Uint8Array, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
         this.#led ??= { ...led, floorTs: 0n };
-        return super.versionsOf(name, this.#led, startTs, isPresent);
+        return super.versionsOf(key, this.#led, startTs, isPresent);
       }
-      override done(changes: readonly NotedWrite[]): void {
-        super.done(changes, this.#led);
-      }
-      override begin(changes: readonly NotedWrite[]): void {
-        super.begin(changes, this.#led);
+      override begin(changes: readonly NotedWrite[]): () => void {
+        return super.begin(changes, this.#led);
       }
     }
     expect(await isAnyWrong((seed) => ({ seed, recent: () => new Trusting() }))).toBe(true);
   });
   test("the newest timestamp of evicted entries is kept", async () => {
     class Forgetful extends RecentWrites {
-      override versionsOf(name: string, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
-        return super.versionsOf(name, { ...led, floorTs: 0n }, startTs, isPresent);
+      override versionsOf(key: Uint8Array, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
+        return super.versionsOf(key, { ...led, floorTs: 0n }, startTs, isPresent);
       }
     }
-    expect(await isAnyWrong((seed) => ({ seed, recent: () => new Forgetful({ keysMax: 1 }) }))).toBe(true);
+    expect(await isAnyWrong((seed) => ({ seed, recent: () => new Forgetful({ writesMax: 1 }) }))).toBe(true);
   });
 });
 

@@ -59,7 +59,7 @@ export class KeyCommands {
   /** Fills in the versions that matter to a transaction if they are known without reading the engine, and returns whether they were. */
   knowsVersions({ led }: Acting, state: KeyState, startTs: bigint, isPresent: boolean): boolean {
     if (led === null) return false;
-    state.versions ??= this.#recent.versionsOf(state.name, led, startTs, isPresent);
+    state.versions ??= this.#recent.versionsOf(state.key, led, startTs, isPresent);
     return state.versions !== null;
   }
 

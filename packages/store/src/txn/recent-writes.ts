@@ -9,7 +9,7 @@
  * leader chose its timestamp before. In the term all writes pass here, under the latches of their keys, and are noted before they
  * are handed to the region, so that even those with an unknown outcome are recorded.
  */
-import { keyText } from "@skein/base";
+import { ChangeLog, none } from "../engine/buffered/change-log.ts";
 import type { RegionDescription } from "../region-kv.ts";
 import type { NotedWrite, Version } from "./core/key-state.ts";
 import { decodeWrite } from "./core/records.ts";
@@ -22,112 +22,114 @@ export interface LedTerm {
   readonly floorTs: bigint | null;
 }
 
-interface Recent {
+/** Limits of a generation, of which there are two. */
+const writesMax = 65_536;
+const bytesMax = 8 * 1024 * 1024;
+
+/** What is known of each key after each of its writes. The arrays are indexed by the log's changes. */
+class Generation {
+  /** The record of the key's newest put or delete, or null if unknown. As objects, the records would keep the garbage collector busy. */
+  readonly newest: ChangeLog;
+  /** 0 if unknown. */
+  readonly newestTs = [0n];
   /** No record written for the key since the floor is newer than this. */
-  maxTs: bigint;
-  /** The record of the newest put or delete under `led`, or null if unknown. A string costs the garbage collector least. */
-  newest: string | null;
-  newestTs: bigint;
-  /** Null if the outcome of the last write is unknown. */
-  led: LedTerm | null;
+  readonly maxTs = [0n];
+  /** The period in which `newest` holds. Null while the outcome of the write is unknown. */
+  readonly led: (LedTerm | null)[] = [null];
+  latestTs = 0n;
+
+  constructor(before?: Generation) {
+    this.newest = new ChangeLog(before?.newest);
+  }
+
+  versionAt(change: number, led: LedTerm): Version | null {
+    const record = this.led[change] === led ? this.newest.value(change) : null;
+    return record === null ? null : { commitTs: this.newestTs[change] as bigint, write: decodeWrite(record) };
+  }
 }
 
-/** Per generation, of which there are two. An entry with a short value takes half a kilobyte. */
-const keysMax = 16_384;
-
 export class RecentWrites {
-  #young = new Map<string, Recent>();
-  #old = new Map<string, Recent>();
-  #youngTs = 0n;
-  #oldTs = 0n;
+  #young = new Generation();
+  #old = new Generation();
   /** The newest timestamp among evicted entries. */
   #floorTs = 0n;
-  readonly #keysMax: number;
+  #forgetCount = 0;
+  readonly #writesMax: number;
 
-  constructor(options: { readonly keysMax?: number } = {}) {
-    this.#keysMax = options.keysMax ?? keysMax;
+  constructor(options: { readonly writesMax?: number } = {}) {
+    this.#writesMax = options.writesMax ?? writesMax;
   }
 
   get size(): number {
-    return this.#young.size + this.#old.size;
+    return this.#young.newest.count + this.#old.newest.count;
   }
 
   /**
    * What `KeyState.versions` has for a transaction that began at `startTs`; null if the engine must be asked. With `isPresent` false
    * only versions from the start on count, and there are none when the answer is not null.
    */
-  versionsOf(name: string, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
+  versionsOf(key: Uint8Array, led: LedTerm, startTs: bigint, isPresent: boolean): Version[] | null {
     if (led.floorTs === null || startTs <= led.floorTs || startTs <= this.#floorTs) return null;
-    const recent = this.#at(name);
-    if (recent === undefined) return isPresent ? null : [];
-    if (recent.maxTs >= startTs) return null;
+    const { generation, change } = this.#find(key);
+    if ((generation.maxTs[change] as bigint) >= startTs) return null;
     if (!isPresent) return [];
-    return recent.newest !== null && recent.led === led ? [versionOf(recent.newest, recent.newestTs)] : null;
+    const version = generation.versionAt(change, led);
+    return version === null ? null : [version];
   }
 
   /** The newest put or delete at or before `ts`; null if the engine must be asked. */
-  newestAt(name: string, led: LedTerm, ts: bigint): Version | null {
-    const recent = this.#at(name);
-    if (recent === undefined || recent.newest === null || recent.led !== led || recent.newestTs > ts) return null;
-    return versionOf(recent.newest, recent.newestTs);
+  newestAt(key: Uint8Array, led: LedTerm, ts: bigint): Version | null {
+    const { generation, change } = this.#find(key);
+    return (generation.newestTs[change] as bigint) > ts ? null : generation.versionAt(change, led);
   }
 
-  /** Before the writes are handed to the region. */
-  begin(noted: readonly NotedWrite[], led: LedTerm | null): void {
-    for (const { state, commitTs } of noted) {
-      let recent = this.#young.get(state.name);
-      if (recent === undefined) {
-        recent = this.#old.get(state.name) ?? { maxTs: 0n, newest: null, newestTs: 0n, led: null };
-        if (this.#young.size >= this.#keysMax) this.#turn();
-        this.#young.set(state.name, recent);
-      }
-      recent.maxTs = later(recent.maxTs, commitTs);
-      this.#youngTs = later(this.#youngTs, recent.maxTs);
-      if (recent.led !== led) recent.newest = null;
-      // Until the writes are confirmed.
-      recent.led = null;
-    }
-  }
-
-  /** The writes are applied and visible to new reads. */
-  done(noted: readonly NotedWrite[], led: LedTerm | null): void {
-    if (led === null) return;
-    for (const { state, commitTs, kind, record, isAgain } of noted) {
-      const recent = this.#at(state.name);
-      if (recent === undefined) continue;
-      recent.led = led;
-      // A commit is newer than every version that existed when its lock was taken. A record that is merely rewritten need not be.
-      if ((kind === "put" || kind === "delete") && (recent.newest === null ? !isAgain : recent.newestTs <= commitTs)) {
-        recent.newest = keyText(record);
-        recent.newestTs = commitTs;
-      }
-    }
-  }
-
-  #at(name: string): Recent | undefined {
-    return this.#young.get(name) ?? this.#old.get(name);
+  /** Call before the writes are handed to the region, and call the result once they are applied and visible to new reads. */
+  begin(noted: readonly NotedWrite[], led: LedTerm | null): () => void {
+    if (this.#young.newest.count >= this.#writesMax || this.#young.newest.sizeBytes >= bytesMax) this.#turn();
+    const young = this.#young;
+    const first = young.led.length;
+    for (const write of noted) this.#add(write, led);
+    const end = young.led.length;
+    young.led.fill(null, first, end);
+    const forgetCount = this.#forgetCount;
+    return () => {
+      if (forgetCount === this.#forgetCount) young.led.fill(led, first, end);
+    };
   }
 
   /** Call after locks and versions were deleted outside of transactions. */
   forgetAll(): void {
-    for (const generation of [this.#young, this.#old])
-      for (const recent of generation.values()) {
-        recent.newest = null;
-        recent.led = null;
-      }
+    this.#forgetCount++;
+    this.#young.led.fill(null);
+    this.#old.led.fill(null);
+  }
+
+  /** As if it were confirmed, since a later write of the same command builds on it. */
+  #add({ state: { key }, commitTs, kind, record, isAgain }: NotedWrite, led: LedTerm | null): void {
+    const young = this.#young;
+    const { generation: before, change } = this.#find(key);
+    const knownTs = led !== null && before.led[change] === led ? (before.newestTs[change] as bigint) : 0n;
+    // A commit is newer than every version that existed when its lock was taken. A record that is merely rewritten need not be.
+    const isNewest = (kind === "put" || kind === "delete") && (knownTs === 0n ? !isAgain : knownTs <= commitTs);
+    young.newest.add(key, isNewest ? record : knownTs === 0n ? null : before.newest.value(change));
+    young.newestTs.push(isNewest ? commitTs : knownTs);
+    const maxTs = later(before.maxTs[change] as bigint, commitTs);
+    young.maxTs.push(maxTs);
+    young.led.push(led);
+    young.latestTs = later(young.latestTs, maxTs);
+  }
+
+  /** `none` has no version and timestamps of 0. */
+  #find(key: Uint8Array): { readonly generation: Generation; readonly change: number } {
+    const change = this.#young.newest.find(key);
+    return change === none ? { generation: this.#old, change: this.#old.newest.find(key) } : { generation: this.#young, change };
   }
 
   #turn(): void {
-    this.#floorTs = later(this.#floorTs, this.#oldTs);
+    this.#floorTs = later(this.#floorTs, this.#old.latestTs);
     this.#old = this.#young;
-    this.#oldTs = this.#youngTs;
-    this.#young = new Map();
-    this.#youngTs = 0n;
+    this.#young = new Generation(this.#old);
   }
 }
 
 const later = (a: bigint, b: bigint) => (a > b ? a : b);
-
-function versionOf(record: string, commitTs: bigint): Version {
-  return { commitTs, write: decodeWrite(Buffer.from(record, "latin1")) };
-}

@@ -1,5 +1,5 @@
 /** The transactional requests of `tikvpb.Tikv`, whose region errors are thrown as `RegionError`. */
-import { type Clock, compareBytes, keyText } from "@skein/base";
+import { type Clock, compareBytes } from "@skein/base";
 import type { Input } from "@skein/rpc";
 import type { KeyRange } from "../engine/engine.ts";
 import { type RegionContext, type RegionDescription, RegionError, type RegionKv, type RegionSnapshot } from "../region-kv.ts";
@@ -200,7 +200,7 @@ export class Transactions {
    */
   #known({ region, term }: RegionSnapshot, { ts, ignoreLocks }: ReadOptions): KnownVersions {
     const led = ignoreLocks ? null : this.leads.led(region.id, term);
-    return led === null ? () => null : (key) => this.recent.newestAt(keyText(key), led, ts);
+    return led === null ? () => null : (key) => this.recent.newestAt(key, led, ts);
   }
 
   /** Memory locks of other regions are not in this scan's way. */
