@@ -1,5 +1,5 @@
 /** Errors carry DM's negative codes, which operators' scripts match on. Several messages may share a code. */
-import { causeText } from "@skein/base";
+import { causeText, isRecord } from "@skein/base";
 import { type Text, text } from "./text.ts";
 
 /** An error as plain data, for messages between processes. */
@@ -35,6 +35,8 @@ export function defineError<Args extends readonly unknown[]>(code: number, descr
 
 /** Whatever was thrown, as a code and a message. An unexpected error has the code -1. */
 export function failureOf(error: unknown): Failure {
+  if (isRecord(error) && ["EADDRINUSE", "EADDRNOTAVAIL"].includes(String(error["code"])))
+    return failureOf(errors.cannotListen(causeText(error)));
   return error instanceof DscError ? { code: error.code, text: error.text } : { code: -1, text: text(causeText(error)) };
 }
 
@@ -66,6 +68,12 @@ export const errors = {
     text(`syntax error in "${statement}"; type help for the commands`, `语法分析出错: "${statement}"，输入 help 查看命令`),
   ),
   malformed: defineError(-2007, (form: string) => text(`syntax error; write ${form}`, `语法分析出错，应为 ${form}`)),
+  cannotListen: defineError(-12018, (reason: string) =>
+    text(
+      `${reason}; free that port, or check this server's MAL_HOST, MAL_PORT, DCR_EP_HOST and DCR_EP_PORT`,
+      `${reason}；请释放该端口，或检查本服务的 MAL_HOST、MAL_PORT、DCR_EP_HOST 和 DCR_EP_PORT`,
+    ),
+  ),
   notFound: defineError(-2405, (path: string) => text(`file or directory [${path}] does not exist`, `文件或目录[${path}]不存在`)),
   cannotOpen: defineError(-4546, (path: string, reason: string) =>
     text(`cannot open [${path}]: ${reason}`, `打开文件失败 [${path}]: ${reason}`),

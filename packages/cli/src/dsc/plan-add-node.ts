@@ -136,7 +136,7 @@ function startStep(scene: Scene, type: GroupType): ShellStep {
     `  while kill -0 "$child" 2>/dev/null && ! grep -qsE 'DMCSS IS READY|EP REAL OPEN' "$console"; do sleep 0.1; done`,
     "fi",
     `until monitor show; grep -qE ${quote(` ${name.replaceAll("$", "[$]")} .* OPEN +WORKING +OK +TRUE`)} <<<"$out"; do`,
-    `  [ -n "$(pids_of '${program}m?')" ] || fail "it has exited: $(tail -n 3 "$console")"`,
+    `  [ -n "$(pids_of '${program}m?')" ] || fail "it has exited: $(tail -n 1 "$console")"`,
     "  sleep 0.3",
     "done",
   );

@@ -32,6 +32,7 @@ export async function createCssNode(tool: Tool, ini: DcrIni, presence: Presence)
     rank: 1 + Math.max(...beats.values().map((beat) => (beat?.isElecting === false ? beat.rank : 0))),
     isElecting: true,
     port: ini.cssPort ?? presence.endpoint.port,
+    hasFenceCommand: ini.fenceCommand !== undefined,
     epoch: beats.get(ini.seqno)?.epoch ?? 0,
     isControl: false,
     decided: 0,

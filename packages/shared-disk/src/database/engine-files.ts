@@ -66,7 +66,9 @@ export class OpenLogs {
       paths.map(async (path) => {
         const opening = this.#open.get(path) ?? this.#files.open(path);
         this.#open.set(path, opening);
-        return asLog(await opening);
+        return asLog(
+          await opening.catch((error: unknown) => Promise.reject(errors.notFound.is(error) ? pageErrors.lostLogFile(path) : error)),
+        );
       }),
     );
   }

@@ -112,8 +112,9 @@ function statusOf({ world, mesh, pages, locks, snapshots }: Tools, { crashLsns }
     claims: pages.cache.isRetired ? [] : pages.cache.claims,
     lockCounts: locks.counts,
     latches: frames.map(([id, { page, isExclusive, isDirty }]) => ({ page: id, lsn: page.lsn, isExclusive, isDirty })),
-    transactions: [...locks.local.values()].map(({ id, keys, waitsFor, waitsSinceMs }) => ({
+    transactions: [...locks.local.values()].map(({ id, sessionId, keys, waitsFor, waitsSinceMs }) => ({
       id,
+      sessionId,
       lockCount: keys.length,
       waitsFor,
       waitMs: waitsFor === null ? 0 : world.clock.monotonicMs() - waitsSinceMs,

@@ -21,6 +21,8 @@ export interface EngineOptions {
   readonly archive?: (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
   /** A recovery by this node in its first view ends a damaged log at the damage, and so may lose commits or parts of them. */
   readonly isSalvaging?: boolean;
+  /** Told of each node whose log is cut. */
+  readonly onSalvage?: (seqno: number) => void;
   /** Answers `askPeers`; both travel as JSON. A view change may repeat a request. */
   readonly answer?: (request: unknown) => unknown;
   /** The node cannot continue, for example because its redo cannot be written. */
@@ -62,6 +64,7 @@ export interface EngineStatus {
   /** This node's transactions that hold or await row locks. */
   readonly transactions: readonly {
     readonly id: number;
+    readonly sessionId: number | undefined;
     readonly lockCount: number;
     readonly waitsFor: number | null;
     readonly waitMs: number;

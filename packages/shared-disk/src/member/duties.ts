@@ -63,6 +63,7 @@ export class Duties {
     const health = handlers.health();
     beat.isCrashOver = health.isCrashOver;
     beat.unreachable = health.unreachable;
+    beat.archiveFailure = health.archiveFailure ? clipped(health.archiveFailure) : null;
     beat.failedDisks = health.failedDisks?.slice(0, failedDisksMax) ?? [];
     if (this.#isServing) beat.status = health.status;
   }

@@ -25,7 +25,14 @@ const stopSecondsMax = 10;
 export async function joinCluster(options: JoinOptions): Promise<Member> {
   const presence = await openPresence(options.tool, options.dcrIni, options.type);
   const news = { answered: 0, isCrashOver: true, unreachable: [], failedDisks: [], link: null, vote: null, stopRequest: null };
-  return new Agent(options, presence, { ...(await presence.firstBeat()), ...news, objection: null, malAddress: null, status: "INSTALL" });
+  return new Agent(options, presence, {
+    ...(await presence.firstBeat()),
+    ...news,
+    objection: null,
+    archiveFailure: null,
+    malAddress: null,
+    status: "INSTALL",
+  });
 }
 
 class Agent implements Member {

@@ -6,6 +6,7 @@
 import type { Address } from "../config/address.ts";
 import type { ClusterConfig, Endpoint } from "../dcr/core/cluster-config.ts";
 import type { Resize, View } from "../dcr/core/view.ts";
+import type { Failure } from "../errors.ts";
 import type { FailedDisk } from "../voting/core/heartbeat.ts";
 import type { WriteLease } from "./write-lease.ts";
 
@@ -51,6 +52,7 @@ export interface MemberHealth {
   readonly isCrashOver: boolean;
   /** Members of the latest view whose MAL link has been down for MAL_CONN_FAIL_INTERVAL. CSS then decides who stays. */
   readonly unreachable: readonly number[];
+  readonly archiveFailure?: Failure | null;
   readonly failedDisks?: readonly FailedDisk[];
 }
 

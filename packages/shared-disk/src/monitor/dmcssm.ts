@@ -51,7 +51,8 @@ async function greet(monitor: Monitor): Promise<void> {
   monitor.report(text("CSS MONITOR SYSTEM IS READY.\n"));
   monitor.report(text("Wait CSS Control Node choosed..."));
   try {
-    if (isControlSilent((await monitor.status()).picture)) throw monitorErrors.noControl();
+    if (isControlSilent((await monitor.status()).picture))
+      return monitor.report(text("The CSS Control Node is silent; another CSS answers.\n", "CSS 控制节点没有响应，由其他 CSS 应答。\n"));
     await monitor.control();
     monitor.report(text("Wait CSS Control Node choosed succeed.\n"));
   } catch (error) {

@@ -217,6 +217,7 @@ describe("failures", () => {
     cluster.freeze("CSS1", "ASM1", "DSC1");
     await cluster.pass(30);
     expect(cluster.server("DSC0").view?.members).toEqual([0, 1]);
+    expect(await cluster.monitor("why")).toContain("next: wait for DMDCR_FENCE_CMD");
     cluster.isPowerSwitchBroken = false;
     await cluster.serves("DSC0");
   });

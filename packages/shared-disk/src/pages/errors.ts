@@ -32,6 +32,12 @@ export const pageErrors = {
       `节点 ${seqno} 的联机日志文件缺失或变小；请检查 dm.ctl 中的日志文件`,
     ),
   ),
+  lostLogFile: defineError(-11902, (path: string) =>
+    text(
+      `the redo file ${path} is gone; put it back, or create it with create asmfile and give up its commits with dmserver -SALVAGE`,
+      `联机日志 ${path} 已丢失；请将其恢复，或用 create asmfile 重建后以 dmserver -SALVAGE 放弃其中的提交`,
+    ),
+  ),
   redoTooLarge: defineError(-11904, (bytes: number, bytesMax: number) =>
     text(
       `the transaction was rolled back: it needs ${bytes} bytes of redo, and this node's log allows ${bytesMax}; split the transaction`,

@@ -11,6 +11,7 @@ export interface RecoveryOptions {
   readonly archive?: Archive;
   /** Ends a damaged log at the damage, and formats one without a header, instead of failing. */
   readonly isSalvaging?: boolean;
+  readonly onSalvage?: (seqno: number) => void;
 }
 
 /**
@@ -20,11 +21,12 @@ export interface RecoveryOptions {
 export async function recover(
   file: PageFile,
   files: ReadonlyMap<number, readonly LogFile[]>,
-  { world, archive, isSalvaging = false }: RecoveryOptions,
+  { world, archive, isSalvaging = false, onSalvage }: RecoveryOptions,
 ): Promise<number> {
-  const giveUp = (damage: Error) => {
+  const giveUp = (seqno: number, damage: Error) => {
     if (!isSalvaging) throw damage;
-    world.log.error("-SALVAGE gives up the rest of a redo log", { error: damage });
+    world.log.error("-SALVAGE gives up the rest of a redo log", { seqno, error: damage });
+    onSalvage?.(seqno);
   };
   const logs = [];
   const headless: (readonly LogFile[])[] = [];
@@ -33,11 +35,11 @@ export async function recover(
       logs.push(await readLog(seqno, own));
     } catch (error) {
       if (!(error instanceof HeadlessLog)) throw error;
-      giveUp(error);
+      giveUp(seqno, error);
       headless.push(own);
     }
   }
-  for (const { damage } of logs) if (damage !== undefined) giveUp(damage);
+  for (const { ring, damage } of logs) if (damage !== undefined) giveUp(ring.seqno, damage);
   const plan = planReplay(logs, headless.length > 0);
   await inParallel([...plan.images], async ([id, image]) => {
     if (mustRestore(image, await file.storedLsn(id))) await file.write(id, image.page);

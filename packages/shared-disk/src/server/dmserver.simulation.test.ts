@@ -155,6 +155,8 @@ test("the views show who waits for whom across nodes", async () => {
   expect(await query(0, "select TOTAL_SUCCESS > 0, TOTAL_WAIT > 0, TOTAL_DEADLOCK from V$DSC_GLS_SYS")).toEqual(["1 1 0"]);
   const counters = "select T_INFO_NUM >= 2, MAX_PURGABLE_TRIXID < NEXT_TRXID from V$DSC_GTV_SYS";
   expect([await query(0, counters), await query(1, counters)]).toEqual([["1 1"], []]);
+  const session = (await complete(holder.query("select connection_id()"))).rows[0]?.[0];
+  expect(await query(1, `select SESS_ID from V$DSC_TRX where ID = ${held}`)).toEqual([session]);
   expect(await query(0, `select WAIT_TIME between 450 and 900 from V$DSC_TRXWAIT where TRX_ID = ${wanted}`)).toEqual(["1"]);
   await complete(Promise.all([holder.execute("rollback"), waiting]));
   expect(await query(1, "select MAL_INST_NAME, MAL_PORT from V$ASM_MAL_INI")).toEqual(["ASM0 7236", "ASM1 7237", "ASM2 7238"]);
@@ -360,6 +362,33 @@ test("a full disk group fails statements with a coded error, until it has room a
   await asmtool("delete asmfile '+DMDATA/filler'");
   await query(1, insert);
   expect(await query(0, "select length(content) from test.t")).toEqual(["5000000"]);
+  await database.expectServing(0, 1);
+});
+
+test("why tells when the archive is stuck, and a lost redo file needs a salvage that says what it gave up", async () => {
+  await using database = await simulatedDatabase({ isArchiving: true });
+  const { cluster, query } = database;
+  const asmtool = (line: string) => cluster.run(runDmasmtool, { argv: [example.dcrIni], input: [line] });
+  await asmtool("create asmfile '+DMLOG/arch/DSC1' size 1");
+  await database.expectServing(1);
+  await expect(query(1, "checkpoint(100)")).rejects.toThrow();
+  await cluster.pass(1);
+  expect(await cluster.monitor("why")).toContain("DSC1: it cannot archive");
+  await asmtool("delete asmfile '+DMLOG/arch/DSC1'");
+  await query(1, "checkpoint(100)");
+  await cluster.pass(1);
+  expect(await cluster.monitor("why")).toContain("All nodes are OK");
+
+  await cluster.monitor("ep stop GRP_DSC");
+  await cluster.pass(1);
+  await asmtool("delete asmfile '+DMLOG/log/DSC1_log01.log'");
+  cluster.start("DSC0", "DSC1");
+  await cluster.until(() => !cluster.running().some((name) => name.startsWith("DSC")));
+  expect(await cluster.monitor("why")).toContain("the redo file +DMLOG/log/DSC1_log01.log is gone");
+  await asmtool("create asmfile '+DMLOG/log/DSC1_log01.log' size 64");
+  database.serverOptions.push("-SALVAGE");
+  await bringUp(cluster, [0, 1]);
+  expect(cluster.transcript()).toContain("-SALVAGE has given up the damaged redo of node 1");
   await database.expectServing(0, 1);
 });
 

@@ -87,6 +87,7 @@ async function obeyCss(setup: Setup): Promise<void> {
       isCrashOver: true,
       unreachable: instance().engine.unreachable(instance().peers.linkFailMs),
       status: instance().status,
+      archiveFailure: instance().archiveFailure,
     }),
   });
   await running.instance?.[Symbol.asyncDispose]();

@@ -18,6 +18,7 @@ import { openEngine } from "../engine/open-engine.ts";
 import type { EngineStatus, SharedEngine } from "../engine/options.ts";
 import { DscError, type Failure, failureOf, joinFailures } from "../errors.ts";
 import type { Member, MemberHealth } from "../member/member.ts";
+import { text } from "../text.ts";
 import { serverErrors } from "./errors.ts";
 import { type Peers, readPeers, requireUnmoved } from "./peers.ts";
 import { type ParameterChange, storeParameter } from "./set-parameter.ts";
@@ -50,6 +51,8 @@ export class Instance implements AsyncDisposable {
   readonly files: AsmClient;
   readonly startedAtMs: number;
   status: MemberHealth["status"] = "OPEN";
+  /** Of the last attempt to archive. */
+  archiveFailure: Failure | null = null;
   control: StoredControl;
   view: View;
   peers: Peers;
@@ -237,6 +240,8 @@ export class Instance implements AsyncDisposable {
       },
       language: tool.language,
       isSalvaging: this.setup.isSalvaging,
+      onSalvage: (seqno) =>
+        tool.say(text(`-SALVAGE has given up the damaged redo of node ${seqno}`, `-SALVAGE 已放弃节点 ${seqno} 损坏的联机日志`)),
       cacheBytes: ini.values.BUFFER * megabyte,
       ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
       answer: (request) => this.#answer(request),
@@ -262,7 +267,13 @@ export class Instance implements AsyncDisposable {
   async #archive(seqno: number, position: number, bytes: Uint8Array): Promise<void> {
     const archive = this.peers.archives.get(seqno) ?? this.peers.archives.get(this.setup.dcrIni.seqno);
     assert(archive !== undefined, "an archiving node has a LOCAL archive");
-    await archiveRedo(this.files, archive, { dbMagic: this.control.dbMagic, seqno, position, bytes });
+    try {
+      await archiveRedo(this.files, archive, { dbMagic: this.control.dbMagic, seqno, position, bytes });
+      this.archiveFailure = null;
+    } catch (error) {
+      this.archiveFailure = failureOf(error);
+      throw error;
+    }
   }
 
   async #withControlLock<T>(run: (lost: AbortSignal) => Promise<T>): Promise<T> {

@@ -10,6 +10,7 @@ import { nodesMax } from "../tree/space.ts";
 
 export interface Owner {
   readonly id: number;
+  sessionId?: number | undefined;
   readonly keys: string[];
   /** By seqno: how many of the keys that peer knows. */
   readonly told: number[];

@@ -59,6 +59,7 @@ export class SharedTransaction implements Transaction {
     this.#isOptimistic = options.isOptimistic ?? false;
     this.#hasOwnSnapshot = !this.#isOptimistic && options.isReadCommitted !== true;
     this.#owner = tools.locks.newOwner();
+    this.#owner.sessionId = options.sessionId;
   }
 
   async takeSnapshot(): Promise<void> {

@@ -27,6 +27,8 @@ export interface TransactionOptions {
   readonly isSingleWrite?: boolean;
   /** The version that `snapshot` reads, for a transaction that writes nothing. Reads fail once it has been garbage collected. */
   readonly asOf?: bigint;
+  /** The connection that it belongs to, for an engine that lists its transactions. */
+  readonly sessionId?: number;
 }
 
 export const defaultLockWaitMs = 50_000;

@@ -48,8 +48,16 @@ export async function runInTransaction(state: SessionState, request: Request, si
 function autocommitTraits(state: SessionState, { effect, tables }: Plan, retries: number): TransactionTraits {
   if (tables.length === 0 && effect !== "write") return withoutTables;
   const { isReadOnly, position } = takeTraits(state);
+  const sessionId = state.peer.id;
   const isSingleWrite = effect === "write";
-  return { isReadOnly, position, isOptimistic: isSingleWrite && retries === 0, isSingleRead: effect === "singleRead", isSingleWrite };
+  return {
+    isReadOnly,
+    position,
+    sessionId,
+    isOptimistic: isSingleWrite && retries === 0,
+    isSingleRead: effect === "singleRead",
+    isSingleWrite,
+  };
 }
 
 /** An attempt that read outdated rows keeps its locks, so the next one gets further. */

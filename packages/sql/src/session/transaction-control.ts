@@ -16,6 +16,7 @@ export function takeTraits(state: SessionState): TransactionTraits {
     isReadCommitted: nextTraits?.isReadCommitted ?? variables.get("transaction_isolation") !== "REPEATABLE-READ",
     isReadOnly: nextTraits?.isReadOnly ?? variables.isOn("transaction_read_only"),
     position,
+    sessionId: state.peer.id,
   };
 }
 

@@ -3,6 +3,7 @@ import { causes } from "../../dcr/core/causes.ts";
 import { endpointName, type GroupType, groupOf, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { isOpen, seatOf } from "../../dcr/core/cluster-state.ts";
 import { type Text, text } from "../../text.ts";
+import { controlCss } from "./election.ts";
 import { absentees, isActive, isCrashOver, lastBeat, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
 import { unreadyMember } from "./supervise.ts";
 
@@ -63,7 +64,14 @@ function explainMember(picture: Picture, type: MemberType, seqno: number): Findi
   return isActive(picture, type, seqno) ? waiting(picture, type, seqno) : down(picture, type, seqno);
 }
 
-function unfenced({ state: { config } }: Picture, type: MemberType, seqno: number): Finding {
+function unfenced(picture: Picture, type: MemberType, seqno: number): Finding {
+  const { config } = picture.state;
+  const first = picture.seen.CSS[controlCss(picture) ?? -1]?.beat.hasFenceCommand
+    ? text(
+        "wait for DMDCR_FENCE_CMD, whose failures are in the control CSS's log; or ",
+        "请等待 DMDCR_FENCE_CMD(其失败记录在 CSS 控制节点的日志中)；或",
+      )
+    : text("");
   const host = hostOf(config, "ASM", seqno);
   const command = `ep crash ${groupOf(config, type).name}.${endpointName(config, type, seqno)}`;
   return {
@@ -72,8 +80,8 @@ function unfenced({ state: { config } }: Picture, type: MemberType, seqno: numbe
       "已被踢出，但仍可能写共享存储，故障处理因此等待",
     ),
     next: text(
-      `start dmcss on ${host}; or power that host off, then run: ${command}`,
-      `在 ${host} 上启动 dmcss；或关闭该主机电源后执行: ${command}`,
+      `${first.en}start dmcss on ${host}; or power that host off, then run: ${command}`,
+      `${first.zh}在 ${host} 上启动 dmcss；或关闭该主机电源后执行: ${command}`,
     ),
   };
 }
@@ -102,6 +110,16 @@ function busy(picture: Picture, type: MemberType, seqno: number): Finding | unde
   }
   const command = picture.state.groups[type].procedure?.commands.find((each) => each.seqno === seqno && each.sequence > beat.answered);
   if (command) return { reason: text(`running ${command.name}`, `正在执行 ${command.name}`), next: wait };
+  if (beat.archiveFailure) {
+    const { en, zh } = beat.archiveFailure.text;
+    return {
+      reason: text(
+        `it cannot archive, so its commits will stop and a recovery would fail: ${en}`,
+        `无法归档，提交将停止，故障恢复也会失败: ${zh}`,
+      ),
+      next: text("correct that; then run CHECKPOINT(100) on this node", "请排除该问题，然后在该节点执行 CHECKPOINT(100)"),
+    };
+  }
   if (beat.status === "OPEN") return undefined;
   const isByOperator = beat.status === "MOUNT" || beat.status === "SUSPEND";
   return { reason: text(`in state ${beat.status}`, `处于 ${beat.status} 状态`), next: isByOperator ? text("alter database open") : wait };

@@ -15,10 +15,11 @@ export const configFolder = files.configFolder(0);
 export const addLogs = "alter database add node logfile '+DMLOG/a' size 64, '+DMLOG/b' size 64";
 
 const { dcrIni, password } = files.example;
-const runDatabase: Program = (tool) => runDmserver({ ...tool, argv: [`${configFolder}/dm.ini`, `dcr_ini=${dcrIni}`] });
 
 /** Two nodes with a writer each. All files already name a third. */
 export async function simulatedDatabase({ isArchiving = false, ...options }: ClusterOptions & { readonly isArchiving?: boolean } = {}) {
+  const serverOptions: string[] = [];
+  const runDatabase: Program = (tool) => runDmserver({ ...tool, argv: [`${configFolder}/dm.ini`, `dcr_ini=${dcrIni}`, ...serverOptions] });
   const cluster = await formattedCluster({ ...options, servers: { ASM: runDmasmsvr, DB: runDatabase } });
   await createDatabase(cluster, isArchiving);
   await bringUp(cluster, [0, 1]);
@@ -38,6 +39,8 @@ export async function simulatedDatabase({ isArchiving = false, ...options }: Clu
   const commitsOf = (seqno: number) => ledger.figures.get(seqno)?.commits ?? 0;
   return {
     cluster,
+    /** For the dmservers that start from now on. */
+    serverOptions,
     complete,
     node,
     /** Each row as its values with blanks between them. */

@@ -24,6 +24,7 @@ export interface CssHeartbeat extends Heartbeat {
   /** True until the process has seen a control node. */
   isElecting: boolean;
   readonly port: number;
+  readonly hasFenceCommand: boolean;
   /** The highest epoch that this node has claimed. It survives restarts. */
   epoch: number;
   isControl: boolean;
@@ -44,6 +45,7 @@ export interface MemberHeartbeat extends Heartbeat {
   objection: Failure | null;
   /** Where it listens for its peers, from EP START on. */
   malAddress: Address | null;
+  archiveFailure: Failure | null;
   isCrashOver: boolean;
   unreachable: readonly number[];
   /** Reported by the ASM control node. */
