@@ -52,6 +52,7 @@ export function clausesOf(changes: readonly AlterChange[]): Clauses {
   return {
     columns: changes.flatMap((change) => ("column" in change ? [change.column] : [])),
     indexes: changes.flatMap((change) => (change.kind === "addIndex" ? [change.index] : [])),
+    foreignKeys: changes.flatMap((change) => (change.kind === "addForeignKey" ? [change.foreignKey] : [])),
     options: changes.flatMap((change) => (change.kind === "options" ? change.options : [])),
   };
 }

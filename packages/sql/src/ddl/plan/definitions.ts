@@ -4,6 +4,7 @@ import { collationNamed, notSupported } from "@skein/expression";
 import {
   type BuildContext,
   type ColumnSpec,
+  type ForeignKeySpec,
   type IndexSpec,
   isStructureError,
   type TableDefinition,
@@ -22,6 +23,7 @@ import { chosenCollation } from "./names.ts";
 export interface Clauses {
   readonly columns: readonly ColumnSpec[];
   readonly indexes: readonly IndexSpec[];
+  readonly foreignKeys: readonly ForeignKeySpec[];
   readonly options: readonly TableOption[];
 }
 
@@ -45,6 +47,8 @@ export function buildDefinition(
   checkCounts(clauses);
   for (const column of clauses.columns) checkColumnClauses(column, draft);
   checkOptions(clauses.options, draft);
+  for (const { references } of [...clauses.columns, ...clauses.foreignKeys])
+    if ((references?.match ?? "SIMPLE") !== "SIMPLE") draft.notes.push(ddlErrors.noEffect(`MATCH ${references?.match}`));
   try {
     const { engine: _engine, rowFormat: _rowFormat, options: _options, ...definition } = build(buildContext(name, draft));
     checkCounts(definition);

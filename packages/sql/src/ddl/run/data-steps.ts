@@ -111,8 +111,15 @@ async function compareRowCounts(source: Table, target: Table, context: SessionCo
 }
 
 export async function validate({ target, probes }: ValidateStep, context: SessionContext): Promise<void> {
+  // The planner trusts NOT NULL, which the rows have yet to prove. The primary key's columns cannot hold NULL.
+  const keyParts = tableOf(target).primaryKey?.parts ?? [];
+  const columns = target.definition.columns.map((column, at) => ({
+    ...column,
+    nullable: !keyParts.some((part) => part.column.offset === at),
+  }));
+  const unproven = tableOf({ ...target, definition: { ...target.definition, columns } });
   for (const { sql, error } of probes)
-    if ((await firstRow(sql, tableOf(target), context)) !== undefined) throw new SqlError(error.errno, error.sqlState, error.message);
+    if ((await firstRow(sql, unproven, context)) !== undefined) throw new SqlError(error.errno, error.sqlState, error.message);
 }
 
 /** Runs a query as if `subject` were in the schema. */
