@@ -39,3 +39,18 @@ test("a dump of the accounts restores their passwords and privileges", async () 
   await runTool("mariadb", to, [`--execute=source ${file}`]);
   for (const query of ["SHOW CREATE USER app", "SHOW GRANTS FOR app"]) expect(await sql(to, query)).toEqual(await sql(from, query));
 });
+
+test("a raw binary default loads, mysqlimport leaves bytes unconverted, and a dump in ANSI mode succeeds", async () => {
+  const world = nodeWorld();
+  await using cleanup = new AsyncDisposableStack();
+  const folder = cleanup.adopt(await makePrivateFolder(world, "dump"), (path) => world.disk.remove(path, { recursive: true }));
+  const [schema, rows] = [join(folder, "schema.sql"), join(folder, "t.txt")];
+  const server = { host: "127.0.0.1", port: await cleanup.use(await openDatabase()).listen(), user: "root", password: "" };
+  const create = "CREATE TABLE test.t (word TEXT CHARSET latin1, bytes VARBINARY(9) DEFAULT '\\0\xff''');";
+  await world.disk.writeFileAtomic(schema, Buffer.from(create, "latin1"));
+  await world.disk.writeFileAtomic(rows, Buffer.from("\xe9\n", "latin1"));
+  await runTool("mariadb", server, ["--default-character-set=utf8mb4", `--execute=source ${schema}`]);
+  await runTool("mariadb-import", server, ["--local", "--lock-tables", "--columns=word", "test", rows]);
+  expect(await sql(server, "SELECT word, HEX(bytes) AS hex FROM test.t")).toEqual([{ word: "é", hex: "00FF27" }]);
+  await runTool("mariadb-dump", server, ["--compatible=ansi", `--result-file=${schema}`, "test"]);
+});

@@ -28,6 +28,7 @@ export interface VirtualTable {
   readonly columns: readonly ResultColumn[];
   /** The positions of the columns that say what a row describes, such as a database and a table. */
   readonly subject?: readonly number[];
+  readonly isAlwaysEmpty?: boolean;
   /** `isWanted` takes values of the subject's columns. Rows that it rejects need not be computed. */
   rows(context: StatementContext, isWanted: (subject: Row) => boolean): Batches;
 }

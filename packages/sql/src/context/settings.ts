@@ -9,6 +9,8 @@ export interface Settings {
   readonly resultsCharset: string;
   readonly connectionCollation: string;
   readonly serverCollation: string;
+  /** Replaces the character set of the current database as that of loaded files. */
+  readonly databaseCharset?: string | undefined;
   readonly autocommit: boolean;
   readonly foreignKeyChecks: boolean;
   readonly autoIncrementIncrement: number;

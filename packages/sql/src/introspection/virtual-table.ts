@@ -132,5 +132,8 @@ const ownTables: ReadonlyMap<string, VirtualTable> = new Map([
       table.kind === "view" ? [{ table, mayShow: access.has("SHOW VIEW", table.database, table.name) }] : [],
     ),
   ],
-  ...Object.entries(absentTables).map(([name, fields]): [string, VirtualTable] => [name, listOf(fields, () => [])]),
+  ...Object.entries(absentTables).map(([name, fields]): [string, VirtualTable] => [
+    name,
+    { ...listOf(fields, () => []), isAlwaysEmpty: true },
+  ]),
 ]);

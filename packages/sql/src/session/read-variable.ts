@@ -29,7 +29,8 @@ export function readVariable(state: SessionState, variable: Ast.UserVariable | A
 const currentDatabase = ({ service, database }: SessionState) => service.catalog.schema.database(database ?? "");
 
 const computedValues: Partial<Record<VariableName, (state: SessionState) => string>> = {
-  character_set_database: (state) => currentDatabase(state)?.charset ?? state.variables.get("character_set_server"),
+  character_set_database: (state) =>
+    state.variables.settings.databaseCharset ?? currentDatabase(state)?.charset ?? state.variables.get("character_set_server"),
   collation_database: (state) => currentDatabase(state)?.collation ?? state.variables.get("collation_server"),
   error_count: (state) => String(state.previousDiagnostics.errorCount),
   warning_count: (state) => String(state.previousDiagnostics.count),

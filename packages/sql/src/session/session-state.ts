@@ -105,6 +105,7 @@ export class SessionState implements Activity {
     const found = name.toLowerCase() === "information_schema" ? "information_schema" : this.service.catalog.schema.database(name)?.name;
     if (found === undefined) throw contextErrors.unknownDatabase(name);
     this.database = found;
+    this.variables.unset("character_set_database");
   }
 
   interrupt(reason: SqlError): void {

@@ -58,7 +58,7 @@ export async function setTransaction(
 /** `given` is undefined for DEFAULT. */
 function checked(state: SessionState, scope: Scope, name: VariableName, given: string | null | undefined): Assignment[] {
   const { accept, initial, isNullable, scope: onlyScope = scope } = definitions[name];
-  if (accept === undefined) throw sessionErrors.variableIs(name, "read only");
+  if (accept === undefined || (name === "character_set_database" && scope === "global")) throw sessionErrors.variableIs(name, "read only");
   if (onlyScope !== scope) throw scope === "global" ? sessionErrors.sessionVariable(name) : sessionErrors.globalVariable(name);
   if (scope === "global") state.access.require("SUPER");
   if (given === null && !isNullable) throw sessionErrors.wrongValue(name, "NULL");

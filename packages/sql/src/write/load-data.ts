@@ -42,12 +42,14 @@ export function prepareLoadData(ast: Ast.LoadData, planning: PlanningContext): P
   checkFormat(ast.format);
   const rules = rulesOf(table, planning);
   const binder = new ValueBinder(table, planning);
-  const collation = collationOfCharset(ast.charset ?? planning.schema.database(planning.database ?? table.database)?.charset ?? "utf8mb4");
+  const databaseCharset = planning.settings.databaseCharset ?? planning.schema.database(planning.database ?? table.database)?.charset;
+  const collation = collationOfCharset(ast.charset ?? databaseCharset ?? "utf8mb4");
   const encoding = { charset: collation.charset, type: stringType(fieldLengthMax, collation.name) };
   const fill = bindLine(ast, encoding, binder);
   const { subqueries } = binder;
   return {
     plan: undefined,
+    changedTables: [table],
     async run(context) {
       // As in MySQL, LOCAL implies IGNORE unless REPLACE is given.
       const run = await startRun(subqueries, { ignore: !replaces }, context);

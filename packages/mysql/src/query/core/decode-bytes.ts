@@ -16,7 +16,17 @@ export function decodeBytes(bytes: ByteString): string {
   return text;
 }
 
-/** A copy of plain data with every string decoded. */
+/** A copy of a parsed definition with every string decoded. */
 export function decodeStrings<T>(data: T): T {
-  return JSON.parse(JSON.stringify(data), (_key, value: unknown) => (typeof value === "string" ? decodeBytes(value) : value)) as T;
+  return JSON.parse(JSON.stringify(data), (key, value: unknown) =>
+    typeof value === "string" ? decodeBytes(key === "defaultSql" ? withoutRawBytes(value) : value) : value,
+  ) as T;
+}
+
+/** MariaDB dumps the default of a binary column as a string of raw bytes. Undoes the escapes of `stringSql`. */
+function withoutRawBytes(sql: ByteString): ByteString {
+  const [, introducer, body] = /^(_\w+)?'(.*)'$/s.exec(sql) ?? [];
+  if (body === undefined || utf8ByteString(decodeLoosely(body)) === body) return sql;
+  const bytes = body.replace(/['\\](.)/gs, (_, escaped: string) => (escaped === "0" ? "\0" : escaped));
+  return `${introducer ?? ""} 0x${Buffer.from(bytes, "latin1").toString("hex")}`.trimStart();
 }

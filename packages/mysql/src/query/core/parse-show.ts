@@ -68,6 +68,7 @@ function parseWholeSubject(cursor: SqlCursor): ShowSubject {
   if (cursor.eat("PRIVILEGES")) return { what: "privileges" };
   if (cursor.eat("MASTER", "STATUS") || cursor.eat("BINARY", "LOG", "STATUS")) return { what: "masterStatus" };
   if (cursor.eat("SLAVE", "STATUS") || cursor.eat("REPLICA", "STATUS")) return { what: "replicaStatus" };
+  if (cursor.at("TABLE")) cursor.unsupported("this form of SHOW TABLE; regions are in information_schema.TIKV_REGION_STATUS");
   return cursor.unsupportedVariant("SHOW");
 }
 

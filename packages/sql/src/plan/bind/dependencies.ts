@@ -30,6 +30,8 @@ const ofComputed = ({ id, expression }: Computed): Dependency[] =>
 function dependenciesOf(node: Logical): Dependency[] {
   if (node.kind === "compute") return node.values.flatMap(ofComputed);
   if (node.kind === "aggregate") return [{ from: idsOf(node.keys), to: idsOf(node.calls) }];
+  // `mariadb-dump --compatible=ansi` selects an ungrouped column of information_schema.FILES.
+  if (node.kind === "virtual" && node.table.isAlwaysEmpty) return [{ from: [], to: outputsOf(node) }];
   if (node.kind === "table") {
     const to = outputsOf(node);
     const keys = publicKeys(node.table).filter((key) => key.unique && key.parts.every((part) => !part.column.nullable));

@@ -29,12 +29,23 @@ const matching = (initial: string, pattern: RegExp) =>
     return value;
   });
 
+const locale = fixed(text("en_US", (value) => (value.toLowerCase() === "en_us" ? "en_US" : value)));
+
+const completionTypes = ["NO_CHAIN", "CHAIN", "RELEASE"] as const;
+const completionType = fixed(
+  text(
+    "NO_CHAIN",
+    (value, name, warn) => completionTypes.find((_, at) => value === String(at)) ?? choice(completionTypes).accept(value, name, warn),
+  ),
+);
+
 const settable = {
   auto_increment_increment: integer(1, 1, 65_535),
   auto_increment_offset: integer(1, 1, 65_535),
   autocommit: flag(true),
   character_set_client: charset,
   character_set_connection: charset,
+  character_set_database: charset,
   character_set_results: { ...charset, isNullable: true },
   character_set_server: charset,
   collation_connection: collation,
@@ -73,15 +84,15 @@ const settable = {
 };
 
 const forCompatibility = {
-  completion_type: choice(["NO_CHAIN"], ["CHAIN", "RELEASE"]),
+  completion_type: completionType,
   default_storage_engine: choice(["InnoDB"]),
   default_week_format: fixed(integer(0, 0, 7)),
   div_precision_increment: fixed(integer(4, 0, 30)),
   explicit_defaults_for_timestamp: fixed(flag(true)),
   information_schema_stats_expiry: hint(integer(0, 0, 31_536_000)),
   innodb_strict_mode: hint(flag(true)),
-  lc_messages: choice(["en_US"]),
-  lc_time_names: choice(["en_US"]),
+  lc_messages: locale,
+  lc_time_names: locale,
   read_only: global(fixed(flag(false))),
   sort_buffer_size: hint(integer(262_144, 32_768, unsignedMax)),
   sql_auto_is_null: fixed(flag(false)),
@@ -95,7 +106,6 @@ const forCompatibility = {
 };
 
 const informational = {
-  character_set_database: readOnly("utf8mb4"),
   character_set_filesystem: readOnly("binary"),
   character_set_system: readOnly("utf8mb3"),
   collation_database: readOnly(defaultCollationName),

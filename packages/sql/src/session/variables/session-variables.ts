@@ -32,6 +32,10 @@ export class SessionVariables {
     if (definitions[name].scope !== "session") this.#parsed = null;
   }
 
+  unset(name: VariableName): void {
+    if (this.#values.delete(name)) this.#parsed = null;
+  }
+
   get settings(): Settings {
     return this.#parse().settings;
   }
@@ -43,7 +47,7 @@ export class SessionVariables {
 
   #parse() {
     if (this.#parsed === null) {
-      const settings = settingsOf(this);
+      const settings = { ...settingsOf(this), databaseCharset: this.#values.get("character_set_database") };
       this.#parsed = { settings, key: JSON.stringify([this.get("sql_mode"), Object.values(settings)]) };
     }
     return this.#parsed;
