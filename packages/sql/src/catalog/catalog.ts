@@ -12,6 +12,7 @@ import { Hold, type HoldHost } from "./hold.ts";
 import { Lease, type ServerReport } from "./leases.ts";
 import { repairCatalog } from "./repair-catalog.ts";
 import type { Schema } from "./schema.ts";
+import { TableLocks } from "./table-locks.ts";
 
 export interface CatalogOptions {
   readonly world: World;
@@ -26,9 +27,10 @@ export interface Catalog extends AsyncDisposable {
   readonly schema: Schema;
   readonly state: CatalogState;
   readonly lease: Lease;
+  readonly tableLocks: TableLocks;
   /** One for each transaction. It must be released. */
   hold(): Hold;
-  /** Returns when the schema or the lease may have changed. */
+  /** Returns when the schema, the table locks or the lease may have changed. */
   changed(signal: AbortSignal): Promise<void>;
   /** Applies a change that is computed from the newest stored state, and loads the result. `decide` may run more than once. */
   change(decide: Decide): Promise<void>;
@@ -36,7 +38,7 @@ export interface Catalog extends AsyncDisposable {
 
 type Decide = (state: CatalogState, transaction: Transaction) => CatalogChange | undefined | Promise<CatalogChange | undefined>;
 
-/** Notified when the stored catalog has changed. */
+/** Notified when the stored catalog or the table locks have changed. */
 export const catalogTopic = "schema";
 /** Notified when a server's lease record says something new. */
 export const reportTopic = "schema-reports";
@@ -54,6 +56,7 @@ class ServerCatalog implements Catalog, HoldHost {
   state = emptyCatalog;
   schema = buildSchema(0, []);
   lease: Lease;
+  readonly tableLocks: TableLocks;
   readonly #world: World;
   readonly #engine: Engine;
   readonly #address: string;
@@ -79,6 +82,7 @@ class ServerCatalog implements Catalog, HoldHost {
     this.#needsSync = new Bell(world.clock);
     this.#synced = new Bell(world.clock);
     this.lease = new Lease(0, engine, world.clock);
+    this.tableLocks = new TableLocks(engine, () => this.#needsSync.ring());
   }
 
   async start(): Promise<void> {
@@ -131,8 +135,8 @@ class ServerCatalog implements Catalog, HoldHost {
   async #join(): Promise<void> {
     await this.#repair();
     const lease = new Lease(Number(await this.#engine.cluster.allocateIds("schema-leases", 1)), this.#engine, this.#world.clock);
-    await lease.renew({ server: this.#address, version: 0, busyTables: [] }, this.#leaseMs, this.#tasks.signal);
-    await this.#load({ isFresh: true });
+    await lease.renew({ server: this.#address, version: 0, busyTables: [], honoredLocks: [] }, this.#leaseMs, this.#tasks.signal);
+    await Promise.all([this.#load({ isFresh: true }), this.#loadLocks(lease)]);
     this.lease = lease;
     this.#lastReport = "";
   }
@@ -170,7 +174,7 @@ class ServerCatalog implements Catalog, HoldHost {
   }
 
   async #sync(): Promise<void> {
-    await this.#load();
+    await Promise.all([this.#load(), this.#loadLocks(this.lease)]);
     if (this.lease.isLost) await this.#join();
     const report = this.#report();
     const nowMs = await this.lease.renew(report, this.#leaseMs, this.#tasks.signal);
@@ -197,6 +201,10 @@ class ServerCatalog implements Catalog, HoldHost {
     else if (state !== this.state) this.#install(state);
   }
 
+  async #loadLocks(lease: Lease): Promise<void> {
+    if (await this.tableLocks.refresh(lease, this.#tasks.signal)) await this.#engine.cluster.notify(catalogTopic);
+  }
+
   #install(state: CatalogState): void {
     this.schema = buildSchema(state.version, state.entries.values());
     this.state = state;
@@ -210,13 +218,14 @@ class ServerCatalog implements Catalog, HoldHost {
   #report(): ServerReport {
     const draining = this.#draining.filter(({ untilMs }) => this.#world.clock.monotonicMs() < untilMs);
     const busyTables = new Set<number>();
-    this.#blockers = new Set();
+    const { honored, blockers } = this.tableLocks.report([...this.#holds]);
+    this.#blockers = new Set(blockers);
     for (const hold of this.#holds) {
       for (const { id } of [...hold.outdatedTables(), ...draining.filter(({ version }) => hold.hasSnapshotBefore(version))]) {
         busyTables.add(id);
         this.#blockers.add(hold);
       }
     }
-    return { server: this.#address, version: this.state.version, busyTables: [...busyTables] };
+    return { server: this.#address, version: this.state.version, busyTables: [...busyTables], honoredLocks: honored };
   }
 }

@@ -7,6 +7,9 @@ import type { Lease } from "./leases.ts";
 import type { Schema } from "./schema.ts";
 import type { Table } from "./table.ts";
 
+/** Whether each table is written or only read, by its qualified name in lower case. */
+export type TableUses = ReadonlyMap<string, boolean>;
+
 /** The server's side of its holds. */
 export interface HoldHost {
   readonly state: CatalogState;
@@ -20,6 +23,7 @@ export class Hold {
   readonly #host: HoldHost;
   /** Each table as it was when the transaction first used it. */
   readonly #tables = new Map<number, Stored<TableEntry>>();
+  readonly #uses = new Map<string, boolean>();
   #lease: Lease | undefined;
   #snapshotVersion: number | undefined;
 
@@ -29,6 +33,15 @@ export class Hold {
 
   /** For `Transaction.commit`. */
   readonly deadlineMs = (): number => (this.#lease ?? this.#host.lease).deadlineMs;
+
+  /** What LOCK TABLES has to wait for. */
+  get uses(): TableUses {
+    return this.#uses;
+  }
+
+  addUses(uses: TableUses): void {
+    for (const [name, isWrite] of uses) if (isWrite || !this.#uses.has(name)) this.#uses.set(name, isWrite);
+  }
 
   /** Call before taking the snapshot ahead of the first statement. */
   pinSnapshot(version = this.#host.state.version): void {

@@ -17,6 +17,8 @@ export interface ServerReport {
   readonly version: number;
   /** Tables that open transactions still use in an older form. */
   readonly busyTables: readonly number[];
+  /** The table locks that no transaction is in the way of. Absent if the server's release does not know them. */
+  readonly honoredLocks?: readonly string[];
 }
 
 export interface LeaseRecord extends ServerReport {

@@ -1,7 +1,10 @@
 import { decodeUtf8 } from "@skein/expression";
+import { tableOf } from "../catalog/build-schema.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { allocateEntryIds } from "../catalog/catalog-store.ts";
 import type { CatalogState } from "../catalog/entry.ts";
+import { catalogErrors } from "../catalog/errors.ts";
+import { type TableLock, tableUses } from "../catalog/table-locks.ts";
 import type { SessionContext } from "../context/context.ts";
 import { ddlErrors } from "./errors.ts";
 import { claimsOverlap, type Job, type JobPlan, jobsIn } from "./job.ts";
@@ -24,14 +27,24 @@ export async function submitJob(ast: DdlAst, context: SessionContext, catalog: C
   let id: number | undefined;
   for (;;) {
     let attempt: Attempt | undefined;
+    let lock: TableLock | undefined;
     await catalog.change(async (state) => {
       // A statement that fails or does nothing should not use up ids.
       if (id === undefined) attempt = tryPlan(ast, state, context, 0);
       if (id === undefined && attempt?.plan === undefined) return undefined;
       id ??= await allocateEntryIds(engine, state, 2);
       attempt = tryPlan(ast, state, context, id + 1);
+      lock =
+        attempt.plan &&
+        catalog.tableLocks.obstacle(context.evaluation.session.connectionId(), tableUses([], attempt.draft.touchedTables.map(tableOf)));
+      if (lock !== undefined) return undefined;
       return attempt.plan && { put: [newJob(id, attempt.plan, attempt.draft, catalog.lease.id)], remove: [] };
     });
+    if (lock !== undefined) {
+      if (world.clock.monotonicMs() > giveUpAtMs) throw catalogErrors.tableLockTimeout(lock.session);
+      await catalog.changed(signal);
+      continue;
+    }
     const rival = attempt?.rival;
     if (rival === undefined) {
       for (const note of attempt?.draft.notes ?? []) context.evaluation.warn(note, "Note");

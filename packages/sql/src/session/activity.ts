@@ -27,6 +27,7 @@ export interface Activity {
   readonly login: Login;
   readonly database: string | null;
   readonly isInTransaction: boolean;
+  readonly hasLockedTables: boolean;
   /** The running statement, unless it may hold a password; null when idle. */
   readonly runningText: ByteString | null;
   /** When the last statement started or ended, on the monotonic clock. */

@@ -72,10 +72,10 @@ test("KILL reaches the sessions of other servers, with the same privileges", asy
   await expect(target.query("SELECT 1")).rejects.toMatchObject({ errno: 1158 });
 });
 
-test.each(["UNLOCK TABLES", "BEGIN", "LOCK TABLES t READ"])("write locks on a table exclude each other until %s", async (release) => {
+test.each(["UNLOCK TABLES", "BEGIN", "LOCK TABLES u READ"])("write locks on a table exclude each other until %s", async (release) => {
   const [first, second] = await openTwoServers();
   const root = await first.connect();
-  await root.execute(`${table}; LOCK TABLES t WRITE`);
+  await root.execute(`${table}; CREATE TABLE u (n INT); LOCK TABLES t WRITE`);
   const increment = `LOCK TABLES T WRITE; SELECT MAX(n) INTO @n FROM t; UPDATE t SET n = @n + 1; ${release}`;
   const increments = [first, second, first, second].map(async (server) => (await server.connect()).execute(increment));
   await Promise.all([root[Symbol.asyncDispose](), ...increments]);

@@ -8,6 +8,7 @@ import { type OkResult, ok } from "../context/result.ts";
 import type { EngineRows } from "../engine/engine.ts";
 import { sessionErrors } from "./errors.ts";
 import { evaluate, selectInto, textOf } from "./evaluate.ts";
+import { lockTables } from "./lock-tables.ts";
 import { prepareStatement } from "./parse-requests.ts";
 import { isPlanned, type PlannedStatement } from "./plan-statement.ts";
 import { readVariable } from "./read-variable.ts";
@@ -17,7 +18,7 @@ import { sendResult } from "./send-result.ts";
 import type { SessionState } from "./session-state.ts";
 import { setTransaction, setVariables } from "./set-variables.ts";
 import { contextOf } from "./statement-context.ts";
-import { begin, commitBeforeChange, endTransaction, finish, joinTransaction, lockTables, unlockTables } from "./transaction-control.ts";
+import { begin, commitBeforeChange, endTransaction, finish, joinTransaction, unlockTables } from "./transaction-control.ts";
 
 type StatementOf<Kind> = Extract<Ast.Statement, { kind: Kind }>;
 type SchemaChange = Ast.Ddl | Ast.CreateView | Ast.DropViews;

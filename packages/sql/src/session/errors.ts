@@ -19,11 +19,6 @@ export const sessionErrors = {
   ),
   notOwner: defineSqlError(1095, "HY000", (id: string) => `You are not owner of thread ${id}`),
   noEffect: defineSqlError(1105, "HY000", (what: string) => `${what} has no effect on this server`),
-  tablesNotLocked: defineSqlError(
-    1105,
-    "HY000",
-    () => "LOCK TABLES does not block other sessions' reads and writes; use SELECT ... FOR UPDATE",
-  ),
   readsCommitted: defineSqlError(1105, "HY000", () => "READ UNCOMMITTED works like READ COMMITTED on this server"),
   tooManyRows: defineSqlError(1172, "42000", () => "Result consisted of more than one row"),
   unknownVariable: defineSqlError(1193, "HY000", (name: string) => `Unknown system variable '${name}'`),
@@ -32,10 +27,10 @@ export const sessionErrors = {
     "HY000",
     () => "Timed out waiting for the schema; see ADMIN SHOW DDL JOBS, and check that the stores are reachable",
   ),
-  tableLockTimeout: defineSqlError(
+  tablesInUse: defineSqlError(
     1205,
     "HY000",
-    (table: string) => `Lock wait timeout exceeded; another session holds LOCK TABLES ${table} WRITE`,
+    (server: string) => `Lock wait timeout exceeded; a transaction on ${server} uses the tables, or that server does not answer`,
   ),
   largeRequestTimeout: defineSqlError(
     1205,

@@ -1,4 +1,4 @@
-/** The locks of GET_LOCK, or of LOCK TABLES. A lock is a role in the cluster, so it excludes the sessions of all servers. */
+/** The locks of GET_LOCK. A lock is a role in the cluster, so it excludes the sessions of all servers. */
 import type { Clock } from "@skein/base";
 import type { LockFunction } from "../context/context.ts";
 import type { Cluster, Ownership } from "../engine/cluster.ts";
@@ -11,15 +11,13 @@ const waitMsMax = 2 ** 31 - 1;
 const freeLockWaitMs = 5000;
 
 export class NamedLocks {
-  readonly #kind: string;
   readonly #cluster: Cluster;
   readonly #clock: Clock;
   readonly #onLost: () => void;
   readonly #held = new Map<string, { readonly ownership: Ownership; count: number }>();
 
   /** `onLost` must end the session: its client has no other way to learn that a lock is gone. */
-  constructor(kind: "named" | "table", cluster: Cluster, clock: Clock, onLost: () => void) {
-    this.#kind = kind;
+  constructor(cluster: Cluster, clock: Clock, onLost: () => void) {
     this.#cluster = cluster;
     this.#clock = clock;
     this.#onLost = onLost;
@@ -28,10 +26,10 @@ export class NamedLocks {
   async call(name: LockFunction, [lock, seconds]: readonly unknown[], signal: AbortSignal): Promise<number | null> {
     if (name === "release_all_locks") return this.releaseAll();
     if (typeof lock !== "string" || lock === "" || lock.length > nameLengthMax) throw sessionErrors.badLockName(nameLengthMax);
-    const role = this.#roleOf(lock);
+    const role = `named-lock-${Buffer.from(lock.toLowerCase()).toString("hex")}`;
     if (name === "release_lock") return this.#release(role);
     if (name === "is_free_lock") return Number(!(await this.#cluster.hasOwner(role)));
-    return Number(await this.acquire(lock, Number(seconds) < 0 ? waitMsMax : Math.min(Number(seconds) * 1000, waitMsMax), signal));
+    return Number(await this.#acquire(role, Number(seconds) < 0 ? waitMsMax : Math.min(Number(seconds) * 1000, waitMsMax), signal));
   }
 
   async releaseAll(): Promise<number> {
@@ -41,14 +39,13 @@ export class NamedLocks {
     return locks.reduce((sum, { count }) => sum + count, 0);
   }
 
-  async acquire(lock: string, waitMs: number, signal: AbortSignal): Promise<boolean> {
-    const role = this.#roleOf(lock);
+  async #acquire(role: string, waitMs: number, signal: AbortSignal): Promise<boolean> {
     const held = this.#held.get(role);
     if (held !== undefined) {
       held.count++;
       return true;
     }
-    if (this.#held.size >= locksMax) throw sessionErrors.limitReached(`${this.#kind} locks`, locksMax);
+    if (this.#held.size >= locksMax) throw sessionErrors.limitReached("named locks", locksMax);
     const isTaken = await this.#cluster.hasOwner(role);
     if (isTaken && waitMs === 0) return false;
     const ownership = await this.#campaign(role, isTaken ? waitMs : Math.max(waitMs, freeLockWaitMs), signal);
@@ -56,10 +53,6 @@ export class NamedLocks {
     ownership.lost.addEventListener("abort", this.#onLost);
     this.#held.set(role, { ownership, count: 1 });
     return true;
-  }
-
-  #roleOf(lock: string): string {
-    return `${this.#kind}-lock-${Buffer.from(lock.toLowerCase()).toString("hex")}`;
   }
 
   /** The campaign has its own signal, so that a later KILL QUERY cannot affect the lock. */

@@ -1,6 +1,7 @@
 import { notSupported, type SqlType, typeKey } from "@skein/expression";
 import type { Ast } from "@skein/mysql";
 import { recordTables } from "../catalog/schema.ts";
+import { tableUses } from "../catalog/table-locks.ts";
 import type { PlanningContext } from "../context/context.ts";
 import { textResult } from "../context/result.ts";
 import { explain } from "../execute/explain.ts";
@@ -65,7 +66,7 @@ function planAfresh(state: SessionState, statement: PlannedStatement, context: P
       return context.virtualTable(database, name);
     },
   });
-  return { ...runnable, tables, isShareable };
+  return { ...runnable, tables, uses: tableUses(tables, runnable.changedTables ?? []), isShareable };
 }
 
 function prepare(state: SessionState, statement: PlannedStatement, planning: PlanningContext): Runnable {
@@ -84,7 +85,7 @@ function prepare(state: SessionState, statement: PlannedStatement, planning: Pla
     case "delete":
     case "loadData": {
       const prepared = prepareWrite(statement, planning);
-      return { columns: [], effect: "write", run: (context) => runWrite(prepared, context) };
+      return { columns: [], effect: "write", changedTables: prepared.changedTables, run: (context) => runWrite(prepared, context) };
     }
   }
 }

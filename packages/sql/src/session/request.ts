@@ -1,5 +1,6 @@
 import type { ConstantExpression, Row, SqlType } from "@skein/expression";
 import type { Ast, ByteString } from "@skein/mysql";
+import type { TableUses } from "../catalog/hold.ts";
 import type { Schema } from "../catalog/schema.ts";
 import type { Table } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
@@ -31,12 +32,14 @@ export interface Runnable {
   readonly columns: readonly ResultColumn[];
   /** `singleRead`: reads one key. `lock`: a locking read. */
   readonly effect: "singleRead" | "read" | "lock" | "write";
+  readonly changedTables?: readonly Table[];
   run(context: StatementContext): StatementResult | Promise<StatementResult>;
 }
 
-/** Valid wherever the fields after `tables` are equal. */
+/** Valid wherever the fields after `uses` are equal. */
 export interface Plan extends Runnable {
   readonly tables: readonly Table[];
+  readonly uses: TableUses;
   readonly schema: Schema;
   readonly access: Access;
   readonly database: string | null;

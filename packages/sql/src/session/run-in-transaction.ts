@@ -1,4 +1,6 @@
 /** Runs queries and writes: each takes effect entirely or not at all, and is repeated if a concurrent write got in its way. */
+import { catalogErrors } from "../catalog/errors.ts";
+import type { TableLock } from "../catalog/table-locks.ts";
 import type { SessionContext } from "../context/context.ts";
 import type { OkResult } from "../context/result.ts";
 import { endsTransaction, engineErrors, isStaleRead, isWriteConflict } from "../engine/errors.ts";
@@ -27,13 +29,15 @@ export async function runInTransaction(state: SessionState, request: Request, si
     const transaction = shared ?? new SessionTransaction(state.service, autocommitTraits(state, plan, retries));
     try {
       if (plan.effect === "write" || (plan.effect === "lock" && plan.tables.length > 0)) requireWritable(transaction.traits);
-      if (transaction.hold.use(plan.tables, plan.effect === "write" || plan.effect === "lock")) {
+      const lock = state.service.catalog.tableLocks.obstacle(state.peer.id, plan.uses, transaction.hold);
+      if (lock === undefined && transaction.hold.use(plan.tables, plan.effect === "write" || plan.effect === "lock")) {
+        transaction.hold.addUses(plan.uses);
         const result = await runAtomically(state, transaction, plan, context, sink);
         if (shared === null) await transaction.commit();
         return result;
       }
       if (shared === null) await transaction.rollback();
-      await waitForSchema(state, context);
+      await waitForTables(state, context, lock);
     } catch (error) {
       if (shared === null) await transaction.rollback();
       else if (endsTransaction(error) || engineErrors.deadlinePassed.is(error)) await endTransaction(state, "rollback");
@@ -102,8 +106,13 @@ function checkpoint(state: SessionState): () => void {
   };
 }
 
-function waitForSchema({ service: { catalog }, sinceMs }: SessionState, { world, settings, signal }: SessionContext): Promise<void> {
+function waitForTables(
+  { service: { catalog }, sinceMs }: SessionState,
+  { world, settings, signal }: SessionContext,
+  lock: TableLock | undefined,
+): Promise<void> {
   const waitMsMax = catalog.lease.isValid ? settings.schemaLockWaitMs : Math.min(settings.schemaLockWaitMs, leaseWaitMsMax);
-  if (world.clock.monotonicMs() - sinceMs > waitMsMax) throw sessionErrors.schemaWaitTimeout();
+  if (world.clock.monotonicMs() - sinceMs > waitMsMax)
+    throw lock === undefined ? sessionErrors.schemaWaitTimeout() : catalogErrors.tableLockTimeout(lock.session);
   return catalog.changed(signal);
 }

@@ -23,7 +23,6 @@ export class SessionState implements Activity {
   readonly variables: SessionVariables;
   readonly prepared: PreparedStatements;
   readonly namedLocks: NamedLocks;
-  readonly tableLocks: NamedLocks;
   readonly client: Client;
   database: string | null = null;
 
@@ -33,7 +32,6 @@ export class SessionState implements Activity {
   nextTraits: Partial<TransactionTraits> | null = null;
   /** From tidb_snapshot. */
   position: SnapshotPosition | null = null;
-  hasLockedTables = false;
 
   diagnostics: Diagnostics;
   previousDiagnostics: Diagnostics;
@@ -71,8 +69,7 @@ export class SessionState implements Activity {
     this.login = login;
     this.variables = variablesAtLogin(service, login);
     this.prepared = new PreparedStatements(service);
-    this.namedLocks = new NamedLocks("named", service.engine.cluster, service.world.clock, peer.disconnect);
-    this.tableLocks = new NamedLocks("table", service.engine.cluster, service.world.clock, peer.disconnect);
+    this.namedLocks = new NamedLocks(service.engine.cluster, service.world.clock, peer.disconnect);
     this.diagnostics = new Diagnostics(this.variables);
     this.previousDiagnostics = this.diagnostics;
     this.sinceMs = service.world.clock.monotonicMs();
@@ -98,6 +95,10 @@ export class SessionState implements Activity {
 
   get isInTransaction(): boolean {
     return this.transaction !== null;
+  }
+
+  get hasLockedTables(): boolean {
+    return this.service.catalog.tableLocks.isHeldBy(this.peer.id);
   }
 
   use(name: string): void {

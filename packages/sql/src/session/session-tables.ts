@@ -34,7 +34,9 @@ export function listProcesses({ service, access }: SessionState, isFull: boolean
     db: text(({ database }) => database ?? undefined),
     Command: text(({ runningText }) => (runningText === null ? "Sleep" : "Query")),
     Time: integer(({ sinceMs }) => Math.trunc((nowMs - sinceMs) / 1000)),
-    State: text(({ isInTransaction }) => (isInTransaction ? "in transaction" : "")),
+    State: text(({ isInTransaction, hasLockedTables }) =>
+      [isInTransaction && "in transaction", hasLockedTables && "locking tables"].filter(Boolean).join(", "),
+    ),
     Info: text(({ runningText }) => (runningText === null ? undefined : decodeUtf8(runningText.slice(0, isFull ? 4096 : 100)))),
   });
 }

@@ -128,7 +128,8 @@ export class Session implements AsyncDisposable {
     try {
       await endTransaction(state, "rollback");
     } finally {
-      await Promise.all([state.namedLocks.releaseAll(), state.tableLocks.releaseAll()]);
+      state.service.catalog.tableLocks.release(state.peer.id);
+      await state.namedLocks.releaseAll();
     }
   }
 

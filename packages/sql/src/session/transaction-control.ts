@@ -1,8 +1,5 @@
 /** How a session's transactions begin and end. */
 import type { Ast } from "@skein/mysql";
-import type { PlanningContext } from "../context/context.ts";
-import { databaseOf } from "../context/database-of.ts";
-import { contextErrors } from "../context/errors.ts";
 import { sessionErrors } from "./errors.ts";
 import type { SessionState } from "./session-state.ts";
 import { SessionTransaction, type TransactionTraits } from "./session-transaction.ts";
@@ -45,7 +42,7 @@ export async function commitBeforeChange(state: SessionState): Promise<void> {
 
 export async function begin(state: SessionState, options: Omit<Extract<Ast.Statement, { kind: "begin" }>, "kind">): Promise<void> {
   await endTransaction(state, "commit");
-  if (state.hasLockedTables) await unlockTables(state);
+  await unlockTables(state);
   const traits = takeTraits(state);
   state.transaction = new SessionTransaction(state.service, {
     ...traits,
@@ -61,49 +58,11 @@ export async function finish(state: SessionState, how: "commit" | "rollback", is
   if (isChained) state.transaction = new SessionTransaction(state.service, traits);
 }
 
-/** Write locks exclude only each other. Read locks give a snapshot, in which the tables do not change either. */
-export async function lockTables(
-  state: SessionState,
-  { locks }: Extract<Ast.Statement, { kind: "lockTables" }>,
-  context: PlanningContext,
-): Promise<void> {
-  for (const { table } of locks) {
-    const database = databaseOf(table, context);
-    context.access.require("LOCK TABLES", database);
-    if (context.schema.table(database, table.name) === undefined) throw contextErrors.noSuchTable(database, table.name);
-  }
-  await endTransaction(state, "commit");
-  await unlockTables(state);
-  const written = locks
-    .filter(({ mode }) => mode !== "read")
-    .map(({ table }) => `${databaseOf(table, context)}.${table.name}`.toLowerCase());
-  await takeWriteLocks(state, written);
-  if (written.length === 0) {
-    state.nextTraits = { isReadCommitted: false };
-    await begin(state, { mode: undefined, readOnly: true, consistentSnapshot: true });
-  }
-  state.hasLockedTables = true;
-  state.warn(sessionErrors.tablesNotLocked());
-}
-
 export async function unlockTables(state: SessionState): Promise<void> {
   if (!state.hasLockedTables) return;
-  state.hasLockedTables = false;
   try {
     await endTransaction(state, "commit");
   } finally {
-    await state.tableLocks.releaseAll();
-  }
-}
-
-/** All or none, and in a fixed order, which rules out deadlocks. */
-async function takeWriteLocks({ tableLocks, variables, interruption }: SessionState, tables: readonly string[]): Promise<void> {
-  try {
-    for (const table of tables.toSorted())
-      if (!(await tableLocks.acquire(table, variables.settings.schemaLockWaitMs, interruption.signal)))
-        throw sessionErrors.tableLockTimeout(table);
-  } catch (error) {
-    await tableLocks.releaseAll();
-    throw error;
+    state.service.catalog.tableLocks.release(state.peer.id);
   }
 }

@@ -33,6 +33,7 @@ export function prepareDelete(ast: Ast.Delete, planning: PlanningContext): Prepa
   const mode = { ignore: ast.ignore };
   return {
     plan,
+    changedTables: targets.map(({ table }) => table),
     async run(context) {
       const run = new WriteRun(context, mode);
       let affectedRows = 0;

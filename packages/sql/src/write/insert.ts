@@ -38,6 +38,7 @@ export function prepareInsert(ast: Ast.Insert, planning: PlanningContext): Prepa
   const { subqueries } = binder;
   return {
     plan: source.plan,
+    changedTables: [table],
     async run(context) {
       const run = await startRun(subqueries, mode, context);
       const inserter = new Inserter(rules, onConflict, run);

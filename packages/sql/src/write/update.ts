@@ -26,6 +26,7 @@ export function prepareUpdate(ast: Ast.Update, planning: PlanningContext): Prepa
   const mode = { ignore: ast.ignore };
   return {
     plan,
+    changedTables: targets.map(({ table }) => table),
     async run(context) {
       const run = new WriteRun(context, mode);
       const updater = new Updater(run);

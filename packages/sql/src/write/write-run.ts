@@ -1,5 +1,5 @@
 import { complain, type EvalContext, type Integer, type SqlError, type SqlType, type Value, zeroValue } from "@skein/expression";
-import type { Column } from "../catalog/table.ts";
+import type { Column, Table } from "../catalog/table.ts";
 import type { StatementContext } from "../context/context.ts";
 import type { OkResult } from "../context/result.ts";
 import type { QueryPlan } from "../plan/plan.ts";
@@ -9,6 +9,8 @@ import { writeErrors } from "./errors.ts";
 export interface PreparedWrite {
   /** The part that reads rows, for EXPLAIN. */
   readonly plan: QueryPlan | undefined;
+  /** Without those that it reaches through foreign keys. */
+  readonly changedTables: readonly Table[];
   readonly run: (context: StatementContext) => Promise<OkResult>;
 }
 
