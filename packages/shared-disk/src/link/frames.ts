@@ -27,10 +27,34 @@ export function encodeFrame([first, received, messages]: Frame): Buffer {
   return frame;
 }
 
-/** Takes what follows the frame's length. The bodies borrow from it. */
-export function decodeFrame(bytes: Buffer): Frame {
-  let at = 4 + bytes.readUInt32LE();
-  const [first, received, entries] = JSON.parse(bytes.toString("utf8", 4, at)) as [number, number, Entry[]];
+/** Finds the frames in a stream. One that arrives in a single chunk is not copied. */
+export class FrameReader {
+  #chunks: Buffer[] = [];
+  #lackingBytes = 0;
+
+  /** Returns the frames that this chunk completes. Their bodies borrow from it. */
+  feed(chunk: Buffer): Frame[] {
+    const frames: Frame[] = [];
+    this.#chunks.push(chunk);
+    this.#lackingBytes -= chunk.length;
+    if (this.#lackingBytes > 0) return frames;
+    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
+    for (let start = 0; ; ) {
+      const end = start + 4 + (start + 4 <= bytes.length ? bytes.readUInt32LE(start) : 0);
+      if (end > bytes.length) {
+        this.#chunks = start === bytes.length ? [] : [bytes.subarray(start)];
+        this.#lackingBytes = end - bytes.length;
+        return frames;
+      }
+      frames.push(decodeFrame(bytes, start));
+      start = end;
+    }
+  }
+}
+
+function decodeFrame(bytes: Buffer, start: number): Frame {
+  let at = start + 8 + bytes.readUInt32LE(start + 4);
+  const [first, received, entries] = JSON.parse(bytes.toString("utf8", start + 8, at)) as [number, number, Entry[]];
   const messages = entries.map(([name, id, view, lsn, body, bodyBytes]): Message => {
     if (bodyBytes === undefined) return [name, id, view, lsn, body];
     at += bodyBytes;

@@ -2,7 +2,7 @@
 import type { Duplex } from "node:stream";
 import type { Timer, World } from "@skein/base";
 import type { Address } from "../config/address.ts";
-import { decodeFrame, encodeFrame, type Frame, type Message } from "./frames.ts";
+import { encodeFrame, type Frame, FrameReader, type Message } from "./frames.ts";
 
 export interface LinkOptions {
   readonly world: World;
@@ -26,6 +26,7 @@ export class Link implements Disposable {
   #outbound: Duplex | undefined;
   #inbound: Duplex | undefined;
   #isFlushDue = false;
+  #isLateFlushDue = false;
   #heardAtMs: number;
   #progressAtMs = 0;
   #heartbeat: Timer;
@@ -41,28 +42,36 @@ export class Link implements Disposable {
     return this.#options.world.clock.monotonicMs() - this.#heardAtMs;
   }
 
+  /** Leaves before the next input is handled, so that the peer can work meanwhile. Messages of one event share a frame. */
   send(message: Message): void {
     this.#unacknowledged.push(message);
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    this.#options.world.clock.afterTurn(() => this.#flush());
+    void Promise.resolve().then(() => {
+      this.#isFlushDue = false;
+      this.#flush();
+    });
+  }
+
+  /** Leaves with the next message, or at the end of the turn. */
+  post(message: Message): void {
+    this.#unacknowledged.push(message);
+    if (this.#isLateFlushDue) return;
+    this.#isLateFlushDue = true;
+    this.#options.world.clock.afterTurn(() => {
+      this.#isLateFlushDue = false;
+      if (this.#hasUnsent) this.#flush();
+    });
   }
 
   /** Takes over the connection that the peer dialled, after its greeting. */
   accept(stream: Duplex): void {
     this.#inbound?.destroy();
     this.#inbound = stream;
-    let length: number | undefined;
-    const drain = () => {
-      while (!stream.destroyed) {
-        const part = stream.read(length ?? 4) as Buffer | null;
-        if (part?.length !== (length ?? 4)) return;
-        if (length !== undefined) this.#take(decodeFrame(part));
-        length = length === undefined ? part.readUInt32LE() : undefined;
-      }
-    };
-    stream.on("readable", drain);
-    drain();
+    const reader = new FrameReader();
+    stream.on("data", (chunk: Buffer) => {
+      for (const frame of reader.feed(chunk)) if (!stream.destroyed) this.#take(frame);
+    });
   }
 
   [Symbol.dispose](): void {
@@ -70,6 +79,10 @@ export class Link implements Disposable {
     this.#heartbeat.cancel();
     this.#outbound?.destroy();
     this.#inbound?.destroy();
+  }
+
+  get #hasUnsent(): boolean {
+    return this.#sent < this.#acknowledged + this.#unacknowledged.length;
   }
 
   #take([first, received, messages]: Frame): void {
@@ -86,7 +99,6 @@ export class Link implements Disposable {
   }
 
   #flush(): void {
-    this.#isFlushDue = false;
     if (this.#outbound === undefined || this.#outbound.destroyed) return;
     this.#sent = Math.max(this.#sent, this.#acknowledged);
     do {
@@ -94,7 +106,7 @@ export class Link implements Disposable {
       const messages = this.#unacknowledged.slice(from, from + frameMessagesMax);
       this.#outbound.write(encodeFrame([this.#sent, this.#received, messages]));
       this.#sent += messages.length;
-    } while (this.#sent < this.#acknowledged + this.#unacknowledged.length);
+    } while (this.#hasUnsent);
   }
 
   #beat(): void {

@@ -1,7 +1,7 @@
 /** Calls between the members of a view. Every message carries the sender's view, and its LSN, which makes that a Lamport clock. */
 import { timingSafeEqual } from "node:crypto";
 import type { Duplex } from "node:stream";
-import type { Listener, World } from "@skein/base";
+import { type Listener, TransientMap, type World } from "@skein/base";
 import type { Address } from "../config/address.ts";
 import { DscError, type Failure, failureOf } from "../errors.ts";
 import type { Message } from "./frames.ts";
@@ -44,7 +44,7 @@ export class Mesh implements AsyncDisposable {
   readonly #options: MeshOptions;
   readonly #links = new Map<number, { readonly link: Link; readonly sinceView: number }>();
   readonly #handlers = new Map<string, (request: never, from: number) => unknown>();
-  readonly #calls = new Map<number, PromiseWithResolvers<unknown>>();
+  readonly #calls = new TransientMap<number, PromiseWithResolvers<unknown>>();
   #view = 0;
   #lastId = 0;
   #listener: Listener | undefined;
@@ -75,7 +75,7 @@ export class Mesh implements AsyncDisposable {
       }
     };
     const tell = (seqno: number, request: Request) =>
-      seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.send([name, 0, this.#view, this.lsn, request]);
+      seqno === this.seqno ? void handle(request, seqno) : this.#links.get(seqno)?.link.post([name, 0, this.#view, this.lsn, request]);
     return { call, gather, tell };
   }
 

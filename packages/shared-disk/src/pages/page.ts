@@ -25,6 +25,8 @@ export const unreadablePage: Page = { lsn: 0, cells: [], bytes: 0 };
 export const spacePage = 0;
 const nullMark = 0xffff;
 const chainMark = 0xfffe;
+/** `toString` and `write` would look up the encoding for every cell. */
+const { latin1Slice, latin1Write } = Buffer.prototype;
 
 export const linkCell = (link: number, key: Stored = ""): Cell => ({ key, value: null, stamp: 0, link });
 export const cellBytes = ({ key, value }: Cell): number => cellHeaderBytes + storedBytes(key) + storedBytes(value);
@@ -50,7 +52,7 @@ export function readCells(buffer: Buffer): Cell[] {
     if (length === nullMark) return null;
     const start = at;
     at += length === chainMark ? 4 : length;
-    return length === chainMark ? buffer.readUInt32LE(start) : buffer.toString("latin1", start, at);
+    return length === chainMark ? buffer.readUInt32LE(start) : latin1Slice.call(buffer, start, at);
   };
   for (; at < buffer.length; at += 12)
     cells.push({ key: stored() ?? "", value: stored(), stamp: buffer.readUIntLE(at, 6), link: buffer.readUIntLE(at + 6, 6) });
@@ -64,5 +66,5 @@ function storedBytes(stored: Stored | null): number {
 function writeStored(buffer: Buffer, at: number, stored: Stored | null): number {
   if (stored === null) return buffer.writeUInt16LE(nullMark, at);
   if (typeof stored === "number") return buffer.writeUInt32LE(stored, buffer.writeUInt16LE(chainMark, at));
-  return buffer.writeUInt16LE(stored.length, at) + buffer.write(stored, at + 2, "latin1");
+  return buffer.writeUInt16LE(stored.length, at) + latin1Write.call(buffer, stored, at + 2, stored.length);
 }
