@@ -2,7 +2,7 @@
  * The pages that this node has latched. A latch stays until a peer asks for it. To get one, a node takes the page's turn from the
  * control node and asks every peer, which sends its copy once its redo is durable. A cache lasts until the next recovery.
  */
-import { type Clock, type Logger, Semaphore } from "@skein/base";
+import { type Clock, type Logger, Semaphore, TransientMap } from "@skein/base";
 import { Interrupted, type Mesh, type Procedure } from "../link/mesh.ts";
 import { pageErrors } from "../pages/errors.ts";
 import { type Page, unreadablePage } from "../pages/page.ts";
@@ -51,7 +51,7 @@ export class PageCache {
   readonly frames = new Map<number, Frame>();
   isRetired = false;
   readonly #tools: CacheTools;
-  readonly #fetches = new Map<number, Promise<unknown>>();
+  readonly #fetches = new TransientMap<number, Promise<unknown>>();
   readonly #turns = new Turns<Claim & { readonly turn: PromiseWithResolvers<void> }>();
   readonly #diskReads = new Semaphore(64);
   #hand = this.frames.entries();
@@ -140,7 +140,7 @@ export class PageCache {
         continue;
       }
       const [id, frame] = entry;
-      if (!frame.wasUsed && !frame.isDirty && frame.pins === 0 && !this.#fetches.has(id)) this.frames.delete(id);
+      if (!frame.wasUsed && !frame.isDirty && frame.pins === 0 && this.#fetches.get(id) === undefined) this.frames.delete(id);
       frame.wasUsed = false;
     }
     // An idle iterator keeps every table that the map has outgrown alive.

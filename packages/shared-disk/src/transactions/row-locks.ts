@@ -3,7 +3,7 @@
  * granting it any latch. So whoever has a leaf knows all the locks on it, and a crash loses only those of the node that crashed.
  */
 import type { Clock } from "@skein/base";
-import { unlessAborted } from "@skein/base";
+import { TransientMap, unlessAborted } from "@skein/base";
 import { engineErrors } from "@skein/sql";
 import type { Mesh, Procedure } from "../link/mesh.ts";
 import { nodesMax } from "../tree/space.ts";
@@ -28,12 +28,12 @@ const deadlockCheckMsMax = 1000;
 
 export class RowLocks {
   /** This node's owners that hold or await locks. */
-  readonly local = new Map<number, Owner>();
+  readonly local = new TransientMap<number, Owner>();
   /** Since this node started. */
   readonly counts = { granted: 0, waits: 0, deadlocks: 0 };
-  readonly #foreign = new Map<number, Owner>();
+  readonly #foreign = new TransientMap<number, Owner>();
   /** By seqno, since news from different peers may arrive in any order. */
-  readonly #holders: Map<string, Owner>[] = [];
+  readonly #holders: TransientMap<string, Owner>[] = [];
   readonly #clock: Clock;
   readonly #mesh: Mesh;
   readonly #locked: Procedure<[id: number, keys: string[]], void>;
@@ -71,7 +71,7 @@ export class RowLocks {
     if (owner.isOver) throw engineErrors.transactionLost("it has ended");
     this.local.set(owner.id, owner);
     for (const key of keys) {
-      const holder = this.#holders.find((held) => held?.has(key))?.get(key);
+      const holder = this.#holders.find((held) => held?.get(key) !== undefined)?.get(key);
       if (holder === undefined) {
         this.#hold(owner, key);
         this.counts.granted++;
@@ -81,7 +81,7 @@ export class RowLocks {
   }
 
   async waitFor(owner: Owner, holder: Owner, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const isForeign = this.#foreign.has(holder.id);
+    const isForeign = this.#foreign.get(holder.id) !== undefined;
     if (isForeign) this.#awaited.tell(nodeOf(holder), holder.id);
     owner.waitsFor = holder.id;
     owner.waitsSinceMs = this.#clock.monotonicMs();
@@ -147,7 +147,7 @@ export class RowLocks {
   }
 
   #hold(owner: Owner, key: string): void {
-    this.#holders[nodeOf(owner)] ??= new Map();
+    this.#holders[nodeOf(owner)] ??= new TransientMap();
     this.#holders[nodeOf(owner)]?.set(key, owner);
     owner.keys.push(key);
   }

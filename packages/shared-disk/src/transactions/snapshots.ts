@@ -1,5 +1,5 @@
 /** A snapshot is an LSN that every node has reached: earlier commits are at or below it, and later ones above. */
-import type { Clock } from "@skein/base";
+import { type Clock, TransientMap } from "@skein/base";
 import { engineErrors } from "@skein/sql";
 import type { PageStore } from "../latches/page-store.ts";
 import type { Mesh, Procedure } from "../link/mesh.ts";
@@ -14,7 +14,7 @@ export class Snapshots {
   readonly #lsns: Procedure<null, number>;
   readonly #floors: Procedure<null, number>;
   readonly #retain: Procedure<null, void>;
-  readonly #open = new Map<object, number>();
+  readonly #open = new TransientMap<object, number>();
   /** Peers have been promised that this node reads nothing older. */
   #floor = 0;
   #nextRound: Promise<number> | undefined;
