@@ -2,6 +2,7 @@
 import type { BenchCase, BenchContext, Benchmark, Contender, Metric } from "@skein/cli";
 import { cpuSecondsOf, type SqlEndpoint, sql } from "@skein/servers";
 import type { LocalCluster } from "@skein/shared-disk";
+import { exchanges } from "./support/echo.ts";
 import { once } from "./support/once.ts";
 import { prepareOrders, scanOrders } from "./support/orders.ts";
 import * as dsc from "./support/shared-disk.ts";
@@ -33,9 +34,13 @@ export const benchmark: Benchmark = {
     const seconds = Math.ceil(5 * context.scale);
     const scanRows = Math.ceil(1_000_000 * context.scale);
     const stack = new AsyncDisposableStack();
-    const sharedDisk = (nodes: number) => once(async () => databaseOf(stack.use(await dsc.startSharedDisk(context, nodes))));
-    const [oneNode, twoNodes] = [sharedDisk(1), sharedDisk(2)];
-    const threeNodes = once(async () => stack.use(await dsc.startSharedDisk(context, 3, dsc.detectionSeconds)));
+    const sharedDisk = (name: string, nodes: number) =>
+      once(async () => databaseOf(stack.use(await dsc.startSharedDisk(context, name, nodes))));
+    const [oneNode, twoNodes] = [sharedDisk("one", 1), sharedDisk("two", 2)];
+    const [left, right] = [sharedDisk("left", 1), sharedDisk("right", 1)];
+    // They share nothing but the machine, so they show what it costs to keep twice as many cores busy.
+    const unrelatedNodes = async () => together(await left(), await right());
+    const threeNodes = once(async () => stack.use(await dsc.startSharedDisk(context, "three", 3, dsc.detectionSeconds)));
     const regions = once(async (): Promise<Database> => {
       const { endpoint, pids } = await startSkein(context, stack, 1);
       return { endpoints: [endpoint], pids };
@@ -60,7 +65,11 @@ export const benchmark: Benchmark = {
       {
         name: "two nodes with their own rows",
         metrics: [cpu, rate("transactions")],
-        contenders: [ours("two nodes", updates(twoNodes, ownRows)), peer("one node", ownRowsOnOne)],
+        contenders: [
+          ours("two nodes", updates(twoNodes, ownRows)),
+          peer("one node", ownRowsOnOne),
+          peer("two separate databases", updates(unrelatedNodes, ownRows)),
+        ],
         limits: { cpu: { must: 1.2, aim: 1.1, times: "one node" } },
       },
       {
@@ -118,6 +127,7 @@ function transferCase(context: BenchContext, twoNodes: () => Promise<Database>):
     contenders: [
       ours("8 KiB from memory", warmedUp(transfer, warmUp)),
       peer("4 KiB from the disk", async () => ({ time: await dsc.directReadMicros(context) })),
+      peer("ten bytes over TCP and back", async () => ({ time: 1e6 / (await exchanges(context, context.scale)).rate })),
     ],
     limits: { time: { must: 1, aim: 0.5, times: "4 KiB from the disk" } },
   };
@@ -193,6 +203,10 @@ async function measure({ world }: BenchContext, { pids }: Database, unit: string
 
 function databaseOf({ nodes }: LocalCluster): Database {
   return { endpoints: nodes.map(dsc.endpointOf), pids: nodes.flatMap(dsc.pidsOf) };
+}
+
+function together(a: Database, b: Database): Database {
+  return { endpoints: [...a.endpoints, ...b.endpoints], pids: [...a.pids, ...b.pids] };
 }
 
 const ours = (name: string, run: Contender["run"]): Contender => ({ name, isOurs: true, run });

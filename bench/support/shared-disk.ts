@@ -12,10 +12,11 @@ const loadBeforeFailureMs = 2000;
 
 export async function startSharedDisk(
   { world, folder, signal }: BenchContext,
+  name: string,
   nodes: number,
   diskCheckSeconds = 60,
 ): Promise<LocalCluster> {
-  const own = join(folder, `shared-disk-${nodes}`);
+  const own = join(folder, `shared-disk-${name}`);
   await world.disk.makeFolder(own);
   return startLocalCluster(world, { folder: own, signal, nodes, diskCheckSeconds });
 }
