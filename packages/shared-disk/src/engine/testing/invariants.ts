@@ -117,12 +117,16 @@ function watchRedo(files: readonly MemoryFile[], report: (page: number, lsn: num
   };
   const pages = new Map<number, { lsn: number; cells: Cell[] }>();
   const starts = new Set<number>();
+  let reportedPosition = -1;
   const examine = (start: number) => {
     const { position, recordBytes } = headOf(read(start, blockBytes));
-    if (position % capacityBytes !== start || recordBytes > capacityBytes) return void starts.delete(start);
+    // A write that a power cut has undone leaves the package of the lap before.
+    const isNew = position % capacityBytes === start && position > reportedPosition;
+    if (!isNew || recordBytes > capacityBytes) return void starts.delete(start);
     const records = recordsOf(read(start, packageBytes(recordBytes)));
     if (records === null) return;
     starts.delete(start);
+    reportedPosition = position;
     applyRecords(pages, records);
     for (const [page, { lsn }] of pages) report(page, lsn);
   };
