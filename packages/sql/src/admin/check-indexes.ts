@@ -1,5 +1,5 @@
 /** ADMIN CHECK: compares indexes with rows in both directions, in one snapshot. */
-import { bigintType, handleOfEntry, indexSpace, type Pair, prefixRange, type Row, recordSpace, type SqlError } from "@skein/expression";
+import { bigintType, handleOfEntry, indexSpace, type Pair, prefixRange, type Row, type SqlError } from "@skein/expression";
 import { quoteIdentifier, quoteTable } from "@skein/mysql";
 import type { Index, Table } from "../catalog/table.ts";
 import type { ResultColumn } from "../context/result.ts";
@@ -15,21 +15,16 @@ import {
   type TableIndex,
   valuesIn,
 } from "./index-facts.ts";
+import { findDifference } from "./stretches.ts";
 
 /** Throws at the first difference. */
 export async function checkIndexes(table: Table, indexes: readonly Index[], reader: Reader): Promise<void> {
-  let rowCount = 0;
-  for await (const records of reader.pairs(prefixRange(recordSpace(table.id)))) {
-    rowCount += records.length;
-    for (const index of indexes) await checkRecords({ table, index }, records, reader);
-  }
-  for (const index of indexes) {
-    const entries = () => reader.pairs(prefixRange(indexSpace(table.id, index.id)));
-    let entryCount = 0;
-    for await (const batch of entries()) entryCount += batch.length;
-    // Every row has an entry of its own, so equal counts leave no room for a dangling one.
-    if (entryCount !== rowCount) for await (const batch of entries()) await checkEntries({ table, index }, batch, reader);
-  }
+  const difference = await findDifference(table, indexes, reader);
+  if (difference === undefined) return;
+  const { index, ranges, isSuspect } = difference;
+  for (const range of ranges) for await (const records of reader.pairs(range)) await checkRecords({ table, index }, records, reader);
+  for await (const entries of reader.pairs(prefixRange(indexSpace(table.id, index.id))))
+    await checkEntries({ table, index }, entries.filter(isSuspect), reader);
 }
 
 async function checkRecords(target: TableIndex, records: readonly Pair[], reader: Reader): Promise<void> {

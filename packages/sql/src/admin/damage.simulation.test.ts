@@ -60,6 +60,25 @@ test.each(
   }),
 );
 
+test.each([
+  ["entries", "UPDATE t SET v = 7 WHERE id = 2500", 'handle: 2500, index-values:"" != record-values:"7"'],
+  ["entries", "UPDATE t SET v = IF(id = 1, 9998, 9999) WHERE id IN (1, 2)", 'handle: 1, index-values:"" != record-values:"9998"'],
+  ["entries", "DELETE FROM t WHERE id = 1", 'handle: 1, index-values:"9999" != record-values:""'],
+  ["rows", "INSERT INTO t VALUES (9000, 7)", 'handle: 9000, index-values:"7" != record-values:""'],
+  ["entries", "DELETE FROM t", 'handle: 3000, index-values:"7000" != record-values:""'],
+])("a table of several batches whose %s lack `%s` is caught", (part, change, finding) =>
+  simulate(1, async ({ start, engine }) => {
+    const { session } = await start();
+    const rows = Array.from({ length: 3000 }, (_, at) => `(${at + 1}, ${9999 - at})`);
+    await session.execute(`CREATE TABLE t (id INT PRIMARY KEY, v INT, KEY (v)); INSERT INTO t VALUES ${rows}; ADMIN CHECK TABLE t`);
+    const id = await idOf(session, "t");
+    const rewind = await remember(engine, part === "rows" ? recordSpace(id) : indexSpace(id, 1));
+    await session.execute(change);
+    await rewind();
+    await expect(session.execute("ADMIN CHECK TABLE t")).rejects.toThrow(finding);
+  }),
+);
+
 test("rows that share a unique value are named, and neither is deleted", () =>
   simulate(1, async ({ start, engine }) => {
     const { session } = await start();
