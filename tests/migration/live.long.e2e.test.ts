@@ -185,6 +185,14 @@ describe.each([
     await inSource.query("UNLOCK TABLES");
     await live.applied("stuck");
     await live.expectEqual("stuck");
+    await live.must("stop-task", "stuck");
+
+    await inSource.query("XA START 'x'; INSERT stuck.b VALUES (2); XA END 'x'; XA PREPARE 'x'");
+    await live.must("start-task", await live.file("stuck", ["a", "b"]), "--remove-meta");
+    await expect.poll(() => live.why("stuck"), patience).toContain("prepared XA transactions in the source: 1");
+    await inSource.query("XA COMMIT 'x'");
+    await live.applied("stuck");
+    await live.expectEqual("stuck");
   });
 
   test("status names a locked table with the backlog, and a busy source holds a copy back", async () => {

@@ -34,6 +34,7 @@ export {
   parseBinlogFileName,
   parsePosition,
 } from "./binlog/core/position.ts";
+export { startTransactionClause } from "./binlog/core/query-event.ts";
 export type { JsonEdit, PartialRow, RowDecoder } from "./binlog/core/row-decoder.ts";
 export { columnType, type MappedColumn, type TableMap } from "./binlog/core/table-map.ts";
 export { logOwner } from "./binlog/log-owner.ts";

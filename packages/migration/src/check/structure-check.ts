@@ -4,9 +4,10 @@ import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { createFilterRisks } from "./core/filter-risks.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
-import { tableProblems, targetProblems } from "./core/structure.ts";
+import { creationProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
@@ -23,6 +24,7 @@ export async function structureProblems(
   const problems: CheckProblem[] = [];
   const written = new Set<string>();
   const prepared = new Set<string>();
+  const dialect = target.isTiDB ? "tidb" : target.flavor;
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
     const { subtask, connection, tables } = source;
@@ -40,8 +42,10 @@ export async function structureProblems(
     );
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
-    const missesCascades = replicates && !(await logsCascades(connection, signal));
+    const hasCascades = replicates && (await logsCascades(connection, signal));
     const { filter } = selectionOf(subtask);
+    const isMigrated = (schema: string, table: string) => filter.tableAllowed(schema, table);
+    const filterRisks = createFilterRisks(subtask, isMigrated);
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
       if (own.definition === null) {
@@ -54,8 +58,12 @@ export async function structureProblems(
       const risks = [
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
-        ...(missesCascades ? cascadeRisks(own.definition, (of, name) => filter.tableAllowed(of, name)) : []),
+        ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
+        ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
       ];
+      // A task that continues may have finished its copy.
+      if (there === null && (isFresh || continues) && dialect !== connection.flavor)
+        problems.push(...creationProblems(own.definition, dialect, isFresh ? "fail" : "warn"));
       const columns = extracted.map(({ column }) => column);
       problems.push(
         ...tableProblems(own.definition, charsets, target.isTiDB),

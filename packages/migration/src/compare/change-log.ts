@@ -1,4 +1,5 @@
 /** Reads one server's binlog, a stretch at a time, for the rows that it changes. */
+
 import type { World } from "@skein/base";
 import {
   type BinlogEvent,
@@ -8,13 +9,13 @@ import {
   listBinlogs,
   logOwner,
   logStatus,
-  MysqlServerError,
   openBinlogStream,
   type Position,
   type RowsEvent,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { LogHistory, xidOf } from "../sync/log-history.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import type { ChangeReader, Changes } from "./core/changes.ts";
 import type { Server } from "./servers.ts";
 
@@ -54,7 +55,7 @@ export async function whyLogIncomplete(world: World, server: Server, signal: Abo
     for await (const _events of readFrom(world, server, start, signal)) break;
     return null;
   } catch (error) {
-    if (!(error instanceof MysqlServerError || (error instanceof Error && error.cause instanceof MysqlServerError))) throw error;
+    if (refusalIn(error) === null) throw error;
     return "does not let its account read the binlog, which needs REPLICATION SLAVE and REPLICATION CLIENT";
   }
 }

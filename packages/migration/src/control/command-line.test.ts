@@ -100,6 +100,7 @@ describe("the command line", () => {
         "validation clear-error",
         "validation ignore-error",
         "validation repair",
+        "validation clear-warnings",
         "validation resolve-error",
         "validation show-error",
         "validation start",

@@ -26,10 +26,11 @@ import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from 
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
-import { type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
+import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
+import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
 import { listTables, lowWatermark } from "./source.ts";
 import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
@@ -230,6 +231,10 @@ class CopyUnit implements Unit {
     let end: Position | null = null;
     for (;;) {
       await this.#register(run, control, asked, signal);
+      if (end !== null && config.mode !== "full") {
+        const { filter } = this.#options.selection ?? selectionOf(config);
+        await parkReplacedTables(run, { connection: await control.get(), begin: this.#begin ?? end, filter }, signal);
+      }
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
       if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {
         for (const { row, route } of this.#tables) {
@@ -300,17 +305,14 @@ class CopyUnit implements Unit {
       if (this.#config.mode !== "full") this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, signal), signal);
       await saveWhole(run, low, low, this.#landmark);
     } else this.#begin = begin.low;
-    const { filter } = this.#options.selection ?? selectionOf(this.#config);
+    const filter = askedTables(asked, (this.#options.selection ?? selectionOf(this.#config)).filter);
     const listed = await sourceWork(() => listTables(connection, signal, { withEstimates: true }), signal);
-    const isAsked = (schema: string, table: string) => {
-      if (asked.tables.length > 0) return asked.tables.includes(`${schema}.${table}`);
-      if (asked.databases.length > 0) return asked.databases.includes(schema) && filter.tableAllowed(schema, table);
-      return filter.tableAllowed(schema, table);
-    };
     // Other families have no sequences.
     const takesSequences = run.flavor === "mariadb" && target.flavor === "mariadb" && !target.isTiDB;
-    const wanted = listed.filter(({ schema, table, kind }) => isAsked(schema, table) && (kind !== "sequence" || takesSequences));
-    if (asked.tables.length + asked.databases.length === 0) await createEmptySchemas(run, wanted, filter, connection, signal);
+    const wanted = listed.filter(
+      ({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences),
+    );
+    await createEmptySchemas(run, wanted, filter, connection, signal);
     const fresh = wanted.filter(({ schema, table }) => !known.some((row) => row.schema === schema && row.table === table));
     await saveAll(
       target,
@@ -318,7 +320,7 @@ class CopyUnit implements Unit {
     );
     if (fresh.length > 0) known = await store.tables(signal);
     // The task may have been started again with fewer tables. Their progress stays, in case they return.
-    known = known.filter(({ schema, table }) => schema !== "" && isAsked(schema, table));
+    known = known.filter(({ schema, table }) => schema !== "" && filter.tableAllowed(schema, table));
     // Reported before any row is written, including for tables started by an earlier worker.
     const routes = new Map(
       known.map(({ schema, table }) => {

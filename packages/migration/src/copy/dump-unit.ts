@@ -15,7 +15,7 @@ import { copyColumns } from "./core/columns.ts";
 import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
 import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
-import { type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
+import { askedTables, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
@@ -113,12 +113,11 @@ class DumpUnit implements Unit {
     }
     await folder.remove();
     const started = timeText(clock.nowMs());
-    const filter = createTableFilter(this.#config.blockAllowList, { caseSensitive: this.#config.caseSensitive });
+    const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
     await using control = await openSource(this.#world, this.#config.from, signal);
-    this.#tables = (await listTables(control, signal, { withEstimates: true })).filter(({ schema, table }) => {
-      if (asked.tables.length > 0) return asked.tables.includes(`${schema}.${table}`);
-      return filter.tableAllowed(schema, table) && (asked.databases.length === 0 || asked.databases.includes(schema));
-    });
+    this.#tables = (await listTables(control, signal, { withEstimates: true })).filter(({ schema, table }) =>
+      filter.tableAllowed(schema, table),
+    );
     const threads = asked.threads ?? this.#config.dumper.threads;
     await using snapshot = await openSnapshot(
       this.#world,
@@ -128,10 +127,7 @@ class DumpUnit implements Unit {
     );
     const { position } = snapshot;
     const landmark = await this.#landmarkAt(position, signal);
-    const schemas = (await listSchemas(control, signal)).filter(
-      (schema) =>
-        asked.tables.length === 0 && filter.schemaAllowed(schema) && (asked.databases.length === 0 || asked.databases.includes(schema)),
-    );
+    const schemas = (await listSchemas(control, signal)).filter((schema) => filter.schemaAllowed(schema));
     for (const schema of new Set([...schemas, ...this.#tables.map((table) => table.schema)])) {
       const { rows } = await control.query(
         `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${textLiteral(schema)}`,

@@ -7,7 +7,6 @@ import type { Logger } from "@skein/base";
 import {
   type ByteString,
   isRowStart,
-  MysqlServerError,
   mapCharset,
   mapCollation,
   parseCreateTable,
@@ -26,6 +25,7 @@ import { shownTable } from "../target/core/shown-table.ts";
 import { hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
+import { isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
 import { createText } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
@@ -104,7 +104,8 @@ export async function prepareTargetTable(
   const name = targetName(route);
   let found = await readTargetTable(target, route, signal);
   const isNew = found === null;
-  const late = options.lateIndexes === true ? lateIndexes(source.definition) : [];
+  // Index options that the server does not know are only in the source's own text.
+  const late = options.lateIndexes === true && !/^ {2}KEY .* `\w+`=/m.test(source.create) ? lateIndexes(source.definition) : [];
   if (found === null) {
     const floatDefaults = [...((await options.floatDefaults?.()) ?? [])];
     await options.beforeCreate?.();
@@ -222,8 +223,7 @@ async function isKnownThere(run: () => Promise<boolean>): Promise<boolean> {
     await run();
     return true;
   } catch (error) {
-    const cause = error instanceof Error ? error.cause : undefined;
-    if (cause instanceof MysqlServerError && unknownThere.has(cause.errno)) return false;
+    if (unknownThere.has(refusalIn(error)?.errno ?? 0)) return false;
     throw error;
   }
 }
@@ -291,8 +291,7 @@ async function readTargetTable(
     const create = shownTable(rows[0]?.[1] ?? "");
     return { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
   } catch (error) {
-    const cause = error instanceof Error ? error.cause : undefined;
-    if (cause instanceof MysqlServerError && (cause.errno === 1146 || cause.errno === 1049)) return null;
+    if (isMissingTable(error)) return null;
     throw error;
   }
 }

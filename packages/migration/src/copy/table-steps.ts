@@ -14,7 +14,7 @@ import { clearTable, finishTable, makePlace, markGone } from "./table-place.ts";
 import { planReading } from "./table-reading.ts";
 import { copyWhole } from "./whole-table.ts";
 
-const restartsMax = 10;
+export const restartsMax = 10;
 
 /** Watermark, structure and target table; then it is read in chunks. */
 export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLink, signal: AbortSignal): Promise<void> {

@@ -31,6 +31,29 @@ test("validation reports damaged rows with both versions, and a repair resolves 
   expect(await dmctl("validation start t")).toContain("success");
 });
 
+test("a warning about rows outlasts a pause, until a repair leaves all tables equal or it is dismissed", async () => {
+  const { source, target, dmctl, shows, repair } = migration;
+  const status = () => dmctl("query-status t");
+  const createOverRow = async (name: string) => {
+    await target.sql(`CREATE TABLE store.${name} (id INT PRIMARY KEY); INSERT INTO store.${name} VALUES (1)`);
+    await source.sql(`CREATE TABLE shop.${name} (id INT PRIMARY KEY)`);
+    await shows("query-status t", `\`${name}\` already had rows`);
+    await dmctl("pause-task t");
+    await dmctl("resume-task t");
+    await shows("query-status t", '"synced": true');
+  };
+  await createOverRow("one");
+  expect(await dmctl("validation repair t")).not.toContain("Cleared");
+  expect(await dmctl("validation repair t --all-rows")).not.toContain("Cleared");
+  expect(await status()).toContain("36156");
+  expect(await repair(" --all-rows")).toContain("Cleared warning 36156: `store`.`one`");
+  await createOverRow("two");
+  expect(await dmctl("validation clear-warnings t")).toMatch(/^Cleared warning 36156: `store`.`two`.*\nexit 0$/);
+  await expect.poll(status, { timeout: 60_000 }).not.toContain("36156");
+  await source.sql("DROP TABLE shop.one, shop.two");
+  await expect.poll(() => target.sql("SHOW TABLES FROM store"), { timeout: 60_000 }).toHaveLength(3);
+});
+
 test("a difference that no log shows stops the cutover", async () => {
   const { target, dmctl, repair, readOnly } = migration;
   await target.sql("SET sql_log_bin = 0; UPDATE store.tag SET name = 'É'; SET sql_log_bin = 1");

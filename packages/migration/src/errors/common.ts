@@ -143,6 +143,11 @@ export const commonErrors = {
       `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
     "Please add the parent table to the task.",
   ),
+  filterGap: check(
+    26131,
+    (table: string, gap: string) => `rows of ${table} may be removed or changed in the target in spite of the filters: ${gap}`,
+    "No action is needed if you intend this. Otherwise please add the missing filter, or drop the foreign key that cascades in the target.",
+  ),
   targetTrigger: check(
     26112,
     (trigger: string, table: string) =>
@@ -200,7 +205,7 @@ export const commonErrors = {
     44007,
     (target: string, source: string) =>
       `cannot fetch downstream table schema of ${target} to initialize upstream schema ${source} in schema tracker`,
-    "If the table exists in the target, its structure at this position is unknown or ambiguous: please set it with `binlog-schema update`. Otherwise create it there.",
+    "If the table exists in the target, its structure at this position is unknown or ambiguous: please set it with `binlog-schema update` (`--from-target` if the target has it as it was then). Otherwise create it there.",
     { level: "medium", scope: "downstream" },
   ),
   trackerCreate: tracker(44009, (sql: string) => `${sql} is not a valid \`CREATE TABLE\` statement`, "", { level: "medium" }),

@@ -49,7 +49,7 @@ export const unitErrors = {
   unprintableMember: check(
     26102,
     (column: string) => `a member or the default of ${column} contains "?", which is also how the source prints an emoji`,
-    "Unless it is a real question mark, please create the table in the target first, with the correct definition.",
+    "No action is needed if it is a real question mark, or if the target's column has the emoji. Otherwise please give the table its correct definition in the target, before the copy if possible.",
   ),
   counterMayLag: check(
     26103,

@@ -39,7 +39,8 @@ export async function handOverStatements(servers: Servers, split: Split, id: str
   const source = textLiteral(config.sourceId);
   const places = new Set(records.map(({ schema, table }) => `cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`));
   const byTable = ["syncer_checkpoint", "copy_table", "copy_chunk"].map(meta);
-  const others = ["copy_target", "onlineddl"].map(meta);
+  const hasWarnings = (await rowsIfThere(target, `SELECT 1 FROM ${metaName(config, "row_warning")} LIMIT 0`, signal)) !== null;
+  const others = ["copy_target", "onlineddl", ...(hasWarnings ? ["row_warning"] : [])].map(meta);
   return [
     ...[...places].flatMap((place) =>
       byTable.flatMap((table) => [

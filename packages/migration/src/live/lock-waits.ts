@@ -24,6 +24,16 @@ export async function findSourceWait(source: Probe, signal: AbortSignal): Promis
   };
 }
 
+/** The copy begins no table while one is prepared, since its rows are in the binlog but not visible. */
+export async function findPreparedWait(source: Probe, signal: AbortSignal): Promise<Blocker | null> {
+  const rows = await source.ask("XA RECOVER", signal);
+  if (rows instanceof Error || rows.length === 0) return null;
+  return {
+    what: `prepared XA transactions in the source: ${rows.length}; the copy waits up to 10 minutes for them`,
+    nextStep: "Commit them or roll them back; XA RECOVER in the source lists them.",
+  };
+}
+
 /** Null if nothing waits, or the target does not say. Statements are not quoted, because they contain rows. */
 export async function findTargetWait(target: Probe, config: SubtaskConfig, signal: AbortSignal): Promise<Blocker | null> {
   const first = async (sql: string) => {

@@ -8,7 +8,7 @@ import { type DurationSample, withSample } from "@skein/dashboard/page";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Blocker, ProgressStatus, SyncStatus, Unit, UnitStatus } from "../unit.ts";
 import { BacklogMeter, backlogBytes } from "./core/backlog.ts";
-import { findSourceWait, findTargetWait } from "./lock-waits.ts";
+import { findPreparedWait, findSourceWait, findTargetWait } from "./lock-waits.ts";
 import { Probe } from "./servers.ts";
 import { Throttle } from "./throttle.ts";
 
@@ -66,7 +66,8 @@ export class Supervisor {
       const isStalled = mark !== null && mark === before;
       const isCopying = status.kind !== "Sync" || status.sync.addedTables !== undefined;
       const inSource = isStalled && isCopying ? await findSourceWait(source, signal) : null;
-      this.#wait = inSource ?? (isStalled ? await findTargetWait(target, this.#config, signal) : null);
+      const locked = inSource ?? (isStalled ? await findTargetWait(target, this.#config, signal) : null);
+      this.#wait = locked ?? (isStalled && isCopying ? await findPreparedWait(source, signal) : null);
       before = mark;
       if (status.kind !== "Sync") {
         if (look % looksPerLogLine === 0) this.#logProgress(status);

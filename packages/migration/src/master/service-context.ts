@@ -36,6 +36,7 @@ export type MasterMethod =
   | "OperateValidationError"
   | "UpdateValidation"
   | "RepairValidation"
+  | "ClearValidationWarnings"
   | "Cutover"
   | "Encrypt"
   | "ListTaskConfigs"

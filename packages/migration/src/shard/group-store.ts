@@ -2,9 +2,11 @@
  * A task's groups and sources, in the target's meta schema. There they change under the fence and in step with the checkpoints, and no
  * master has to be running. `shard_group` has a row for each target table, `shard_source` one for each source.
  */
-import { type Connection, MysqlServerError, type ResultSet } from "@skein/mysql";
+
+import { type Connection, type ResultSet } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import { type Circle, circlesOf, mayHaveCircles } from "./core/circles.ts";
 import { emptyGroup, type Group, type Rules, type TableRef } from "./core/group.ts";
 import { groupFromText, groupToText } from "./core/group-text.ts";
@@ -82,7 +84,7 @@ export class GroupStore {
       const { rows } = await this.#access.query(`SELECT holds FROM ${this.#sources} WHERE id = ${textLiteral(id)}`);
       return textOf(rows[0]?.[0] ?? "");
     } catch (error) {
-      if (lacksTables(error)) return "";
+      if (isMissingTable(error)) return "";
       throw error;
     }
   }
@@ -141,10 +143,6 @@ export class GroupStore {
       return result;
     });
   }
-}
-
-export function lacksTables(error: unknown): boolean {
-  return error instanceof Error && error.cause instanceof MysqlServerError && [1049, 1146].includes(error.cause.errno);
 }
 
 function where({ schema, table }: TableRef): string {

@@ -1,4 +1,5 @@
 /** A master's view of a task's locks. It keeps nothing of them, so any master can answer at any time. */
+
 import type { World } from "@skein/base";
 import { type Connection, openConnection } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -6,10 +7,11 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createMetaSchema } from "../target/core/meta-tables.ts";
 import { codedTargetError } from "../target/target.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import { stepsOf } from "../worker/core/subtask.ts";
 import { lockId, memberOf, type Shard, withoutMembers } from "./core/group.ts";
 import { type Lock, lockOf, relock, type Unlocking, unlock } from "./core/locks.ts";
-import { createShardTables, GroupStore, lacksTables } from "./group-store.ts";
+import { createShardTables, GroupStore } from "./group-store.ts";
 
 const answerMsMax = 5000;
 const unlockWaitMsMax = 15_000;
@@ -59,7 +61,7 @@ export async function readLocks(world: World, task: SubtaskConfig, outer: AbortS
     });
   } catch (error) {
     // The meta tables were dropped by hand, and no worker has made them again.
-    if (lacksTables(error)) return [];
+    if (isMissingTable(error)) return [];
     throw error;
   } finally {
     timer.cancel();

@@ -35,8 +35,15 @@ describe("a zone that the target does not know", () => {
     expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 26107 }, { code: 36173 }]);
   });
 
+  test("a new table's default in another season is reported after it is gone", async () => {
+    const logged = `${inWinter}, binlog_row_image = MINIMAL; CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2020-07-01');
+      INSERT INTO t (id) VALUES (1); ALTER TABLE t MODIFY at TIMESTAMP NULL`;
+    expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 36173 }]);
+  });
+
   test.each([
     ["ADD n DATETIME DEFAULT NOW(), ADD m TIMESTAMP DEFAULT NOW(), ADD k INT DEFAULT (id + 1)", []],
+    ["ADD m TIMESTAMP NULL, ADD n DATETIME DEFAULT (UTC_TIMESTAMP())", []],
     ["ADD n DATETIME DEFAULT (FROM_UNIXTIME(id))", [{ code: 36173 }]],
     ["ADD n TIMESTAMP NULL DEFAULT '2020-07-01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", [{ code: 36173 }]],
   ])("%s gives the warnings %j", async (changes, warnings) => {
@@ -48,6 +55,10 @@ describe("a zone that the target does not know", () => {
 test.each([
   ["a generated column", "ALTER TABLE t ADD g DOUBLE AS (a / 3) STORED; ALTER TABLE t MODIFY g DOUBLE"],
   [
+    "a generated column under new names",
+    "ALTER TABLE t ADD g DOUBLE AS (a / 3) STORED; RENAME TABLE t TO u; ALTER TABLE u CHANGE g h DOUBLE",
+  ],
+  [
     "a cascade from a table that is not migrated",
     `CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1), (2);
     ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE; ALTER TABLE t DROP FOREIGN KEY f`,
@@ -56,7 +67,9 @@ test.each([
 ])("a warning about rows outlasts %s", async (_, logged) => {
   const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT); INSERT t VALUES (1), (2)", logged });
   const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "p" }] };
-  expect(await warningsOf({ ...config, blockAllowList })).toMatchObject([{ code: 36173 }]);
+  const warnings = await warningsOf({ ...config, blockAllowList });
+  expect(warnings).toMatchObject([{ code: 36173 }]);
+  expect((await warningsOf({ ...config, blockAllowList })).map(String), "in the next run").toEqual(warnings.map(String));
 });
 
 describe("a column that takes over the table's counter", () => {
@@ -90,11 +103,30 @@ test("row filters use the target's time zone unless the task names one", async (
   expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "2" }]);
 });
 
+test("row filters read JSON's true as the source does", async () => {
+  const config = await prepare(source, target, {
+    copied: `CREATE TABLE t (id INT PRIMARY KEY, j JSON); INSERT t VALUES (1, '{"t":true}'), (2, '{"t":false}'), (3, '{"t":"true"}')`,
+    logged: "CREATE TABLE kept SELECT id FROM t WHERE JSON_VALUE(j, '$.t') = '1'; DELETE FROM t",
+  });
+  const others = { insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
+  const deleteValueExpr = "JSON_VALUE(j, '$.t') = '1'";
+  await catchUp({ ...config, expressionFilters: [{ name: "f", schema: "d", table: "t", deleteValueExpr, ...others }] });
+  for (const table of ["t", "kept"]) expect(await target.sql(`SELECT id FROM d.${table}`)).toEqual([{ id: "1" }]);
+});
+
 describe("an online schema change", () => {
   const copied = dated("2020-07-01");
   const toolRun = (changes: string, old = "_t_old") => `CREATE TABLE _t_new LIKE t; ALTER TABLE _t_new ${changes};
     CREATE TRIGGER pt_osc_d_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
     INSERT INTO _t_new (id, at) SELECT * FROM t; RENAME TABLE t TO ${old}, _t_new TO t; DROP TABLE ${old}`;
+
+  test("whose triggers were dropped before the swap is a warning, also after a restart", async () => {
+    const [run = "", swap] = toolRun("ADD n INT").split("RENAME");
+    const config = await prepare(source, target, { copied, logged: `${run} DROP TRIGGER IF EXISTS \`d\`.\`pt_osc_d_t_del\`` });
+    expect(await warningsOf(config)).toEqual([]);
+    await source.sql(`USE d; UPDATE t SET at = NULL; RENAME${swap}`);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining("triggers were dropped") }]);
+  });
 
   test("converts times in the source's default zone", async () => {
     const logged = `SET GLOBAL time_zone = '+08:00', SESSION time_zone = '+08:00'; ${toolRun("MODIFY at TIMESTAMP NULL")}`;
@@ -104,6 +136,14 @@ describe("an online schema change", () => {
     } finally {
       await source.sql("SET GLOBAL time_zone = DEFAULT");
     }
+  });
+
+  test("is followed although the task ignores the tool's tables", async () => {
+    const logged = `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER /* gh-ost */ TABLE _t_gho ADD n INT DEFAULT 1;
+      INSERT _t_gho (id, at) SELECT * FROM t; RENAME /* gh-ost */ TABLE t TO _t_del, _t_gho TO t; DROP TABLE _t_del`;
+    const config = await prepare(source, target, { copied, logged });
+    await catchUp({ ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "_*" }] } });
+    expect(await expectEqual(source, target, "d")).toBe(1);
   });
 
   test.each(["__t_old", "_t_20260101120000_del"])("may call the old table %s", (old) =>
@@ -158,4 +198,24 @@ describe("an online schema change", () => {
       expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
     });
   });
+});
+
+describe("a dropped database with a table that is routed to another name and protected by a filter", () => {
+  async function drop(tablePattern: string): Promise<void> {
+    const config = await prepare(source, target, { copied: `${dated("2020-07-01")}; CREATE TABLE u (a INT)`, logged: "DROP DATABASE d" });
+    await target.sql("RENAME TABLE d.t TO d.kept");
+    const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+    await catchUp({
+      ...config,
+      routes: [{ schemaPattern: "d", tablePattern, targetSchema: "d", targetTable: "kept", ...noExtracts }],
+      filters: [{ schemaPattern: "d", tablePattern: "t", events: ["drop table"], sqlPatterns: [], action: "Ignore" }],
+    });
+  }
+
+  test("keeps only that table", async () => {
+    await drop("t");
+    expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "kept" }]);
+  });
+
+  test("stops the task if the route does not tell the table's name", () => expect(drop("t*")).rejects.toMatchObject({ code: 36061 }));
 });

@@ -8,13 +8,13 @@
  * once record their position in the same transaction.
  */
 import type { World } from "@skein/base";
-import { type Connection, MysqlServerError, type Position, quoteTable, type Row } from "@skein/mysql";
+import { type Connection, type Position, quoteTable, type Row } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { CheckpointStore } from "../target/checkpoint-store.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
-import { duplicateIn } from "../target/target-errors.ts";
+import { duplicateIn, refusalIn } from "../target/target-errors.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import { NetChanges } from "./core/net-changes.ts";
 import type { PartialChange } from "./core/partial-rows.ts";
@@ -42,6 +42,8 @@ export interface ApplierOptions {
   readonly start: Position;
   /** Called whenever `applied` has moved. */
   readonly onApplied?: () => void;
+  /** Makes durable what no checkpoint may pass without. */
+  readonly beforeCheckpoint?: () => Promise<void>;
   /** Statements to include in the next checkpoint, which save table definitions. */
   readonly extraStatements: () => readonly string[];
   /** The statement that advances a table's checkpoint row to this position. */
@@ -266,6 +268,7 @@ export class Applier {
     // incomplete transaction.
     const partial = this.#partialEnd === null ? null : guard.nextHorizon(this.#partialEnd);
     const horizon = order.further(order.further(wanted, guard.pendingSafeUntil), partial);
+    await this.#options.beforeCheckpoint?.();
     await store.save({ position, horizon }, [...extraStatements(), ...statements], signal);
     guard.recorded(horizon);
     this.#flushed = position;
@@ -335,6 +338,7 @@ export class Applier {
 
   async #applyWithCheckpoint(lane: Lane, boundary: Position): Promise<void> {
     const { store, target, guard, extraStatements, signal, world } = this.#options;
+    await this.#options.beforeCheckpoint?.();
     const horizon = guard.pendingSafeUntil;
     const checkpoint = [...extraStatements(), store.globalStatement({ position: boundary, horizon })];
     const wasApplied = (connection: Connection) => store.isRecorded(connection, { position: boundary });
@@ -347,8 +351,8 @@ export class Applier {
 
 /** The server reports only the duplicate value. Add the reason and the remedy. */
 function explained(error: unknown, lanes: readonly Lane[]): unknown {
-  const cause = error instanceof Error ? error.cause : undefined;
-  if (!(cause instanceof MysqlServerError)) return error;
+  const cause = refusalIn(error);
+  if (cause === null) return error;
   if (cause.errno === failedCheckErrno) {
     const sources = lanes.flatMap(({ onceTables }) => onceTables.map(({ schema, table }) => quoteTable(schema, table)));
     return dmErrors.rowImageLacking(

@@ -5,9 +5,11 @@
  *
  *   record (place, step, before) → DDL in the target → … → checkpoint after the statement
  */
-import { MysqlServerError, type QueryEvent, quoteTable } from "@skein/mysql";
+
+import { type QueryEvent, quoteTable } from "@skein/mysql";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { isMissingTable, refusalIn } from "../target/target-errors.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
 /** By name: the CREATE statement, or null where there is no such table. */
@@ -128,9 +130,10 @@ export class DdlSteps {
       const value = rows[0]?.[1];
       return value === null || value === undefined ? null : textOf(value);
     } catch (error) {
-      const cause = error instanceof Error ? error.cause : undefined;
+      if (isMissingTable(error)) return null;
+      const refusal = refusalIn(error);
       // A table that cannot be opened, such as a MERGE table without its parts, is represented by its error.
-      if (cause instanceof MysqlServerError) return cause.errno === 1146 || cause.errno === 1049 ? null : `error ${cause.errno}`;
+      if (refusal !== null) return `error ${refusal.errno}`;
       throw error;
     }
   }

@@ -6,10 +6,9 @@
 
 import {
   type DdlStatement,
-  MysqlServerError,
   type Position,
-  parseStatements,
   type QueryEvent,
+  quoteTable,
   type StatementOutline,
   schemaOfName,
   type TableDefinition,
@@ -19,6 +18,7 @@ import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { ShardDdl } from "../shard/shard-ddl.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import type { EventPlace } from "./core/log-order.ts";
@@ -34,7 +34,7 @@ import { watchDroppedRows } from "./dropped-rows.ts";
 import { warnOfFilteredRows } from "./filtered-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
-import { LoggedDdl } from "./logged-ddl.ts";
+import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
 import { ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
@@ -49,6 +49,7 @@ import {
   refuseSharedSchema,
   removalOf,
   warnOfLeftovers,
+  warnOfPresentColumns,
 } from "./shared-tables.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
@@ -101,12 +102,26 @@ export class DdlHandler {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
     }
+    if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
     await this.#steps.begin(event, signal);
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal).run());
     if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, event, signal);
+    // The source's defaults have changed even if the target's have not.
+    else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     return outcome;
+  }
+
+  async #learnCharset(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<void> {
+    const { tables, definitions } = this.#options;
+    const [table] = concernedNames(outline, event.schema);
+    if (table === undefined || !tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
+    // With IF NOT EXISTS, the source's table may be an older one.
+    if ((await this.#createsNothing(outline, [table], signal)) || (await this.#charsets.learn(table, event.sql, signal))) return;
+    const name = quoteTable(table.schema, table.name);
+    const reason = "the charset with which it was created is unknown, since the source has changed both the table's and the schema's";
+    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 
   #sharded(shards: SourceShards, logged: LoggedDdl, place: EventPlace, signal: AbortSignal): ShardDdl {
@@ -118,7 +133,7 @@ export class DdlHandler {
         place,
         outline,
         signal,
-        parse: (sql) => (sql === undefined ? logged.statements() : this.#parse(sql)),
+        parse: (sql) => (sql === undefined ? logged.statements() : parseOwn(this.#options, sql)),
         watchTools: async () => (outline === null ? nothingDone : await this.#watchTools(outline, logged, sharded, signal)),
         replicate: () => this.#instructed(logged, place.start, sharded, signal),
       },
@@ -133,13 +148,14 @@ export class DdlHandler {
     const told = operators.at(start);
     const outcomes: DdlOutcome[] = [];
     for (const { kind, sqls } of told) {
-      if (kind === "inject") outcomes.push(await this.#rebuilt.run(this.#parse(sqls.join(";\n")), event, signal));
+      if (kind === "inject") outcomes.push(await this.#rebuilt.run(parseOwn(this.#options, sqls.join(";\n")), event, signal));
     }
     const instead = told.find(({ kind }) => kind !== "inject");
     if (instead?.kind === "skip") {
       log.info("statement is skipped on request", { position: start.offset, file: start.file });
       outcomes.push(await this.#rebuilt.skip(logged.tryStatements() ?? [], event, signal));
-    } else if (instead !== undefined) outcomes.push(await this.#rebuilt.run(this.#parse(instead.sqls.join(";\n")), event, signal));
+    } else if (instead !== undefined)
+      outcomes.push(await this.#rebuilt.run(parseOwn(this.#options, instead.sqls.join(";\n")), event, signal));
     else outcomes.push(await this.#statement(logged, sharded, signal));
     return merge(outcomes);
   }
@@ -147,11 +163,6 @@ export class DdlHandler {
   async #defaults(signal: AbortSignal): Promise<SessionDefaults> {
     this.#sessionDefaults ??= await readSessionDefaults(await this.#options.source(), this.#options.target, signal);
     return this.#sessionDefaults;
-  }
-
-  /** An operator's statements, or a tool's. */
-  #parse(sql: string): DdlStatement[] {
-    return parseStatements(sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode: "" });
   }
 
   async #statement(logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {
@@ -213,8 +224,8 @@ export class DdlHandler {
       const schema = outline.names[0]?.schema ?? event.schema;
       if (isSystemSchema(schema) || !filter.schemaAllowed(schema)) return nothingDone;
       const isDropped = outline.what === "drop database" || outline.orReplace;
-      if (isDropped && tables.isCopied(schema, "", event.end)) return await this.#dropUncopied(schema, event, signal);
-      if (isDropped && logged.isLetPass()) await refuseSharedSchema(this.#options, schema, event, signal);
+      const partly = isDropped && logged.isLetPass() ? await this.#dropPartly(schema, event, signal) : null;
+      if (partly !== null) return partly;
     }
     const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
     if (outline.hasQuery && names.some(isDue) && logged.isLetPass()) throw dmErrors.statementInBinlog([sql]);
@@ -237,8 +248,10 @@ export class DdlHandler {
     if (runs && logged.isLetPass()) await refuseOtherExtracts(this.#options, renamesOf(outline, event.schema), event);
     if (runs && table !== undefined && !this.#steps.isRepeat && logged.isLetPass())
       await warnOfLeftovers(this.#options, outline, table, event, signal);
-    if (runs && outline.what === "alter table" && table !== undefined)
+    if (runs && outline.what === "alter table" && table !== undefined) {
       await refuseSharedAlter(this.#options, table, logged.tryStatements(), event, signal);
+      if (!this.#steps.isRepeat) await warnOfPresentColumns(this.#options, table, logged.tryStatements() ?? [], event, signal);
+    }
     switch (way.kind) {
       case "nothing":
         log.debug("skipping a statement", { why: way.why, sql });
@@ -289,18 +302,43 @@ export class DdlHandler {
     return true;
   }
 
-  /** While tables are copied their schema was dropped, and perhaps made again: those that were copied after that stay. */
-  async #dropUncopied(schema: string, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const { router, tables, target } = this.#options;
+  /**
+   * A dropped schema keeps the tables that were copied after the statement, and those that a filter keeps from DROP TABLE. Null if it
+   * can go as a whole.
+   */
+  async #dropPartly(schema: string, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome | null> {
+    const { router, tables, target, eventFilter } = this.#options;
+    const isDuringCopy = tables.isCopied(schema, "", event.end);
+    if (!isDuringCopy) await refuseSharedSchema(this.#options, schema, event, signal);
     const { rows } = await target.query(
       `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,
       signal,
     );
-    const gone = rows
-      .map(([name]) => ({ schema, name: textOf(name ?? "") }))
-      .filter(({ name }) => !tables.isCopied(schema, name, event.end));
+    const eventTypes = ["drop database", "drop table"];
+    const isDropped = (name: string) => {
+      if (tables.isCopied(schema, name, event.end)) return false;
+      const table = quoteTable(schema, name);
+      const { decision, eventType } = eventFilter.decideStatement({ schema, table: name, eventTypes, sql: `DROP TABLE ${table}` });
+      if (decision === "error") throw dmErrors.eventFilter([eventType, table]);
+      return decision === "do";
+    };
+    // Filters know tables by their names in the source.
+    const dropped = rows.flatMap(([name]) => {
+      const there = { schema: router.routeSchema(schema), table: textOf(name ?? "") };
+      const { names, isComplete } = router.sourcesOf(schema, there);
+      if (!names.every(isDropped)) return [];
+      if (isComplete || !eventFilter.dependsOnTable(schema, eventTypes)) return [names];
+      const problem = `a filter may protect some of the tables that are routed to ${quoteTable(there.schema, there.table)}`;
+      throw dmErrors.ddlJob(
+        [event.sql.slice(0, sqlCharactersMax)],
+        new Error(`${problem}; drop the tables that you do not need there by hand, and use \`binlog skip\``),
+      );
+    });
+    if (!isDuringCopy && (dropped.length === rows.length || eventFilter.isEmpty)) return null;
+    const gone = dropped.flat().map((name) => ({ schema, name }));
     await refuseSharedRemoval(this.#options, "drop", gone, event, signal);
-    return gone.length === 0 ? nothingDone : await this.#rebuilt.run([{ kind: "dropTables", tables: gone, ifExists: true }], event, signal);
+    const drop: DdlStatement = { kind: "dropTables", tables: gone, ifExists: true };
+    return gone.length === 0 ? nothingDone : await this.#rebuilt.run([drop], { ...event, foreignKeyChecks: false }, signal);
   }
 
   #way(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl): DdlWay {
@@ -360,6 +398,7 @@ export class DdlHandler {
     const isCreate = /^create (?:table|sequence)$/.test(outline.what) && place !== undefined;
     const sourceEngine = isCreate ? await sessionEngine(this.#options, place, event.sql, signal) : null;
     const engine = sourceEngine === null ? null : await supportedEngine(target, sourceEngine, signal);
+    const parents = outline.names.flatMap(({ role, schema = event.schema, name }) => (role === "referenced" ? [{ schema, name }] : []));
     const session = writtenSession(event, {
       defaults: { ...(await this.#defaults(signal)), ...(engine === null ? {} : { engine }) },
       flavor,
@@ -367,7 +406,9 @@ export class DdlHandler {
       timezone: await this.#zones.of(event, signal),
       collationNames,
       isAsLogged: written.isAsLogged,
-      lacksParent: outline.names.some(({ role, schema = event.schema, name }) => role === "referenced" && !tables.isWanted(schema, name)),
+      lacksKeyRows:
+        parents.some(({ schema, name }) => !tables.isWanted(schema, name)) ||
+        (parents.length > 0 && [...names, ...parents].some(({ schema, name }) => tables.mayBeCopied(schema, name, event.end))),
     });
     if (isCreate && (await isCompressedByDefault(this.#options, place, event.sql, signal))) session.push("innodb_compression_default = 1");
     const outcome = await this.#steps.run(
@@ -383,8 +424,7 @@ export class DdlHandler {
             return await withRoomInRows(target, route(place.schema, place.name), run, signal);
           } catch (error) {
             // A statement logged with an error was partly applied in the source. The same error here means the same result.
-            const cause = error instanceof Error ? error.cause : undefined;
-            if (event.errorCode !== 0 && cause instanceof MysqlServerError && cause.errno === event.errorCode) return true;
+            if (refusalIn(error)?.errno === event.errorCode) return true;
             throw error;
           }
         },
@@ -410,7 +450,8 @@ export class DdlHandler {
       const definition = await tables.targetDefinition(to.schema, to.name, signal);
       if (definition !== null) await checkNumbers(this.#options, { source: place, before: tracked, target: definition }, numbering, signal);
     }
-    if (names.length === 0) await this.#charsets.note(schemaOf, outline.ifExists ? null : router.routeSchema(schemaOf), signal);
+    const keepsDefaults = outline.ifExists || (outline.what === "alter database" && !/\b(?:CHAR(?:SET|ACTER)?|COLLATE)\b/i.test(event.sql));
+    if (names.length === 0) await this.#charsets.note(schemaOf, keepsDefaults ? null : router.routeSchema(schemaOf), signal);
     const changes = await this.#readBack.after(
       names,
       before,

@@ -125,3 +125,63 @@ test("the target's time zone and the session's character set make no difference"
   expect(await warningsOf({ ...config, to: { ...config.to, session: { ...session, character_set_results: "latin1" } } })).toEqual([]);
   expect(await target.sql("SELECT s FROM d.t")).toEqual([{ s: "é" }]);
 });
+
+const filter = (tablePattern: string, event: string, action: "Ignore" | "Error" = "Ignore") =>
+  ({ schemaPattern: "d", tablePattern, events: [event], sqlPatterns: [], action }) as const;
+const family = "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE)";
+
+test("DROP DATABASE heeds the filters of its tables", async () => {
+  const config = await prepare(source, target, {
+    copied: `${family}; CREATE TABLE a SELECT 1 n; CREATE TABLE z (p INT, FOREIGN KEY (p) REFERENCES p (id))`,
+    logged: "DROP DATABASE d; CREATE DATABASE d; CREATE TABLE d.n (a INT)",
+  });
+  const tables = async () => (await target.sql("SHOW TABLES FROM d")).flatMap(Object.values).join();
+  await expect(catchUp({ ...config, filters: [filter("p", "drop table", "Error")] })).rejects.toMatchObject({ code: 36015 });
+  expect(await tables()).toBe("a,c,p,z");
+  await catchUp({ ...config, filters: [filter("a", "all")] });
+  expect(await tables()).toBe("a,n");
+});
+
+test("a cascade that goes round a filter is a warning until the target's foreign key is dropped", async () => {
+  const config = { ...(await prepare(source, target, { copied: family, logged: "DO 0" })), filters: [filter("c", "delete")] };
+  expect(await warningsOf(config)).toMatchObject([{ code: 26131, detail: expect.stringContaining("`d`.`c`") }]);
+  await target.sql("ALTER TABLE d.c DROP FOREIGN KEY c_ibfk_1");
+  expect(await warningsOf(config)).toMatchObject([{ code: 26107 }]);
+});
+
+test("an ENUM member that the source logs as a question mark is a warning", async () => {
+  const logged = "CREATE TABLE t (e ENUM('none', '👍')) CHARSET utf8mb4; CREATE TABLE c SELECT * FROM t; DROP TABLE t";
+  expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([
+    { code: 26102, detail: expect.stringContaining("`d`.`c`.`e`") },
+  ]);
+});
+
+test("a table whose first charset cannot be told is a warning", async () => {
+  const logged = "CREATE TABLE t (v TEXT); ALTER TABLE t CONVERT TO CHARSET utf8mb4; ALTER DATABASE d CHARSET utf8mb4";
+  const config = await prepare(source, target, { prepared: "ALTER DATABASE d CHARSET utf8mb4", copied: "DO 0", logged });
+  expect((await warningsOf(config)).filter(({ code }) => code === 36173)).toMatchObject([{ detail: expect.stringContaining("`d`.`t`") }]);
+});
+
+test("a new column that the target has already is a warning, unless both fill it with one constant", async () => {
+  const add = "ALTER TABLE t ADD same INT DEFAULT 5, ADD empty TEXT, ADD at DATETIME DEFAULT NOW(), ADD n INT";
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, again DATETIME)",
+    logged: "INSERT INTO t (id) VALUES (1)",
+  });
+  await catchUp(config);
+  await target.sql(`USE d; ${add}`);
+  await source.sql(`USE d; ${add} DEFAULT 1; ALTER TABLE t MODIFY n INT; ALTER TABLE t DROP again, ADD again INT DEFAULT 1`);
+  expect((await warningsOf(config)).filter(({ code }) => code === 36173)).toMatchObject([
+    { detail: expect.stringContaining("already had `at`, `n`, and") },
+  ]);
+});
+
+test("leftover and unknown options are copied, and another order of unique keys is a warning", async () => {
+  const copied = `CREATE TABLE k (id SERIAL, v INT, KEY (v)) ENGINE=Aria; ALTER TABLE k ENGINE=InnoDB;
+    CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, UNIQUE (b), UNIQUE (a)); ALTER TABLE t MODIFY a INT NOT NULL;
+    SET sql_mode = 'IGNORE_BAD_TABLE_OPTIONS'; CREATE TABLE o (a INT, KEY (a) tone='low')`;
+  expect(details(await warningsOf(await prepare(source, target, { copied, logged: "DO 0" })))).toEqual([
+    differs("the order of unique keys is `b`,`a` in the source and `a`,`b` in the target"),
+  ]);
+  expect(JSON.stringify(await target.sql("SHOW CREATE TABLE d.o"))).toContain("`tone`='low'");
+});

@@ -1,6 +1,6 @@
 /**
  * The last line of defence against a table that differs in the target. It trusts neither the copy, the translation nor the tracker: both
- * servers must show the same table. It runs beside replication and stores nothing, since each run starts by comparing all tables.
+ * servers must show the same table. It runs beside replication and stores no results, since each run starts by comparing all tables.
  *
  *   marked ──▶ read in the source ──▶ wait until replication is that far ──▶ read in the target ──▶ warnings, checked again later
  *      ▲                                   │
@@ -11,25 +11,27 @@ import {
   type Connection,
   currentPosition,
   type MysqlEndpoint,
-  MysqlServerError,
   openConnection,
   type Position,
   parseCreateTable,
   quoteTable,
   type TableDefinition,
 } from "@skein/mysql";
-import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
+import type { FilterRisks } from "../check/core/filter-risks.ts";
+import { cascadeRisks, memberRisks, valueRisks } from "../check/core/value-risks.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
-import { definitionDifferences } from "../target/core/definition-differences.ts";
+import { definitionDifferences, keyOrderDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import type { SyncStatus } from "../unit.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
+import type { RowWarnings } from "./row-warnings.ts";
 import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
 import { watchTarget } from "./watch-target.ts";
@@ -39,6 +41,7 @@ export interface Replication {
   readonly foldName: NameFolding;
   readonly router: Router;
   readonly tables: Pick<Tables, "isWanted">;
+  readonly filterRisks: FilterRisks;
   readonly hasApplied: (position: Position) => boolean;
 }
 
@@ -47,6 +50,7 @@ type Server = Pick<Connection, "query" | "flavor">;
 type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
 
 interface Shown {
+  readonly text: string;
   readonly definition: TableDefinition;
   /** Null if the server does not tell. */
   readonly floatDefaults: ReadonlyMap<string, number> | null;
@@ -54,7 +58,6 @@ interface Shown {
 
 const pollMs = 200;
 const retryMs = 5000;
-const rowWarningsMax = 10_000;
 const roundTablesMax = 1000;
 /** An operator, or the worker of another shard, may remove a difference at any time. */
 const recheckMs = 5000;
@@ -64,10 +67,10 @@ export class DefinitionGuard {
   readonly #world: World;
   readonly #log: Logger;
   readonly #endpoints: Endpoints;
+  readonly #rowWarnings: RowWarnings;
   /** All by `keyOf`. Each mark is a new object, which tells a comparison that it is out of date. */
   readonly #marked = new Map<string, PlaceName>();
   readonly #warned = new Map<string, { readonly place: PlaceName; readonly warnings: readonly CodedError[] }>();
-  readonly #rowWarnings = new Map<string, CodedError>();
   readonly #known = new Map<string, PlaceName>();
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
@@ -75,10 +78,11 @@ export class DefinitionGuard {
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
-  constructor(world: World, log: Logger, endpoints: Endpoints) {
+  constructor(world: World, log: Logger, endpoints: Endpoints, rowWarnings: RowWarnings) {
     this.#world = world;
     this.#log = log;
     this.#endpoints = endpoints;
+    this.#rowWarnings = rowWarnings;
   }
 
   /** Call before a statement changes these tables in the target. */
@@ -96,18 +100,15 @@ export class DefinitionGuard {
     this.#onApplied?.();
   }
 
-  /** For rows that may differ although the definitions agree. No comparison finds that again, so only the log outlasts the unit. */
+  /** For rows that may differ although the definitions agree. The warning stays until it is cleared. */
   warnOfRows(key: string, warning: () => CodedError): void {
-    if (this.#rowWarnings.has(key) || this.#rowWarnings.size >= rowWarningsMax) return;
-    const error = warning();
-    this.#rowWarnings.set(key, error);
-    this.#log.warn("rows may differ in the target", { error });
+    this.#rowWarnings.raise(key, warning);
   }
 
   /** Certain differences come before possible ones. */
   status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [...this.#rowWarnings.values(), ...this.#targetWarnings];
+    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     return {
       warnings: [...all.filter(isCertain), ...possible, ...all.filter((warning) => !isCertain(warning))],
@@ -157,15 +158,13 @@ export class DefinitionGuard {
   }
 
   async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
-    const { read, end, flavor, hasCascades } = await this.#readSource(replication, withWarned, signal);
+    const { read, end, ...source } = await this.#readSource(replication, withWarned, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(target, replication.router, shown, flavor, signal);
-      if (shown !== null && !hasCascades)
-        warnings.push(...cascadeRisks(shown.definition, (schema, table) => replication.tables.isWanted(schema, table)));
+      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, source, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -226,9 +225,9 @@ export class DefinitionGuard {
 
 async function warningsOf(
   target: Connection,
-  router: Router,
+  { router, tables, filterRisks }: Replication,
   own: Shown,
-  flavor: Server["flavor"],
+  { flavor, hasCascades }: { readonly flavor: Server["flavor"]; readonly hasCascades: boolean },
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { schema, name } = own.definition;
@@ -240,7 +239,15 @@ async function warningsOf(
   const there = { ...other.definition, columns: other.definition.columns.filter((column) => !added.has(column.name.toLowerCase())) };
   const differences = definitionDifferences(own.definition, there, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
   if (differences.length === 0) differences.push(...floatDifferences(own, other));
-  const risks = valueRisks(own.definition, there, target.isTiDB, flavor !== target.flavor);
+  // Each family sorts keys by its own rules.
+  if (differences.length === 0 && flavor === target.flavor && !target.isTiDB)
+    differences.push(...keyOrderDifferences(own.text, other.text));
+  const risks = [
+    ...valueRisks(own.definition, there, target.isTiDB, flavor !== target.flavor),
+    ...memberRisks(own.definition, there),
+    ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
+    ...filterRisks(own.definition, there, hasCascades),
+  ];
   return differences.length === 0 ? risks : [dmErrors.definitionDiffers([table, differences]), ...risks];
 }
 
@@ -259,18 +266,19 @@ function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other 
 async function show(server: Server, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
   const result = await server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal).catch(nullWhenRefused);
   if (result === null || result.columns[0]?.name === "View") return null;
+  const text = shownTable(result.rows[0]?.[1] ?? "");
   let definition: TableDefinition;
   try {
-    definition = parseCreateTable(shownTable(result.rows[0]?.[1] ?? ""), { flavor: server.flavor, schema });
+    definition = parseCreateTable(text, { flavor: server.flavor, schema });
   } catch (error) {
     // It must not hold up the other tables. Replication stops at its first row.
     if (isCodedError(error)) return null;
     throw error;
   }
-  return { definition, floatDefaults: await exactFloatDefaults(server, definition, signal).catch(nullWhenRefused) };
+  return { text, definition, floatDefaults: await exactFloatDefaults(server, definition, signal).catch(nullWhenRefused) };
 }
 
 function nullWhenRefused(error: unknown): null {
-  if (error instanceof MysqlServerError || (isCodedError(error) && error.cause instanceof MysqlServerError)) return null;
+  if (refusalIn(error) !== null) return null;
   throw error;
 }

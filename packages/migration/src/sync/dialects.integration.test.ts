@@ -1,8 +1,14 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
+
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { checkTask } from "../check/check-task.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { openSource } from "../copy/source.ts";
+import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, check, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
-import { expectSameStructures, world } from "./testing/running-unit.ts";
+import { expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb10: DatabaseServer;
@@ -77,6 +83,8 @@ test.each([
   ["TEXT", "'2020-01-02 23:59:59.9'", "DATE"],
   ["TEXT", "REPEAT('é', 200)", "TINYTEXT"],
   ["BLOB", "'1.5'", "INT"],
+  ["JSON", "'12.5'", "INT"],
+  ["JSON", "NULL", "JSON NOT NULL"],
 ])("%s %s becomes another %s in each family", (from, value, to) =>
   check(mysql8, mariadb10, { ...conversion(from, value, to), stopsWith: 36061 }),
 );
@@ -426,4 +434,73 @@ test("MySQL's CREATE TABLE … SELECT arrives with table options and partitions"
 test("between versions of MySQL, a default with a division is reported", async () => {
   const config = await prepare(mysql8, mysql9, { copied: oneRow, logged: "ALTER TABLE t ADD q DOUBLE DEFAULT (a / 3)" });
   expect(await warningsOf(config)).toMatchObject([{ code: 36173 }]);
+});
+
+test("tables that MySQL cannot have fail the precheck by name, unless the target has them", async () => {
+  const logged = `CREATE SEQUENCE s; CREATE TABLE n (id INT PRIMARY KEY DEFAULT NEXTVAL(s));
+    CREATE TABLE p (id INT PRIMARY KEY, a DATE, b DATE, PERIOD FOR span (a, b));
+    CREATE TABLE q (id INT PRIMARY KEY, v CHAR(20) DEFAULT 'nextval(s)'); CREATE TABLE own LIKE n`;
+  const config = await prepare(mariadb10, mysql9, { prepared: "CREATE TABLE own (id INT PRIMARY KEY)", copied: "DO 0", logged });
+  const { report } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+  const problems = report.results.flatMap(({ errors = [] }) => errors);
+  expect(problems.filter(({ severity }) => severity === "fail").map(({ short_error }) => short_error)).toEqual([
+    expect.stringMatching(/44020.*table `d`.`n`: .* the sequence in the default of column id/),
+    expect.stringMatching(/44020.*table `d`.`p`: .* the period span/),
+  ]);
+});
+
+test.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MySQL", () => [mysql8, mysql9] as const],
+])("%s: a copied table that is replaced before the copy ends is copied again", async (_family, pair) => {
+  const [source, target] = pair();
+  await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
+  const config = testSubtask(source, target, { mode: "all", name: "rotated" });
+  const rotation = "USE d; CREATE TABLE n LIKE u; INSERT n VALUES (2); RENAME TABLE u TO u_old, n TO u; INSERT u VALUES (3)";
+  let rotated: Promise<unknown> | undefined;
+  const pace = async () => {
+    const status = copy.status();
+    if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished")) await (rotated ??= source.sql(rotation));
+  };
+  await using copy = createCopyUnit(world, config, { worker: "w1", pace });
+  await copy.run(never);
+  await using connection = await openSource(world, config.to, never);
+  await catchUp(config, world, await loadCopyState(connection, config, connection.flavor, never));
+  expect(await expectEqual(source, target, "d")).toBe(3);
+});
+
+describe("defaults that the servers read differently", () => {
+  const member = "ADD e ENUM('0', '1', '2') NOT NULL DEFAULT 1";
+  const bytes = String.raw`ADD b BLOB DEFAULT (_binary'\0ab'), ADD c BLOB DEFAULT (_binary'ü'), ADD k BLOB DEFAULT (_binary'a\\b\n')`;
+  const added = (columns: string): History => ({ copied: oneRow, logged: `ALTER TABLE t ${columns}` });
+  const created = "CREATE TABLE u (e ENUM('0', '1', '2') DEFAULT 1)";
+
+  test("from MySQL, members and bytes arrive equal", async () => {
+    const history = added(`${member}, ${bytes}; ${created}`);
+    expect(await warningsOf(await prepare(mysql9, mariadb11, history))).toEqual([]);
+    await expectEqual(mysql9, mariadb11, "d");
+  });
+
+  test("between versions of MySQL, members arrive equal", async () => {
+    expect(await warningsOf(await prepare(mysql8, mysql9, added(`${member}; ${created}`)))).toEqual([]);
+    await expectEqual(mysql8, mysql9, "d");
+  });
+
+  test("from MariaDB, members and the current time arrive equal", async () => {
+    const times = "ADD f DATETIME(6) DEFAULT NOW() ON UPDATE NOW(), ADD g DATE DEFAULT NOW(), ADD h DATETIME(6) DEFAULT NOW(3)";
+    const history = added(`${member}, ${times}; ${created}; CREATE TABLE v (f DATETIME(6) DEFAULT NOW())`);
+    expect(await warningsOf(await prepare(mariadb10, mysql9, history))).toEqual([]);
+    await expectEqual(mariadb10, mysql9, "d");
+  });
+
+  test.each([
+    ["MySQL", ["TEXT DEFAULT (_latin1'ü')", "DATETIME DEFAULT (NOW(6))", "DATE DEFAULT '2020-01-01 23:59:59.7'"]],
+    ["MariaDB", [String.raw`BLOB DEFAULT _binary'\0ab'`, "TEXT DEFAULT (_utf8mb4'ü')", "DATETIME(6) DEFAULT (NOW())", "INT DEFAULT x'31'"]],
+  ])("from %s, the others are reported after they are gone", async (family, columns) => {
+    const [source, target] = family === "MySQL" ? [mysql8, mariadb11] : [mariadb10, mysql9];
+    const adds = columns.map((column, at) => `ADD c${at} ${column}`).join();
+    const drops = columns.map((_, at) => `ALTER c${at} DROP DEFAULT`).join();
+    const warnings = await warningsOf(await prepare(source, target, added(`${adds}; ALTER TABLE t ${drops}`)));
+    expect(warnings.filter(({ code }) => code === 36173)).toHaveLength(columns.length);
+  });
 });

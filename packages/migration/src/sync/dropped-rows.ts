@@ -2,9 +2,11 @@
  * ALTER IGNORE TABLE … ADD UNIQUE keeps the first of the rows that share a value, and logs nothing about the others. In a table
  * without a key, the target's first row need not be the source's.
  */
-import { MysqlServerError, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+
+import { quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { isMissingTable, refusalIn } from "../target/target-errors.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { lacksOrder } from "./row-numbers.ts";
 
@@ -44,8 +46,7 @@ async function digests(answer: Promise<{ readonly rows: readonly (readonly unkno
   try {
     return new Set((await answer).rows.map(([digest]) => digest));
   } catch (error) {
-    const cause = error instanceof Error ? (error.cause ?? error) : error;
-    if (cause instanceof MysqlServerError && [1049, 1054, 1146].includes(cause.errno)) return new Set();
+    if (isMissingTable(error) || refusalIn(error)?.errno === 1054) return new Set();
     throw error;
   }
 }

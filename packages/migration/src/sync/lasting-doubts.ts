@@ -1,5 +1,7 @@
 /** The definition guard warns only while a definition is there. These warnings are for the rows, which outlast it. */
+
 import {
+  type AlterTable,
   type ColumnDefinition,
   type QueryEvent,
   quoteIdentifier,
@@ -7,9 +9,14 @@ import {
   type TableDefinition,
   type TrackedChange,
 } from "@skein/mysql";
-import { cascadeRisks, valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, columnRisks, mentions } from "../check/core/value-risks.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { isCascading } from "./core/foreign-key-roles.ts";
+import { mayBeMisread } from "./core/unportable-defaults.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
@@ -28,7 +35,7 @@ export async function warnOfLastingDoubts(
     if (change.kind !== "tableAltered" && change.kind !== "tableCreated") continue;
     const { table } = change;
     const before = change.kind === "tableAltered" ? change.before : null;
-    const reasons = before === null ? [] : await endedRisks(options, before, table, signal);
+    const reasons = before === null ? [] : await endedRisks(options, before, table, event.sql, signal);
     const zoned = zonedPart(before, table, event.sql);
     const year = { firstSeconds: event.timestamp - yearSeconds, lastSeconds: event.timestamp };
     if (zoned !== null && !(await zones.isExact(event, signal)) && !(await zones.keepsOffset(event, year, signal)))
@@ -39,27 +46,73 @@ export async function warnOfLastingDoubts(
     // Statements that restore the definition do not make the copy start again, and are replayed on rows that may already have them.
     if (before !== null && tables.mayBeCopied(table.schema, table.name, event.end) && rewritesRows(before, table, event.sql))
       reasons.push("it was altered during the copy, which may have brought rows that already had the change");
+    if (await mayMissCascades(options, before, table, event, signal))
+      reasons.push("it got a cascading foreign key during the copy, which read it and the parent table at different moments");
     const name = quoteTable(table.schema, table.name);
     for (const reason of reasons) definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 }
 
-/** Of generated columns that became plain, and of foreign keys that were dropped. */
+/** For a rebuilt ALTER. The tracker's definitions do not show how a default was written. */
+export async function warnOfMisreadDefaults(
+  { router, target, flavor, sourceVersion, definitions }: DdlHandlerOptions,
+  { changes }: AlterTable,
+  place: PlaceName,
+  { sql }: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const to = router.route(place.schema, place.name);
+  const name = quoteTable(place.schema, place.name);
+  const isOtherVersion = sourceVersion !== commentVersion(target.serverVersion);
+  const servers = { source: flavor, sourceVersion, isOtherFamily: flavor !== target.flavor, isOtherVersion };
+  for (const change of changes) {
+    if (change.kind !== "addColumn" || !mayBeMisread(change.column, sql, servers)) continue;
+    if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return;
+    const reason = `the servers may read the default of the new column ${quoteIdentifier(change.column.name)} differently`;
+    definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  }
+}
+
+/** Of generated columns that became plain or filled a new column, and of foreign keys that were dropped. */
 async function endedRisks(
   { tables, target, flavor, source }: DdlHandlerOptions,
   before: TableDefinition,
   after: TableDefinition,
+  sql: string,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const wasGenerated = (name: string) => before.columns.some((column) => column.name === name && column.generated !== undefined);
-  const plain = after.columns.filter(({ name, generated }) => generated === undefined && wasGenerated(name));
-  const computed = (plain.length === 0 ? [] : valueRisks(before, before, target.isTiDB, flavor !== target.flavor)).filter(({ detail }) =>
-    plain.some(({ name }) => detail.includes(`.${quoteIdentifier(name)} `)),
-  );
+  const added = addedColumns(before, after).filter(({ generated }) => generated === undefined);
+  const isKept = (name: string) => {
+    const now = after.columns.find((column) => column.name === name);
+    if (now === undefined) return added.length > 0 && /\bCHANGE\b/i.test(sql);
+    return now.generated === undefined || added.some(({ defaultSql = "" }) => mentions(defaultSql, name));
+  };
+  const computed = before.columns.flatMap(({ generated, ...column }) => {
+    if (generated === undefined || !isKept(column.name)) return [];
+    return columnRisks({ ...column, generated: { ...generated, stored: true } }, before, before, target.isTiDB, flavor !== target.flavor);
+  });
   const cascadesOf = (table: TableDefinition) => cascadeRisks(table, (schema, name) => tables.isWanted(schema, name));
   const dropped = cascadesOf(before).filter(({ detail }) => !cascadesOf(after).some((kept) => kept.detail === detail));
   const missed = dropped.length === 0 || (await logsCascades(await source(), signal)) ? [] : dropped;
   return [...computed, ...missed].map(({ detail }) => `until its last schema change, ${detail}`);
+}
+
+/** The copy reads joined tables at one moment only if the key is still there when it ends, and then no such statement is replayed. */
+async function mayMissCascades(
+  { tables, source }: DdlHandlerOptions,
+  before: TableDefinition | null,
+  after: TableDefinition,
+  { end }: QueryEvent,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const cascading = (table: TableDefinition | null) =>
+    (table?.foreignKeys ?? []).filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]));
+  const isAtRisk = cascading(after).some(
+    ({ name, referencedSchema, referencedTable }) =>
+      cascading(before).every((old) => old.name !== name) &&
+      (tables.mayBeCopied(after.schema, after.name, end) || tables.mayBeCopied(referencedSchema ?? after.schema, referencedTable, end)),
+  );
+  return isAtRisk && !(await logsCascades(await source(), signal));
 }
 
 /** Whether the ALTER renames, converts or numbers a column, or may drop duplicates. */
@@ -79,9 +132,15 @@ function addedColumns(before: TableDefinition | null, after: TableDefinition): C
 /** What the statement may have computed for another season than its own; null if nothing. */
 function zonedPart(before: TableDefinition | null, after: TableDefinition, sql: string): string | null {
   if (/\bVALUES\b.*\bUNIX_TIMESTAMP\b/is.test(sql) && after.partitioning !== undefined) return "a partition's bound";
-  const zoned = addedColumns(before, after).find(({ type, defaultSql = "NULL" }) => {
-    if (/^\(?(?:NULL|0|'0000-.*|(?:current_timestamp|now|curdate|curtime)(?:\(\d?\))?)\)?$/i.test(defaultSql)) return false;
-    const readsTimestamp = after.columns.some((input) => input.type.name === "timestamp" && defaultSql.includes(input.name));
+  // A constant default also fills the inserts whose row image omits the column.
+  const isNewConstant = ({ name, type, defaultSql = "" }: ColumnDefinition) =>
+    type.name === "timestamp" &&
+    defaultSql.startsWith("'") &&
+    (before === null || (mentions(sql, name) && before.columns.find((column) => column.name === name)?.defaultSql !== defaultSql));
+  const zoned = [...addedColumns(before, after), ...after.columns.filter(isNewConstant)].find(({ type, defaultSql = "NULL" }) => {
+    if (/^\(?(?:NULL|0|'0000-.*|(?:current_timestamp|now|curdate|curtime|utc_(?:date|time|timestamp))(?:\(\d?\))?)\)?$/i.test(defaultSql))
+      return false;
+    const readsTimestamp = after.columns.some((input) => input.type.name === "timestamp" && mentions(defaultSql, input.name));
     return type.name === "timestamp" || (!defaultSql.startsWith("'") && (readsTimestamp || /unix_?time/i.test(defaultSql)));
   });
   return zoned === undefined ? null : `the default of ${quoteIdentifier(zoned.name)}`;

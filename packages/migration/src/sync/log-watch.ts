@@ -2,7 +2,8 @@
  * Notices that the source has reset its binlog or lost its end (SPEC.md S29). It then uses positions and GTIDs again, and new transactions
  * would pass for applied ones. Also notices a failover to a MySQL server that is behind, which streams without complaint.
  */
-import { type CodedError, type World } from "@skein/base";
+
+import type { World } from "@skein/base";
 import {
   type BinlogEvent,
   type Connection,
@@ -16,6 +17,7 @@ import {
   logStatus,
   type MysqlEndpoint,
   mariadbGtidsByReading,
+  openConnection,
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
@@ -23,6 +25,7 @@ import { dmErrors, isServerFault } from "../errors.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { LogOrder } from "./core/log-order.ts";
+import type { RowWarnings } from "./row-warnings.ts";
 import type { SourceLink } from "./source-link.ts";
 
 export interface LogWatchOptions {
@@ -34,11 +37,13 @@ export interface LogWatchOptions {
   readonly landmark: Landmark | null;
   readonly keep: (landmark: Landmark) => void;
   readonly applied: () => Position;
+  readonly warnings: Pick<RowWarnings, "raise" | "withdraw">;
 }
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
 const pollMs = 1000;
+const warningKey = "failover";
 
 export class LogWatch {
   readonly #options: LogWatchOptions;
@@ -46,15 +51,10 @@ export class LogWatch {
   #isUnchecked = false;
   /** Applied before another server took the source's place, and not yet seen there. */
   #unconfirmed: GtidSet | null = null;
-  #warnings: readonly CodedError[] = [];
 
   constructor(options: LogWatchOptions) {
     this.#options = options;
     this.#landmark = options.landmark;
-  }
-
-  get warnings(): readonly CodedError[] {
-    return this.#warnings;
   }
 
   /** Throws 36155 unless the source's binlog continues the one that was last seen, and has the copy's `watermarks`. */
@@ -76,7 +76,13 @@ export class LogWatch {
     if (known !== null && known.owner !== log.owner && log.flavor === "mysql") {
       // The copy has brought transactions that replication has yet to pass.
       const sets = [this.#options.applied(), ...watermarks].flatMap(({ gtidSet }) => gtidSet ?? []);
-      this.#unconfirmed = sets.length === 0 ? null : sets.reduce((all, set) => gtidSetUnion(all, set));
+      // Before the new landmark is kept, since no later run notices the change of server.
+      if (sets.length > 0)
+        await this.#warnOfMissing(
+          sets.reduce((all, set) => gtidSetUnion(all, set)),
+          log,
+          signal,
+        );
     }
     this.#note(now);
   }
@@ -118,14 +124,20 @@ export class LogWatch {
     }
   }
 
+  async #warnOfMissing(applied: GtidSet, log: SourceLog, signal: AbortSignal): Promise<void> {
+    const { world, endpoint, warnings } = this.#options;
+    await using source = await openConnection(world, endpoint, { mode: "text", signal });
+    const gtids = gtidSetSubtract(applied, await spentGtids(source, log, "through", signal));
+    this.#unconfirmed = gtids.isEmpty ? null : gtids;
+    if (gtids.isEmpty) warnings.withdraw(warningKey);
+    else warnings.raise(warningKey, () => dmErrors.lostInFailover([gtids.toString()]));
+  }
+
   /** A promoted replica may still be applying what it had received. */
   #confirm(executed: string): void {
-    if (this.#unconfirmed === null) return;
-    const missing = gtidSetSubtract(this.#unconfirmed, parseGtidSet(executed, "mysql"));
-    const error = missing.isEmpty ? undefined : dmErrors.lostInFailover([missing.toString()]);
-    if (error !== undefined && this.#warnings.length === 0) this.#options.world.log.warn("rows may differ in the target", { error });
-    this.#unconfirmed = missing.isEmpty ? null : missing;
-    this.#warnings = error === undefined ? [] : [error];
+    if (this.#unconfirmed === null || !gtidSetSubtract(this.#unconfirmed, parseGtidSet(executed, "mysql")).isEmpty) return;
+    this.#options.warnings.withdraw(warningKey);
+    this.#unconfirmed = null;
   }
 
   #note(landmark: Landmark): void {

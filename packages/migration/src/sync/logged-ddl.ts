@@ -105,3 +105,8 @@ function inLowerCase(outline: StatementOutline): StatementOutline {
   }));
   return { ...outline, names };
 }
+
+/** An operator's statements, or those saved for a tool: no logged session applies to them. */
+export function parseOwn({ flavor, sourceVersion }: Pick<DdlHandlerOptions, "flavor" | "sourceVersion">, sql: string): DdlStatement[] {
+  return parseStatements(sql, { flavor, version: sourceVersion, sqlMode: "" });
+}

@@ -10,9 +10,9 @@ export async function loadOnline(target: Target, online: OnlineDdl, signal: Abor
   );
   for (const [schema, table, ddls] of rows) {
     const parsed: unknown = JSON.parse(textOf(ddls ?? "{}"));
-    const { ddls: saved = [], isGuess = false } = parsed as { readonly ddls?: readonly string[]; readonly isGuess?: boolean };
+    const { ddls: saved = [], isGuess, isDetached } = parsed as Partial<OnlineDdlRecord>;
     const place = { ghostSchema: textOf(schema ?? ""), ghostTable: textOf(table ?? "") };
-    online.restore({ ...place, ddls: saved, ...(isGuess ? { isGuess } : {}) });
+    online.restore({ ...place, ddls: saved, ...(isGuess ? { isGuess } : {}), ...(isDetached ? { isDetached } : {}) });
   }
 }
 
@@ -27,8 +27,8 @@ export function onlineStatement(target: Target, record: OnlineDdlRecord, isForgo
   const id = textLiteral(target.sourceId);
   const schema = textLiteral(record.ghostSchema);
   const name = textLiteral(record.ghostTable);
-  const { ghostSchema, ghostTable, isGuess } = record;
-  const ddls = textLiteral(JSON.stringify({ schema: ghostSchema, table: ghostTable, ddls: record.ddls, ...(isGuess ? { isGuess } : {}) }));
+  const { ghostSchema, ghostTable, isGuess, isDetached } = record;
+  const ddls = textLiteral(JSON.stringify({ schema: ghostSchema, table: ghostTable, ddls: record.ddls, isGuess, isDetached }));
   return isForgotten
     ? `DELETE FROM ${table} WHERE id = ${id} AND ghost_schema = ${schema} AND ghost_table = ${name}`
     : `REPLACE INTO ${table} (id, ghost_schema, ghost_table, ddls) VALUES (${id}, ${schema}, ${name}, ${ddls})`;

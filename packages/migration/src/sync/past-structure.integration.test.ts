@@ -3,6 +3,7 @@ import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
+import { check } from "./testing/history.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 test.each([
@@ -35,3 +36,12 @@ test.each([
     }
   },
 );
+
+test("rows from before an ALTER that reorders an ENUM and a SET have the target's members", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
+  await using target = await startMariadb(world);
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('new','paid'), s SET('a','b'))";
+  const logged = `INSERT t VALUES (1, 'new', 'a');
+    ALTER TABLE t MODIFY e ENUM('void','new','paid'), MODIFY s SET('b','a'); INSERT t VALUES (2, 'new', 'a')`;
+  await check(source, target, { copied, logged });
+});

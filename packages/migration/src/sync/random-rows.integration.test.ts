@@ -4,7 +4,7 @@ import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/s
 import { repeatCommand, seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
-import { RandomRows } from "./testing/random-rows.ts";
+import { RandomRows, releasePrepared } from "./testing/random-rows.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 describe.each([
@@ -28,6 +28,7 @@ describe.each([
     await using session = await openSql(source);
     await session.query("SET SESSION sql_mode = '', innodb_lock_wait_timeout = 1");
     for (const statement of [`USE ${schema}`, ...statements]) await session.query(statement).catch(() => {});
+    await releasePrepared(source, session, statements);
   }
 
   test.each(seeds({ fixed: 4, fresh: 0.5 }))("seed %i", async (seed) => {

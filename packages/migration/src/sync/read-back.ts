@@ -2,10 +2,10 @@
  * After DDL, definitions are read back from the target and stored under the source's names. If the two differ on purpose (a filtered
  * column, a table created in advance), the tracker interprets the statement instead.
  */
+
 import {
   type ColumnDefinition,
   type DdlStatement,
-  MysqlServerError,
   type SchemaTracker,
   type SessionFacts,
   type TableDefinition,
@@ -14,6 +14,7 @@ import {
 } from "@skein/mysql";
 import type { Router } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -140,7 +141,7 @@ export class ReadBack {
 
 /** A MERGE table without its parts is there, and no server reads or writes it. */
 export function nullWhenClosed(error: unknown): null {
-  if (error instanceof MysqlServerError || (error instanceof Error && error.cause instanceof MysqlServerError)) return null;
+  if (refusalIn(error) !== null) return null;
   throw error;
 }
 

@@ -7,14 +7,10 @@
 
 import { isCodedError } from "@skein/base";
 import {
-  type ColumnDefinition,
-  type ColumnSpec,
   type DdlDialect,
   type DdlStatement,
   ddlEventTypes,
   mapTables,
-  outlineStatement,
-  parseStatements,
   printStatement,
   type QueryEvent,
   quoteTable,
@@ -25,13 +21,10 @@ import {
   type TableDefinition,
   type TableName,
   type TrackedChange,
-  targetCreateTable,
   withDefaultSchema,
   withRenameApart,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
-import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
-import { withRoutedKeys } from "../filter/core/router.ts";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { tableName } from "../shard/core/group.ts";
@@ -42,18 +35,20 @@ import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
+import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
-import { isLetPass } from "./logged-ddl.ts";
+import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
+import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
-import { refuseDifferentValues, refuseKeyPartitions, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
+import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
+import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
-import { refuseSharedAlter } from "./shared-tables.ts";
 import type { TimeZones } from "./time-zones.ts";
-import { checkToolValues } from "./tool-values.ts";
+import { checkSwap, checkTool, toolAction } from "./tool-statements.ts";
 import { sessionEngine } from "./unlogged-options.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
@@ -77,7 +72,7 @@ export class RebuiltDdl {
     for (const statement of statements) {
       if (statement.kind === "other") continue;
       const whole = this.#asStored(withDefaultSchema(statement, event.schema));
-      this.#checkSwap(whole, event);
+      checkSwap(this.#options, whole, event);
       for (const single of this.#split(whole, event)) outcomes.push(await this.#single(single, event, signal));
     }
     return merge(outcomes);
@@ -108,26 +103,8 @@ export class RebuiltDdl {
     return mapTables(statement, (schema, name) => ({ schema: schema.toLowerCase(), name: name.toLowerCase() }));
   }
 
-  #parse(sql: string): DdlStatement[] {
-    return parseStatements(sql, { flavor: this.#options.flavor, version: this.#options.sourceVersion, sqlMode: "" });
-  }
-
-  #checkSwap(statement: DdlStatement, event: QueryEvent): void {
-    if (statement.kind !== "renameTables" || this.#options.online === null) return;
-    const place = ({ schema, name }: { readonly schema?: string; readonly name: string }) => ({
-      schema: schema ?? event.schema,
-      table: name,
-    });
-    const renames = statementRenames(statement).map(({ from, to }) => ({ from: place(from), to: place(to) }));
-    const { online, tables } = this.#options;
-    const isTools = renames.some(
-      ({ from, to }) => online.isToolTable(from.schema, from.table) || online.isToolRename(from.schema, from.table, to.table),
-    );
-    if (isTools && renames.some(({ from }) => tables.isWanted(from.schema, from.table))) online.checkSwap(renames, event.sql.slice(0, 500));
-  }
-
   async #single(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const online = this.#online(statement);
+    const online = toolAction(this.#options, statement);
     switch (online.kind) {
       case "nothing":
         return nothingDone;
@@ -136,11 +113,11 @@ export class RebuiltDdl {
         await this.#options.saveOnline(online.record, online.kind === "forget");
         return nothingDone;
       case "execute": {
-        await this.#checkTool(online.record, { schema: online.realSchema, name: online.realTable }, event, signal);
+        await checkTool(this.#options, online.record, { schema: online.realSchema, name: online.realTable }, event, signal);
         const copying = await this.#options.zones.ofTool(event, signal);
         const outcomes: DdlOutcome[] = [];
         for (const ddl of online.ddls) {
-          for (const saved of this.#parse(ddl)) {
+          for (const saved of parseOwn(this.#options, ddl)) {
             const real = mapTables(withDefaultSchema(saved, online.record.ghostSchema), (schema, table) =>
               schema === online.record.ghostSchema && table === online.record.ghostTable
                 ? { schema: online.realSchema, name: online.realTable }
@@ -157,61 +134,6 @@ export class RebuiltDdl {
       }
       case "passThrough":
         return await this.#real(statement, event, signal);
-    }
-  }
-
-  async #checkTool({ ddls, ghostSchema, ghostTable }: OnlineDdlRecord, table: PlaceName, event: QueryEvent, signal: AbortSignal) {
-    const { flavor, tables } = this.#options;
-    for (const sql of tables.isWanted(table.schema, table.name) && !tables.isCopied(table.schema, table.name, event.end) ? ddls : []) {
-      const outline = outlineStatement(sql, { flavor });
-      if (outline !== null) await refuseOwnValues(this.#options, outline, table, signal);
-      await refuseSharedAlter(this.#options, table, this.#parse(sql), { ...event, sql }, signal);
-    }
-    const statements = ddls.flatMap((sql) => this.#parse(sql));
-    await checkToolValues(this.#options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
-  }
-
-  #online(statement: DdlStatement): OnlineDdlAction {
-    const { online, flavor } = this.#options;
-    if (online === null) return { kind: "passThrough" };
-    const [first] = statementTables(statement);
-    if (first?.schema === undefined) return { kind: "passThrough" };
-    const [rename] = statementRenames(statement);
-    const isTools =
-      statementTables(statement).some(({ schema = "", name }) => online.isToolTable(schema, name)) ||
-      (rename !== undefined && online.isToolRename(first.schema, rename.from.name, rename.to.name));
-    if (!isTools) return { kind: "passThrough" };
-    const place = { schema: first.schema, table: first.name };
-    if (rename !== undefined && statement.kind === "renameTables") {
-      return online.handle({
-        kind: "rename",
-        ...place,
-        toSchema: rename.to.schema ?? first.schema,
-        toTable: rename.to.name,
-        sql: printStatement(statement, { dialect: flavor }),
-      });
-    }
-    switch (statement.kind) {
-      case "createTable":
-      case "createTableLike":
-        return online.handle({ kind: "create", ...place });
-      case "dropTables":
-        return online.handle({ kind: "drop", ...place });
-      case "alterTable":
-      case "createIndex":
-      case "dropIndex": {
-        const { realTable } = online.classify(first.name);
-        const onReal = mapTables(statement, (schema, table) => ({ schema, name: table === first.name ? realTable : table }));
-        return online.handle({ kind: "alter", ...place, sqlOnReal: printStatement(onReal, { dialect: flavor }) });
-      }
-      case "renameTables":
-      case "truncateTable":
-      case "createDatabase":
-      case "alterDatabase":
-      case "dropDatabase":
-      case "other":
-        // TRUNCATE and the like of a tool's own table are of no concern to the real one.
-        return online.classify(first.name).kind === "real" ? { kind: "passThrough" } : { kind: "nothing" };
     }
   }
 
@@ -241,7 +163,7 @@ export class RebuiltDdl {
         throw dmErrors.ddlJob(
           [event.sql.slice(0, 500)],
           new Error(
-            `${rename.to.name} was copied before ${rename.from.name} got its name, so the rows of the latter are not in the target; stop the task, empty the target's tables, and start it with --remove-meta`,
+            `${rename.from.name} replaced ${rename.to.name} after the copy of ${rename.to.name} had begun, so the target may lack its rows; stop the task, empty the target's tables, and start it with --remove-meta`,
           ),
         );
       }
@@ -293,11 +215,17 @@ export class RebuiltDdl {
     if (statement.kind === "alterTable") {
       await refuseDifferentValues(this.#options, statement, place, before, event, signal);
       if (this.#dialect !== flavor) refuseKeyPartitions(statement, before, event);
+      await warnOfMisreadDefaults(this.#options, statement, place, event, signal);
     }
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
     const adapted = await this.#adapted(this.#dialect === flavor ? routed : withoutHints(routed), before, signal);
-    const outcome = await this.#execute(adapted, this.#print(statement, adapted, event, isSpelledOut), event, signal);
+    const outcome = await this.#execute(
+      adapted,
+      printRebuilt({ ...this.#options, dialect: this.#dialect }, statement, adapted, event, isSpelledOut),
+      event,
+      signal,
+    );
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
     if (
@@ -379,15 +307,17 @@ export class RebuiltDdl {
   }
 
   async #adapted(routed: DdlStatement, before: TableDefinition | undefined, signal: AbortSignal): Promise<DdlStatement> {
-    const { flavor, router, tables, tracker } = this.#options;
+    const { flavor, sourceVersion, router, tables, tracker } = this.#options;
     if (before === undefined || (routed.kind !== "alterTable" && routed.kind !== "createIndex")) return routed;
     const to = router.route(before.schema, before.name);
     const target = await tables.targetDefinition(to.schema, to.table, signal);
     if (target === null) return routed;
     const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
     const explicit = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
-    if (flavor === this.#dialect || this.#dialect === "tidb") return explicit;
-    return (this.#dialect === "mysql" ? alterForMysql : alterForMariadb)(explicit, table);
+    if (flavor === this.#dialect && sourceVersion === commentVersion(this.#options.target.serverVersion)) return explicit;
+    const quoted = withQuotedMembers(explicit, table.after);
+    if (flavor === this.#dialect || this.#dialect === "tidb") return quoted;
+    return (this.#dialect === "mysql" ? alterForMysql : alterForMariadb)(quoted, table);
   }
 
   /** Gives the tracker the schema's default charset. Returns true if the target's schema has a different one. */
@@ -433,44 +363,6 @@ export class RebuiltDdl {
     return (await tables.targetDefinition(route.schema, route.table, signal)) !== null;
   }
 
-  /**
-   * Prints the statement for the target, spelling out defaults that may differ. A unique key with another collation treats other values
-   * as equal, which would lose rows.
-   */
-  #print(statement: DdlStatement, routed: DdlStatement, event: QueryEvent, isSpelledOut: boolean): string {
-    const { tracker, router, log, flavor, spellOut, sourceVersion, target } = this.#options;
-    const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
-    const printing = { dialect: this.#dialect, collations: target.collations };
-    if (spellOut || isSpelledOut || this.#dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion)) {
-      if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
-        const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
-        if (tracked !== undefined) {
-          const columns = tracked.columns.map((column, at) => withWrittenFloat(column, statement.columns[at]));
-          const table = {
-            ...withRoutedKeys(tracked, router),
-            columns,
-            schema: routed.table.schema ?? tracked.schema,
-            name: routed.table.name,
-          };
-          const nextNumber = statement.options?.find(({ name }) => name === "AUTO_INCREMENT");
-          const { sql, notes } = targetCreateTable(table, {
-            ...printing,
-            ifNotExists: statement.ifNotExists === true,
-            ...(nextNumber === undefined ? {} : { nextNumber }),
-          });
-          for (const text of notes) note(text);
-          return sql;
-        }
-      }
-    }
-    if (routed.kind === "createDatabase" || (routed.kind === "alterDatabase" && setsCharset(routed))) {
-      const schema = tracker.schema(statementSchema(statement) ?? event.schema);
-      const options = { ...routed.options, ...(schema === undefined ? {} : { charset: schema.charset, collation: schema.collation }) };
-      return printStatement({ ...routed, options }, { ...printing, note });
-    }
-    return printStatement(routed, { ...printing, note });
-  }
-
   #track(statement: DdlStatement, event: QueryEvent): readonly TrackedChange[] {
     try {
       return this.#options.tracker.apply(statement, sessionFacts(event, this.#options.collationNames));
@@ -480,18 +372,6 @@ export class RebuiltDdl {
       throw error;
     }
   }
-}
-
-/** Whether the statement alone determines the defaults of its schema. */
-function setsCharset(statement: DdlStatement): boolean {
-  if (statement.kind === "createDatabase") return statement.ifNotExists !== true;
-  return statement.kind === "alterDatabase" && (statement.options.charset ?? statement.options.collation) !== undefined;
-}
-
-/** The tracker keeps a FLOAT's default as servers print it, with six digits. */
-function withWrittenFloat(column: ColumnDefinition, written: ColumnSpec | undefined): ColumnDefinition {
-  const isRounded = column.type.name === "float" && written?.name === column.name && /^'?[-+.\d]/.test(written.defaultSql ?? "");
-  return isRounded && written.defaultSql !== undefined ? { ...column, defaultSql: written.defaultSql } : column;
 }
 
 /** Each family has its own rules for what it can change instantly or without locks, and refuses a hint that it cannot follow. */

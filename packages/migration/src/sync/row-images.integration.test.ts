@@ -1,17 +1,18 @@
 /** Every row image that a source can be set to gives equal rows or a coded error. */
-import { type Random, seededRandom, type World } from "@skein/base";
+import { type Random, seededRandom, unlessAborted, type World } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { isLong, repeatCommand, seeds } from "@skein/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import { emptyTableFilter, type SubtaskConfig } from "../config/subtask-config.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpoint } from "../copy/testing/fixture.ts";
 import { plainStart, testSubtask } from "../testing/subtask.ts";
+import type { Unit } from "../unit.ts";
 import { openUnit } from "../worker/open-unit.ts";
 import { partialSetUp, partialStatement, partialTables } from "./testing/partial-workload.ts";
-import { RandomRows } from "./testing/random-rows.ts";
+import { RandomRows, releasePrepared } from "./testing/random-rows.ts";
 import { comparedWarnings, expectEqual, never, type Running, start, synced, world } from "./testing/running-unit.ts";
 
 const pairs = [
@@ -44,6 +45,17 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
       if (random.chance(0.3)) await session.query(random.pick(images));
       await session.query(statement).catch(() => {}); // a refused statement is part of the work
     }
+    await releasePrepared(source, session, statements);
+  }
+
+  async function describeHang(copy: Unit): Promise<string> {
+    const facts = {
+      copy: copy.status(),
+      prepared: await source.sql("XA RECOVER"),
+      source: await source.sql("SHOW FULL PROCESSLIST"),
+      target: await target.sql("SHOW FULL PROCESSLIST"),
+    };
+    return `the copy or a writer has not ended: ${JSON.stringify(facts, null, 1)}`;
   }
 
   /** JSON is compared by value, since MariaDB appends a new member where MySQL sorts it in. */
@@ -107,6 +119,7 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
       await write("mysql", random, work.setUp());
       for (let at = 0; at < 100; at++) await write(schema, random, [random.pick(images), ...work.transaction()]);
       await write(schema, random, work.finish());
+      expect(await source.sql("XA RECOVER"), hintFor(seed)).toEqual([]);
       await synced(running, config);
       if (source.family === target.family) await expectEqual(source, target, schema);
     });
@@ -141,17 +154,23 @@ describe.each(pairs)("partial row images of %s", (_name, startSource, startTarge
     const random = seededRandom(seed, "row-images");
     const schema = `copied${seed}`;
     const config = taskFor(schema, { mode: "all", enableGtid: seed % 2 === 0 });
+    const restoreImage = async () => void (await source.sql("SET GLOBAL binlog_row_image = FULL"));
+    onTestFinished(restoreImage);
     await source.sql(`${partialSetUp(schema, 400)}; SET GLOBAL binlog_row_image = MINIMAL`);
-    try {
+    {
       await using copy = createCopyUnit(world, config, { worker: "w1", chunkBytes: 5000 });
       const copied = new AbortController();
       const copying = copy.run(never).finally(() => copied.abort());
       const moves = () => ["plain", "uniques"].map((table) => `UPDATE ${table} SET id = -id, u = -u WHERE id = ${random.below(400)}`);
-      while (!copied.signal.aborted) await write(schema, random, [...moves(), partialStatement(random, 400)]);
-      await copying;
-    } finally {
-      await source.sql("SET GLOBAL binlog_row_image = FULL");
+      const keepWriting = async () => {
+        while (!copied.signal.aborted) await write(schema, random, [...moves(), partialStatement(random, 400)]);
+      };
+      const patience = AbortSignal.timeout(150_000);
+      await unlessAborted(Promise.all([copying, keepWriting()]), patience).catch(async (error: unknown) => {
+        throw patience.aborted ? new Error(await describeHang(copy)) : error;
+      });
     }
+    await restoreImage();
     const options = { world, config, start: plainStart, worker: "w1", signal: never };
     await using unit = await openUnit("sync", { ...options, flagsUsed: async () => {}, streamId: async () => config.serverId });
     await source.sql(`INSERT INTO ${schema}.parent VALUES (99, 'the end')`);

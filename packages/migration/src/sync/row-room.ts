@@ -2,10 +2,12 @@
  * A column that InnoDB drops instantly keeps its room in the rows until the table is rebuilt. When that room is needed, the source rebuilds
  * the table by itself. The target runs without `innodb_strict_mode`, and fails instead.
  */
-import { MysqlServerError, quoteTable } from "@skein/mysql";
+
+import { quoteTable } from "@skein/mysql";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { lenientMode } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 
 const rowTooLarge = 1118;
@@ -20,8 +22,7 @@ export async function withRoomInRows(
   try {
     return await alter();
   } catch (error) {
-    const cause = error instanceof Error ? error.cause : undefined;
-    if (!(cause instanceof MysqlServerError) || cause.errno !== rowTooLarge) throw error;
+    if (refusalIn(error)?.errno !== rowTooLarge) throw error;
   }
   const rebuild = `ALTER TABLE ${quoteTable(table.schema, table.name)} FORCE`;
   await target.ddl(bytesOf(rebuild), { signal, assignments: [`sql_mode = '${lenientMode}'`] });

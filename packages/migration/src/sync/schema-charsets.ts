@@ -5,7 +5,9 @@ import { createSchema } from "../copy/structures.ts";
 import type { Router } from "../filter/core/router.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
+import { collationAtCreation } from "./unlogged-options.ts";
 
 export interface Charset {
   readonly charset: string;
@@ -35,18 +37,32 @@ export class SchemaCharsets {
   async source(schema: string, signal: AbortSignal): Promise<Charset | null> {
     const followed = this.#followed.get(schema);
     if (followed !== undefined) return followed;
-    const { pending, router } = this.#options;
+    const { router } = this.#options;
     const present = await this.#ofSource(schema, signal);
     // The copy creates only the schemas that get tables.
     let there: Charset | null = null;
     for (const to of router.schemasOf(schema)) there ??= await this.#ofTarget(to, signal);
     if (present === null || there === null || present.collation === there.collation) return present;
     // Until a pending ALTER DATABASE is replicated, the target still has the source's old defaults.
-    const isAlteredLater = (await pending.list(signal)).some(
-      (later) =>
-        later.kind === "alterDatabase" && later.name === schema && (later.options.charset ?? later.options.collation) !== undefined,
-    );
-    return isAlteredLater ? there : present;
+    return (await this.#isAlteredLater(schema, signal)) ? there : present;
+  }
+
+  /**
+   * Call before a CREATE TABLE that names no charset. The binlog omits the schema's defaults, but the new table shows them even after
+   * an ALTER DATABASE. False if both have changed since, which leaves only a guess.
+   */
+  async learn(table: PlaceName, sql: string, signal: AbortSignal): Promise<boolean> {
+    const { schema } = table;
+    if (this.#followed.has(schema)) return true;
+    const present = await this.#ofSource(schema, signal);
+    if (!(await this.#isAlteredLater(schema, signal))) {
+      this.follow(schema, present);
+      return true;
+    }
+    const found = await collationAtCreation(this.#options, table, sql, signal);
+    if (found === "unknown") return false;
+    if (found !== null) this.follow(schema, { ...found, charset: found.collation.replace(/_.*/, "") });
+    return true;
   }
 
   /** The charset to spell out when a table of `schema` is created in `to`; null if their defaults match. */
@@ -73,6 +89,13 @@ export class SchemaCharsets {
   follow(schema: string, charset: Charset | null): void {
     if (charset === null) this.#followed.delete(schema);
     else this.#followed.set(schema, charset);
+  }
+
+  async #isAlteredLater(schema: string, signal: AbortSignal): Promise<boolean> {
+    return (await this.#options.pending.list(signal)).some(
+      (later) =>
+        later.kind === "alterDatabase" && later.name === schema && (later.options.charset ?? later.options.collation) !== undefined,
+    );
   }
 
   async #ofSource(schema: string, signal: AbortSignal): Promise<Charset | null> {

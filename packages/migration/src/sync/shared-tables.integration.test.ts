@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { catchUp, prepare, warningsOf } from "./testing/history.ts";
-import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -207,6 +207,25 @@ test.each([
   try {
     await synced(running, config);
     expect(await comparedWarnings(running)).toMatchObject([{ code: 36173 }]);
+  } finally {
+    await running.kill();
+  }
+});
+
+test.each([
+  ["", []],
+  ["ON DELETE CASCADE", [{ code: 36173 }]],
+])("a foreign key '%s' is added although the copy has brought a newer parent", async (action, warnings) => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE t (id INT PRIMARY KEY); INSERT u VALUES (1); INSERT t VALUES (1)",
+    logged: `ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (id) REFERENCES u (id) ${action}; DELETE FROM t; DELETE FROM u`,
+  });
+  await target.sql("DELETE FROM d.u");
+  const running = start(config, "w1", world, await copyOfU(config));
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toMatchObject(warnings);
+    await expectEqual(source, target, "d");
   } finally {
     await running.kill();
   }

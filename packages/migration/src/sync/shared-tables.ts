@@ -8,7 +8,7 @@ import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
-import { unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
+import { refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
@@ -97,6 +97,32 @@ export async function warnOfLeftovers(
   const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
   if (isFilled === true && !(await isMerged(options, table, event, signal)))
     definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
+}
+
+/** Adding a column that the target has already is skipped, so its rows keep values that the source's need not get. */
+export async function warnOfPresentColumns(
+  options: DdlHandlerOptions,
+  table: PlaceName,
+  statements: readonly DdlStatement[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, router, target, flavor, collationNames, definitions, beforeExecute } = options;
+  const parts = statements.flatMap(splitStatement).filter((part) => isLetPass(options, part, event));
+  const changes = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
+  if (!changes.some(({ kind }) => kind === "addColumn")) return;
+  const route = router.route(table.schema, table.name);
+  const there = await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
+  if (there === null) return;
+  const isConditional = changes.some((change) => change.kind === "addColumn" && change.ifNotExists === true);
+  const before = isConditional ? await tables.track(table.schema, table.name, signal) : null;
+  const columns = refilledColumns(changes, before ?? there, there, flavor, sessionFacts(event, collationNames));
+  if (columns.length === 0 || (await isMerged(options, table, event, signal))) return;
+  await beforeExecute();
+  if (!(await hasRows(target, bytesOf(tableName(route)), signal))) return;
+  const name = quoteTable(table.schema, table.name);
+  const reason = `the target already had ${columns.map((column) => quoteIdentifier(column)).join(", ")}, and kept its own values when the source added the same`;
+  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** Whether the sources have another table with the same target now. */

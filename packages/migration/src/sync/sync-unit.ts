@@ -5,24 +5,15 @@
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
- *   log-watch: a binlog that was reset
+ *   log-watch: a binlog that was reset     row-warnings: warnings that outlast the unit
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
  */
 
 import { type Logger, TaskGroup, type World } from "@skein/base";
-import {
-  type BinlogEvent,
-  type Connection,
-  comparePositions,
-  createSchemaTracker,
-  currentPosition,
-  formatPosition,
-  logOwner,
-  type Position,
-  type SchemaTracker,
-} from "@skein/mysql";
+import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position } from "@skein/mysql";
+import { createFilterRisks } from "../check/core/filter-risks.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -36,7 +27,6 @@ import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { openSourceShards, type SourceShards } from "../shard/source-shards.ts";
 import { readTaskTables } from "../shard/task-tables.ts";
 import { createCheckpointStore } from "../target/checkpoint-store.ts";
-import { lenientMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { Applier } from "./applier.ts";
@@ -53,8 +43,10 @@ import { LogWatch } from "./log-watch.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
+import { RowWarnings } from "./row-warnings.ts";
+import { applierSettings, readSourceFacts, targetConfig } from "./run-settings.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
-import { differInDefaults, nameFolding, readCollationNames, readServerDefaults, type ServerDefaults } from "./server-defaults.ts";
+import { differInDefaults, nameFolding, readServerDefaults } from "./server-defaults.ts";
 import { SourceLink, sourceSeconds } from "./source-link.ts";
 import { findStartPoint, isAtStartTime, overlapEndOf, watermarksOf } from "./start-point.ts";
 import { Statements } from "./statements.ts";
@@ -94,23 +86,12 @@ export interface SyncUnit extends Unit {
   operateSchema(command: SchemaCommand): Promise<string>;
 }
 
-/** Row changes of one batch, and bytes of their events. */
-const batchChangesMax = 8_000;
-const batchBytesMax = 3 * 1024 * 1024;
-
 export function createSyncUnit(options: SyncUnitOptions): SyncUnit {
   return new Syncer(options);
 }
 
 /** Ends the group once the reader stops at a transaction boundary. */
 const endOfWork = new DOMException("replication has come to its end", "AbortError");
-
-/** Properties reported by the source server. */
-interface SourceFacts {
-  readonly defaults: ServerDefaults;
-  readonly collationNames: ReadonlyMap<number, string>;
-  readonly tracker: SchemaTracker;
-}
 
 class Syncer implements SyncUnit {
   readonly kind = "Sync";
@@ -122,6 +103,7 @@ class Syncer implements SyncUnit {
   readonly #source: SourceLink;
   readonly #order: LogOrder;
   readonly #progress: Progress;
+  readonly #rowWarnings: RowWarnings;
   readonly #definitions: DefinitionGuard;
   readonly #kill = new AbortController();
   #flavor: "mysql" | "mariadb";
@@ -130,7 +112,6 @@ class Syncer implements SyncUnit {
   #statements: Statements | null = null;
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
-  #logWatch: LogWatch | null = null;
   #isStopAsked = false;
   #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
@@ -147,7 +128,9 @@ class Syncer implements SyncUnit {
     this.#source = new SourceLink(world, config);
     this.#order = new LogOrder(config.enableGtid ? "gtid" : "file");
     this.#progress = new Progress(world, this.#log, this.#source, this.#order);
-    this.#definitions = new DefinitionGuard(world, this.#log, { source: endpointOf(config.from), target: endpointOf(config.to) });
+    this.#rowWarnings = new RowWarnings(this.#log, config);
+    const endpoints = { source: endpointOf(config.from), target: endpointOf(config.to) };
+    this.#definitions = new DefinitionGuard(world, this.#log, endpoints, this.#rowWarnings);
   }
 
   /** The fence's epoch; 0 before the take-over. */
@@ -200,9 +183,7 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const compared = this.#definitions.status();
-    const warnings = [...(this.#logWatch?.warnings ?? []), ...(compared.warnings ?? [])];
-    const sync = { ...this.#progress.status(), ...compared, warnings };
+    const sync = { ...this.#progress.status(), ...this.#definitions.status() };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -221,7 +202,7 @@ class Syncer implements SyncUnit {
   async operateSchema(command: SchemaCommand): Promise<string> {
     const { world, config, worker } = this.#options;
     const signal = AbortSignal.timeout(30_000);
-    await using target = await openTarget(world, this.#targetConfig(1), { role: "binlog-schema", worker, signal });
+    await using target = await openTarget(world, targetConfig(config, 1), { role: "binlog-schema", worker, signal });
     return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#selection().router }, command, signal);
   }
 
@@ -236,9 +217,9 @@ class Syncer implements SyncUnit {
     if (config.flavor === "") this.#flavor = source.flavor;
     const flavor = this.#flavor;
     const master = await currentPosition(source, signal);
-    const { defaults, collationNames, tracker } = await this.#readSource(source, signal);
+    const { defaults, collationNames, tracker } = await readSourceFacts(source, flavor, signal);
 
-    const target = await openTarget(world, this.#targetConfig(syncer.workerCount), { role: "sync", worker, signal });
+    const target = await openTarget(world, targetConfig(config, syncer.workerCount), { role: "sync", worker, signal });
     this.#target = target;
     this.#epoch = await target.takeOver(signal);
     const targetDefaults = await readServerDefaults(target, signal);
@@ -246,6 +227,8 @@ class Syncer implements SyncUnit {
     const server = await logOwner(source, signal);
     const store = createCheckpointStore(target, flavor, server);
     const stored = await store.load(signal);
+    const warnings = this.#rowWarnings;
+    await warnings.load(target, signal);
     const isAnew = isAtStartTime(startOptions, copy);
     order.setback = isAnew ? null : (stored.global?.setback ?? null);
     const structures = new Structures(store, order, isAnew ? { global: null, tables: [] } : stored);
@@ -259,7 +242,7 @@ class Syncer implements SyncUnit {
     );
     const former = isAnew ? stored.global?.position : undefined;
     if (former !== undefined && comparePositions(start, former) < 0)
-      this.#definitions.warnOfRows("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
+      warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
@@ -273,8 +256,8 @@ class Syncer implements SyncUnit {
       landmark: isAnew ? null : ((stored.global ?? copy)?.landmark ?? null),
       keep: (landmark) => store.keep({ landmark }),
       applied: () => this.#applier?.applied ?? start,
+      warnings,
     });
-    this.#logWatch = logWatch;
     await logWatch.check(watermarks, signal);
     const guard = new PositionGuard({
       order,
@@ -309,6 +292,7 @@ class Syncer implements SyncUnit {
         caseSensitive,
         timezone: config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal),
         nowMs: () => this.#world.clock.nowMs(),
+        isMariadb: flavor === "mariadb",
       }),
       online,
       saved: structures.saved,
@@ -323,19 +307,10 @@ class Syncer implements SyncUnit {
       order,
       guard,
       shards,
-      limits: {
-        lanesMax: syncer.workerCount,
-        statementRowsMax: syncer.multipleRows || syncer.compact ? 500 : Math.max(1, syncer.batch),
-        statementBytesMax: 512 * 1024,
-        laneRowsMin: 256,
-        packetBytesMax: await packetBytesMaxOf(target, signal),
-        multipleRows: true,
-      },
-      batchChangesMax,
-      batchBytesMax,
-      flushIntervalMs: syncer.checkpointFlushIntervalMs,
+      ...(await applierSettings(syncer, target, signal)),
       start,
       onApplied: () => this.#definitions.noteApplied(),
+      beforeCheckpoint: () => warnings.saveNew(target, signal),
       extraStatements: () => tables.takeUnsaved().map((table) => structures.keepStatement(table, applier.applied)),
       placeStatement: ({ schema, table }, place) => structures.placeStatement(schema, table, place, tracker.table(schema, table)),
       signal,
@@ -410,8 +385,9 @@ class Syncer implements SyncUnit {
     log.info("replication starts", { position: formatPosition(start), safeMode: guard.isSafe });
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
-    const compare = (s: AbortSignal) => this.#definitions.watch({ target, foldName, router, tables, hasApplied }, s);
-    const beside = [compare, (s: AbortSignal) => logWatch.watch(s)];
+    const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
+    const compare = (s: AbortSignal) => this.#definitions.watch({ target, foldName, router, tables, filterRisks, hasApplied }, s);
+    const beside = [compare, (s: AbortSignal) => logWatch.watch(s), (s: AbortSignal) => warnings.watch(world.clock, target, s)];
     if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;
@@ -467,30 +443,6 @@ class Syncer implements SyncUnit {
     });
   }
 
-  async #readSource(source: Connection, signal: AbortSignal): Promise<SourceFacts> {
-    const defaults = await readServerDefaults(source, signal);
-    const { version, charset, collation, collations, lowerCaseTableNames } = defaults;
-    const tracker = createSchemaTracker({
-      flavor: this.#flavor,
-      version,
-      serverDefaults: { collations, ...(charset === null ? {} : { charset }), ...(collation === null ? {} : { collation }) },
-      lowerCaseTableNames,
-    });
-    return { defaults, collationNames: await readCollationNames(source, signal), tracker };
-  }
-
-  #targetConfig(connections: number) {
-    return {
-      endpoint: endpointOf(this.#config.to),
-      task: this.#config.name,
-      sourceId: this.#config.sourceId,
-      metaSchema: this.#config.metaSchema,
-      connectionsMax: Math.max(2, connections),
-      // Accept whatever the source accepted. Tables that are narrower in the target use strict mode separately.
-      session: { sql_mode: lenientMode, ...this.#config.to.session },
-    };
-  }
-
   #selection(): TableSelection {
     return this.#options.selection ?? selectionOf(this.#config);
   }
@@ -500,9 +452,4 @@ class Syncer implements SyncUnit {
     await this.#target?.[Symbol.asyncDispose]();
     this.#target = null;
   }
-}
-
-async function packetBytesMaxOf(target: Target, signal: AbortSignal): Promise<number> {
-  const { rows } = await target.query("SELECT @@max_allowed_packet", signal);
-  return Number(rows[0]?.[0] ?? 16 * 1024 * 1024);
 }

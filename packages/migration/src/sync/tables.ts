@@ -6,7 +6,6 @@ import {
   createRowDecoder,
   hasHiddenPeriod,
   isRowEnd,
-  MysqlServerError,
   type Position,
   parseCreateTable,
   quoteTable,
@@ -32,6 +31,7 @@ import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import {
   firstStructure,
   lacksCharset,
@@ -244,7 +244,7 @@ export class Tables {
       const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
       if (text !== null) definition = parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
     } catch (error) {
-      if (!isMissing(error)) throw error;
+      if (!isMissingTable(error)) throw error;
     }
     this.#targets.set(key, definition);
     return definition;
@@ -400,7 +400,7 @@ export class Tables {
       const text = tableText(await source.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal));
       return text === null ? null : parseCreateTable(text, { flavor: this.#options.sourceFlavor, schema });
     } catch (error) {
-      if (isMissing(error)) return null;
+      if (isMissingTable(error)) return null;
       throw error;
     }
   }
@@ -423,10 +423,4 @@ function skipped(map: TableMap): TableState {
 /** Null if the name belongs to a view. */
 function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
   return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
-}
-
-/** No such table, or no such schema. */
-function isMissing(error: unknown): boolean {
-  const cause = error instanceof MysqlServerError ? error : error instanceof Error ? error.cause : undefined;
-  return cause instanceof MysqlServerError && (cause.errno === 1146 || cause.errno === 1049);
 }

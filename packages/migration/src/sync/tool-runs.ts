@@ -14,6 +14,7 @@ export interface ToolRunsOptions {
 }
 
 const signature = /\/\*\s*gh-ost\s*\*\//;
+const droppedTrigger = /(?:(?:`([^`]+)`|(\w+))\.)?`?(pt_osc_\w+)/;
 
 /** Whether the statement creates a trigger by which pt-online-schema-change writes to this shadow. */
 export function isToolTrigger({ what, names }: StatementOutline, sql: string, shadow: string): boolean {
@@ -31,11 +32,18 @@ export class ToolRuns {
   /** Call before each statement. `parsed` is called only for tables that look like shadows. */
   async watch(outline: StatementOutline, event: QueryEvent, parsed: () => readonly DdlStatement[]): Promise<void> {
     const { online, shadowRows, save, takeAway } = this.#options;
+    if (outline.what === "drop trigger") {
+      const [, quoted, bare, trigger = ""] = droppedTrigger.exec(event.sql) ?? [];
+      for (const record of online.detach(quoted ?? bare ?? event.schema, trigger)) await save(record, false);
+      return;
+    }
     const subject = outline.names.find(({ role }) => role === "subject");
     if (subject === undefined || subject.name === "") return;
     const schema = schemaOfName(subject, outline, event.schema);
     const { name } = subject;
     if (outline.what === "create trigger") {
+      const trigger = outline.names.find(({ role }) => role === "trigger")?.name ?? "";
+      for (const record of online.attach(schema, trigger)) await save(record, false);
       for (const { ghostTable } of online.guesses(schema, name)) {
         if (!isToolTrigger(outline, event.sql, ghostTable)) continue;
         await takeAway({ schema, name: ghostTable });

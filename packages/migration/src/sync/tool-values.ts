@@ -27,20 +27,22 @@ export async function checkToolValues(
   if (!tables.isWanted(table.schema, table.name) || tables.isCopied(table.schema, table.name, event.end)) return;
   const name = quoteTable(table.schema, table.name);
   const warn = (problem: string) => definitions.warnOfRows(`${name} ${problem}`, () => dmErrors.toolValues([name, problem]));
+  if (options.online?.isDetached(shadow.schema, shadow.name) === true)
+    warn("its triggers were dropped before the swap, so the source has lost any changes made in between");
   const to = router.route(table.schema, table.name);
   const there = bytesOf(quoteTable(to.schema, to.table));
   await beforeExecute();
-  if (!(await hasRows(target, there, signal))) return;
 
   const changes = statements.flatMap((one) => (one.kind === "alterTable" ? one.changes : []));
   const difference = toolDifference(changes, shadow.name, await tables.targetDefinition(to.schema, to.table, signal));
-  if (difference?.isCertain === true) {
-    throw dmErrors.ddlJob(
-      [event.sql.slice(0, 500)],
-      new Error(`${difference.problem}; change the table in the target by hand, and use \`binlog skip\``),
-    );
+  if (difference !== null && (await hasRows(target, there, signal))) {
+    if (difference.isCertain)
+      throw dmErrors.ddlJob(
+        [event.sql.slice(0, 500)],
+        new Error(`${difference.problem}; change the table in the target by hand, and use \`binlog skip\``),
+      );
+    warn(difference.problem);
   }
-  if (difference !== null) warn(difference.problem);
 
   if (count === undefined || eventFilter.decide({ schema: table.schema, table: table.name, eventType: "delete" }) !== "do") return;
   const hasMore = await hasRows(target, `(SELECT 1 FROM ${there} LIMIT 1 OFFSET ${Math.max(0, count)}) AS more`, signal);

@@ -12,6 +12,8 @@ interface UnloggedOption {
   readonly names: readonly string[];
 }
 
+const collationNames = ["CHARACTER SET", "COLLATE"];
+
 /** The session's `default_storage_engine`, or the global one if that cannot be determined. Null if the statement names an engine. */
 export async function sessionEngine(
   options: DdlHandlerOptions,
@@ -33,8 +35,26 @@ export async function inheritedCollation(
   signal: AbortSignal,
 ): Promise<string | null> {
   const usual = `(SELECT DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteText(place.schema)})`;
-  const collation = { own: "TABLE_COLLATION", usual, names: ["CHARACTER SET", "COLLATE"] };
+  const collation = { own: "TABLE_COLLATION", usual, names: collationNames };
   return (await valueAtCreation(options, collation, place, sql, signal)).own;
+}
+
+/** The collation that `sql` gave its table. Null if the table is gone, and "unknown" if it has had another since. */
+export async function collationAtCreation(
+  { source, pending }: Pick<DdlHandlerOptions, "source" | "pending">,
+  place: PlaceName,
+  sql: string,
+  signal: AbortSignal,
+): Promise<{ readonly collation: string } | "unknown" | null> {
+  const fate = await fateOfCreated(pending, place, sql, signal);
+  if (fate === null) return null;
+  const { rows } = await (await source()).query(`SELECT TABLE_COLLATION ${fromTables(fate.place)}`, signal);
+  const collation = rows[0]?.[0];
+  // The source may have moved on before it answered.
+  const now = await fateOfCreated(pending, place, sql, signal);
+  if (now === null) return null;
+  const isKept = now.place.name === fate.place.name && !now.alters.some((alter) => changesOption(alter, collationNames));
+  return isKept && collation != null ? { collation } : "unknown";
 }
 
 /** Whether the table was compressed by MariaDB's `innodb_compression_default`. */
@@ -58,24 +78,29 @@ async function valueAtCreation(
   sql: string,
   signal: AbortSignal,
 ): Promise<{ readonly own: string | null; readonly usual: string | null }> {
-  const read = async ({ schema, name }: PlaceName) => {
-    const { rows } = await (await source()).query(
-      `SELECT MAX(${option.own}), ${option.usual} FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)}`,
-      signal,
-    );
+  const read = async (table: PlaceName) => {
+    const { rows } = await (await source()).query(`SELECT MAX(${option.own}), ${option.usual} ${fromTables(table)}`, signal);
     return rows[0] ?? [];
   };
   const [present = null, usual = null] = await read(place);
   // Reading the binlog ahead is costly, and most tables are still there with the usual value.
   if (present === usual) return { own: null, usual };
-  // The list begins with the current statement if that replaces a table.
-  const fate = fateOf(place, (await pending.list(signal)).slice(/^\s*CREATE\s+OR\s+REPLACE\b/i.test(sql) ? 1 : 0));
-  if (fate === null || fate.alters.some((alter) => changesOption(alter, option))) return { own: null, usual };
+  const fate = await fateOfCreated(pending, place, sql, signal);
+  if (fate === null || fate.alters.some((alter) => changesOption(alter, option.names))) return { own: null, usual };
   const [own = null] = fate.place === place ? [present] : await read(fate.place);
   return { own: own === usual ? null : own, usual };
 }
 
-function changesOption(statement: DdlStatement, { names }: UnloggedOption): boolean {
+async function fateOfCreated(pending: DdlHandlerOptions["pending"], place: PlaceName, sql: string, signal: AbortSignal) {
+  // The list begins with the current statement if that replaces a table.
+  return fateOf(place, (await pending.list(signal)).slice(/^\s*CREATE\s+OR\s+REPLACE\b/i.test(sql) ? 1 : 0));
+}
+
+function fromTables({ schema, name }: PlaceName): string {
+  return `FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(name)}`;
+}
+
+function changesOption(statement: DdlStatement, names: readonly string[]): boolean {
   return (
     statement.kind === "alterTable" &&
     statement.changes.some((change) =>

@@ -21,9 +21,22 @@ export class StatementFailure extends Error {
 }
 
 const duplicateEntry = 1062;
+const unknownSchema = 1049;
+const unknownTable = 1146;
+
+/** A server's refusal, whether it was thrown as it is or as the cause of a coded error. */
+export function refusalIn(error: unknown): MysqlServerError | null {
+  if (error instanceof MysqlServerError) return error;
+  return error instanceof Error && error.cause instanceof MysqlServerError ? error.cause : null;
+}
 
 /** The server's refusal of a duplicate key, if that is what the error is. */
 export function duplicateIn(error: unknown): MysqlServerError | null {
-  const cause = error instanceof MysqlServerError ? error : error instanceof Error ? error.cause : undefined;
-  return cause instanceof MysqlServerError && cause.errno === duplicateEntry ? cause : null;
+  const refusal = refusalIn(error);
+  return refusal?.errno === duplicateEntry ? refusal : null;
+}
+
+export function isMissingTable(error: unknown): boolean {
+  const errno = refusalIn(error)?.errno;
+  return errno === unknownTable || errno === unknownSchema;
 }

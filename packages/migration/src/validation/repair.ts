@@ -12,6 +12,7 @@ import type { Servers } from "../compare/servers.ts";
 import { drain, openTaskComparison, type RunningTask, serversOf, settle } from "../compare/task-comparison.ts";
 import { dmErrors } from "../errors.ts";
 import { lenientMode, strictMode } from "../target/core/strictness.ts";
+import { presentWarnings } from "../target/row-warning-store.ts";
 import { codedTargetError } from "../target/target.ts";
 import { repairStatements } from "./core/repair-statements.ts";
 import { listErrors, operateErrors, reopenRow } from "./error-rows.ts";
@@ -30,6 +31,8 @@ export interface RepairOutcome {
   readonly repaired: number;
   /** What could not be shown to be equal, apart from the plan. */
   readonly remaining: readonly string[];
+  /** The warnings about rows that ended because every table is equal. */
+  readonly cleared: readonly string[];
 }
 
 const planRowsMax = 10_000;
@@ -39,7 +42,9 @@ const verbs = { "only in the target": "delete", "missing in the target": "insert
 export async function repair(task: RunningTask, request: RepairRequest, signal: AbortSignal): Promise<RepairOutcome> {
   await using servers = serversOf(task);
   const drained = () => drain(task, servers, signal);
-  const live = await openTaskComparison(task, servers, await drained(), signal);
+  const starts = await drained();
+  const warnings = await presentWarnings(servers.target.pool, task.subtasks, signal);
+  const live = await openTaskComparison(task, servers, starts, signal);
   const errors = await reopenErrors(task, servers, live, signal);
   if (request.allRows) for (const { ledger } of live.tables.values()) ledger.needsScan = true;
   const isWanted = (id: string) => request.allRows || errors.some(({ dstTable }) => dstTable === id);
@@ -50,7 +55,10 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
     .slice(0, planRowsMax);
   const plan = planned.length === 0 ? "" : hexDigest("sha256", Buffer.from(planned.map(identityOf).join("\n"))).slice(0, 12);
   const lines = describePlan(planned);
-  if (request.apply === "") return { plan, lines, repaired: 0, remaining: describeRemaining(live, planned, isWanted) };
+  // A warning's table may have been renamed or have passed its rows on, so only the whole task can prove it wrong.
+  const clearIfEqual = async () => (request.allRows && describeRemaining(live, [], isWanted).length === 0 ? await warnings.clear() : []);
+  if (request.apply === "")
+    return { plan, lines, repaired: 0, remaining: describeRemaining(live, planned, isWanted), cleared: await clearIfEqual() };
   if (request.apply !== plan) throw dmErrors.repairPlanChanged([]);
 
   await write(task, servers, live, planned, signal);
@@ -60,7 +68,13 @@ export async function repair(task: RunningTask, request: RepairRequest, signal: 
     const ids = errors.filter((error) => error.source === config.sourceId && isEqual(live, error.dstTable, error.key)).map(({ id }) => id);
     await operateErrors(servers.target.pool, config, "ResolveErrOp", ids, signal);
   }
-  return { plan, lines, repaired: planned.length, remaining: describeRemaining(live, [], isWanted) };
+  return { plan, lines, repaired: planned.length, remaining: describeRemaining(live, [], isWanted), cleared: await clearIfEqual() };
+}
+
+/** `validation clear-warnings`: the operator accepts the rows as they are. */
+export async function clearWarnings(task: RunningTask, signal: AbortSignal): Promise<string[]> {
+  await using servers = serversOf(task);
+  return await (await presentWarnings(servers.target.pool, task.subtasks, signal)).clear();
 }
 
 async function reopenErrors({ subtasks }: RunningTask, servers: Servers, live: LiveComparison, signal: AbortSignal) {

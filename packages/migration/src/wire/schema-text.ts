@@ -39,6 +39,7 @@ service Master {
   rpc OperateValidationError (OperateValidationErrorRequest) returns (OperateValidationErrorResponse);
   rpc UpdateValidation (UpdateValidationRequest) returns (UpdateValidationResponse);
   rpc RepairValidation (RepairValidationRequest) returns (RepairValidationResponse);
+  rpc ClearValidationWarnings (ClearValidationWarningsRequest) returns (ClearValidationWarningsResponse);
   rpc Cutover (CutoverRequest) returns (CutoverResponse);
   rpc Encrypt (EncryptRequest) returns (EncryptResponse);
   rpc ListTaskConfigs (Empty) returns (ListTaskConfigsResponse);
@@ -254,7 +255,10 @@ message OperateV1MetaResponse { bool result = 1; string msg = 2; map<string, V1S
 message RepairValidationRequest { string taskName = 1; bool allRows = 2; string apply = 3; }
 message RepairValidationResponse {
   bool result = 1; string msg = 2; string plan = 3; repeated string lines = 4; uint32 repaired = 5; repeated string remaining = 6;
+  repeated string cleared = 7;
 }
+message ClearValidationWarningsRequest { string taskName = 1; }
+message ClearValidationWarningsResponse { bool result = 1; string msg = 2; repeated string cleared = 3; }
 message CutoverRequest {
   string task = 1; string op = 2; string run = 3; bool takesOver = 4; bool back = 5; string reverse = 6; string compare = 7;
   bool waitReadOnly = 8; bool allowSkipped = 9; bool hasHook = 10; double timeoutMs = 11;

@@ -1,5 +1,12 @@
 /** Checks of table structures, as functions of what the servers printed. */
-import type { ColumnDefinition, IndexDefinition, TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type DdlDialect,
+  ddlErrors,
+  type IndexDefinition,
+  type TableDefinition,
+  targetCreateTable,
+} from "@skein/mysql";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 import type { CheckProblem } from "./report.ts";
 
@@ -41,6 +48,17 @@ export function tableProblems(table: TableDefinition, charsets: ReadonlySet<stri
     });
   }
   return problems;
+}
+
+/** For a table that the copy has to create in a target of another family. */
+export function creationProblems(table: TableDefinition, dialect: DdlDialect, severity: CheckProblem["severity"]): CheckProblem[] {
+  try {
+    targetCreateTable(table, { dialect });
+    return [];
+  } catch (error) {
+    if (!ddlErrors.noEqual.is(error)) throw error;
+    return [{ severity, short_error: error.message }];
+  }
 }
 
 /** `extracted`: columns that a route adds; `existing` null when the target has no such table yet. */

@@ -71,3 +71,13 @@ test.each([
   const column = `g TEXT AS (${sql})`;
   expect([codes(column), codes(column, false, true)]).toEqual([[], expected]);
 });
+
+test.each([
+  ["utf8mb4_0900_ai_ci", [], [26106]],
+  ["utf8mb4_general_ci", [26106], []],
+  ["utf8mb4_unicode_520_ci", [26106], []],
+  ["ascii_general_ci", [], []],
+])("UPPER under %s has the risks %j in TiDB and %j in the other family", (collation, inTiDB, inOtherFamily) => {
+  const columns = `s VARCHAR(9) COLLATE ${collation}, g VARCHAR(9) AS (upper(s)) STORED`;
+  expect([codes(columns), codes(columns, true), codes(columns, false, true)]).toEqual([[], inTiDB, inOtherFamily]);
+});

@@ -31,29 +31,47 @@ export function valueRisks(
 ): CodedError[] {
   const table = quoteTable(source.schema, source.name);
   const target = existing ?? source;
-  const risks: CodedError[] = [];
-  for (const column of target.columns) {
-    const name = `${table}.${quoteIdentifier(column.name)}`;
-    if (isPersisted(column, target) && dependsOnZone(column, target.columns)) risks.push(dmErrors.zoneDependentColumn([name]));
-    if (isPersisted(column, target)) {
-      const settings = settingsOf(column, target.columns);
-      if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
-    }
-    const isUnportable = dependsOnFamily(column.generated?.expression) || callsUncommon(column) || losesFractions(column, target.columns);
-    if (isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source)))
-      risks.push(dmErrors.familyDependentColumn([name]));
-    if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
-    if (isOtherFamily && !isTiDB && cascadesWithoutPadding(column, source, target)) risks.push(dmErrors.unpaddedCascade([name]));
-    const own = source.columns.find((each) => each.name === column.name)?.type.collation;
-    const other = column.type.collation;
-    if (isTiDB && own != null && other != null && own !== other.replace(/^utf8_/, "utf8mb3_") && isCascaded(column, target))
-      risks.push(dmErrors.otherCollation([name, own, other]));
-    if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
-    if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
-  }
+  const risks = target.columns.flatMap((column) => columnRisks(column, source, existing, isTiDB, isOtherFamily));
   if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   if (!isTiDB && /^(?:memory|heap)$/i.test(target.engine ?? "")) risks.push(dmErrors.memoryTable([table]));
   return risks;
+}
+
+/** The part of `valueRisks` that is about this column of the target. */
+export function columnRisks(
+  column: ColumnDefinition,
+  source: TableDefinition,
+  existing: TableDefinition | null,
+  isTiDB: boolean,
+  isOtherFamily: boolean,
+): CodedError[] {
+  const target = existing ?? source;
+  const risks: CodedError[] = [];
+  const name = `${quoteTable(source.schema, source.name)}.${quoteIdentifier(column.name)}`;
+  if (isPersisted(column, target) && dependsOnZone(column, target.columns)) risks.push(dmErrors.zoneDependentColumn([name]));
+  if (isPersisted(column, target)) {
+    const settings = settingsOf(column, target.columns);
+    if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
+  }
+  const isUnportable = dependsOnFamily(column.generated?.expression) || callsUncommon(column) || losesFractions(column, target.columns);
+  const differs = isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source));
+  if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
+  if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
+  if (isOtherFamily && !isTiDB && cascadesWithoutPadding(column, source, target)) risks.push(dmErrors.unpaddedCascade([name]));
+  const own = source.columns.find((each) => each.name === column.name)?.type.collation;
+  const other = column.type.collation;
+  if (isTiDB && own != null && other != null && own !== other.replace(/^utf8_/, "utf8mb3_") && isCascaded(column, target))
+    risks.push(dmErrors.otherCollation([name, own, other]));
+  if (existing === null && mayHideEmoji(column)) risks.push(dmErrors.unprintableMember([name]));
+  if (column.autoIncrement === true && counterMayLag(column, target, isTiDB)) risks.push(dmErrors.counterMayLag([name]));
+  return risks;
+}
+
+/** Replication writes a member by its number, and cannot tell whether the target's `?` stands for the source's emoji. */
+export function memberRisks({ schema, name }: TableDefinition, existing: TableDefinition): CodedError[] {
+  return existing.columns
+    .filter((column) => mayHideEmoji({ ...column, defaultSql: "" }))
+    .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
 /** For a source that does not log cascades. */
@@ -109,6 +127,29 @@ function printsChoice({ generated, type }: ColumnDefinition): boolean {
   return typeof type.charset === "string" && /\b(?:(?:if|ifnull|nullif|coalesce)\s*\(|case\b)/i.test(generated?.expression ?? "");
 }
 
+/**
+ * A collation knows the letters of one version of Unicode. The newest ones have version 9 in MySQL and 14 in MariaDB, and Skein's SQL
+ * server uses 9 for all.
+ */
+function mapsCaseDifferently(
+  { generated }: ColumnDefinition,
+  source: TableDefinition,
+  target: TableDefinition,
+  isTiDB: boolean,
+  isOtherFamily: boolean,
+): boolean {
+  const expression = generated?.expression ?? "";
+  if (!/\b(?:upper|lower|[ul]case)\s*\(/i.test(expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, ""))) return false;
+  const rulesOf = (collation: string) => /0900|uca1400|520|turkish/.exec(collation)?.[0];
+  return source.columns.some(({ name, type: { collation: own } }) => {
+    if (typeof own !== "string" || /^(?:ascii|binary)/.test(own) || !mentions(expression, name)) return false;
+    if (isTiDB) return isOtherFamily || rulesOf(own) !== "0900";
+    // MySQL has NO PAD only in its newest collations.
+    if (isOtherFamily && /0900|uca1400|^utf8mb4_.*nopad/.test(own)) return true;
+    return rulesOf(own) !== rulesOf(target.columns.find((column) => column.name === name)?.type.collation ?? own);
+  });
+}
+
 /** MariaDB's newest collations ignore trailing spaces, and the nearest ones of MySQL do not. */
 const paddedUca = /^utf8mb4_uca1400_(?!.*nopad)/;
 
@@ -135,7 +176,7 @@ function losesFractions({ type, generated }: ColumnDefinition, columns: readonly
 }
 
 /** Servers print names in quotes, but a tracked statement has them as they were written. */
-function mentions(expression: string, column: string): boolean {
+export function mentions(expression: string, column: string): boolean {
   const words = expression.toLowerCase().match(/'(?:[^'\\]|\\.)*'|`(?:[^`]|``)*`|[\p{L}\p{N}_$]+\(?/gu) ?? [];
   return words.some((word) => word === column.toLowerCase() || word === quoteIdentifier(column.toLowerCase()));
 }

@@ -25,13 +25,29 @@ async function oneTask(context: CommandContext): Promise<string> {
 async function repair(context: CommandContext): Promise<void> {
   if (context.list("source").length > 0) throw new ControlError("a repair covers all sources of a task; remove --source");
   const request = { taskName: await oneTask(context), allRows: context.flag("all-rows") === "true", apply: context.flag("apply") };
-  const { result, msg, plan, lines, repaired, remaining } = (await context.call("RepairValidation", request)) as unknown as Answer &
-    RepairOutcome;
+  const { result, msg, plan, lines, repaired, remaining, cleared } = (await context.call(
+    "RepairValidation",
+    request,
+  )) as unknown as Answer & RepairOutcome;
   if (!result) throw new ControlError(msg);
   for (const line of [...lines, ...remaining]) context.print(`${line}\n`);
   if (request.apply !== "") context.print(`Wrote ${repaired} rows and compared them again.\n`);
   else if (plan !== "") context.print(`Nothing has been changed. To do this, repeat the command with --apply ${plan}\n`);
   else context.print(request.allRows ? "No rows to repair.\n" : "No unprocessed error needs repair. --all-rows compares every row.\n");
+  printCleared(context, cleared);
+}
+
+async function clearWarnings(context: CommandContext): Promise<void> {
+  if (context.list("source").length > 0) throw new ControlError("warnings are cleared for all sources of a task; remove --source");
+  const answer = await context.call("ClearValidationWarnings", { taskName: await oneTask(context) });
+  const { result, msg, cleared } = answer as unknown as Answer & Pick<RepairOutcome, "cleared">;
+  if (!result) throw new ControlError(msg);
+  if (cleared.length === 0) context.print("No warnings about rows are stored.\n");
+  printCleared(context, cleared);
+}
+
+function printCleared(context: CommandContext, warnings: readonly string[]): void {
+  for (const warning of warnings) context.print(`Cleared warning ${warning}\n`);
 }
 
 const errorStates: Readonly<Record<string, string>> = { all: "InvalidErr", ignored: "IgnoredErr", unprocessed: "NewErr" };
@@ -124,6 +140,7 @@ export const validation: Command = {
       ],
       run: repair,
     },
+    { usage: "clear-warnings <task-name>", about: "dismiss the warnings that rows may differ, without comparing them", run: clearWarnings },
     {
       usage: "update [task-name]",
       about: "set the validator's cutover position",

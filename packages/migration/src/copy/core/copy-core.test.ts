@@ -1,5 +1,6 @@
 import { parseCreateTable } from "@skein/mysql";
 import { describe, expect, test } from "vitest";
+import { createTableFilter } from "../../filter/core/table-filter.ts";
 import {
   boundaryByCount,
   boundaryQuery,
@@ -15,7 +16,7 @@ import {
 } from "./chunk-plan.ts";
 import { copyColumns } from "./columns.ts";
 import { createRowEncoder, type EncodedColumn } from "./encode-rows.ts";
-import { parseExtraArguments, parseSize } from "./extra-args.ts";
+import { askedTables, parseExtraArguments, parseSize } from "./extra-args.ts";
 import { etaSeconds, RateMeter } from "./rate.ts";
 
 const table = (body: string) => parseCreateTable(`CREATE TABLE \`t\` (${body})`, { schema: "d", flavor: "mariadb" });
@@ -210,6 +211,24 @@ test("extra arguments: known ones count, unknown ones are refused by name", () =
   expect(() => parseExtraArguments("--consistency maybe")).toThrow("maybe");
   expect(parseSize("64MiB", 1)).toBe(64 << 20);
   expect(parseSize("x", 1)).toBeNull();
+});
+
+test.each([
+  ["", "a.log_1 a.t b.t"],
+  ["-B a", "a.log_1 a.t"],
+  ["-T c.t", "c.t"],
+  ["-f '*.*' -f '!A.log_?'", "a.t b.t"],
+  ["-f '!a.t' --filter=a.*", "a.log_1 a.t"],
+  ["-f '/^[bc]$/.`t`' -f '[!b].*_1'", "a.log_1 b.t"],
+])("extra-args %j choose %s", (text, expected) => {
+  const listed = createTableFilter({ doDbs: ["a", "b"], ignoreDbs: [], doTables: [], ignoreTables: [] }, { caseSensitive: false });
+  const filter = askedTables(parseExtraArguments(text), listed);
+  const chosen = ["a.log_1", "a.t", "b.t", "c.t"].filter((name) => filter.tableAllowed(name.charAt(0), name.slice(2)));
+  expect(chosen.join(" ")).toBe(expected);
+});
+
+test.each(["-f shop", "-f @rules.txt", "-f '!a.t'", "-f '/(/.t'"])("extra-args %j are refused", (text) => {
+  expect(() => parseExtraArguments(text)).toThrow("extra-args: -f");
 });
 
 test("rates are those of the last seconds, and an ETA needs one", () => {

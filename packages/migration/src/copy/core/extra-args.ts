@@ -1,4 +1,6 @@
 /** Parses the dumper's `extra-args`. Unknown options are refused unless they are harmless. */
+import { type SafeRegExp, safeRegExp } from "../../filter/core/name-pattern.ts";
+import type { TableFilter } from "../../filter/core/table-filter.ts";
 
 export type Consistency = "none" | "flush" | "lock" | "snapshot" | "auto";
 
@@ -13,7 +15,53 @@ export interface DumperArguments {
   readonly databases: readonly string[];
   /** `schema.table` */
   readonly tables: readonly string[];
-  readonly filters: readonly string[];
+  readonly filters: readonly FilterRule[];
+}
+
+/** One `-f`: `shop.*`, `!shop.log_?`, `/^shop\d+$/.orders`. */
+interface FilterRule {
+  readonly isExcluded: boolean;
+  readonly schema: SafeRegExp;
+  readonly table: SafeRegExp;
+}
+
+/** What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides. */
+export function askedTables({ tables, databases, filters }: DumperArguments, listed: TableFilter): TableFilter {
+  if (tables.length > 0) return { schemaAllowed: () => false, tableAllowed: (schema, table) => tables.includes(`${schema}.${table}`) };
+  const schemaAllowed = (schema: string) =>
+    listed.schemaAllowed(schema) &&
+    (databases.length === 0 || databases.includes(schema)) &&
+    (filters.length === 0 || filters.some((rule) => !rule.isExcluded && rule.schema.test(schema)));
+  const tableAllowed = (schema: string, table: string) =>
+    schemaAllowed(schema) &&
+    listed.tableAllowed(schema, table) &&
+    (filters.length === 0 || filters.findLast((rule) => rule.schema.test(schema) && rule.table.test(table))?.isExcluded === false);
+  return { schemaAllowed, tableAllowed };
+}
+
+const namePattern = /\/(?:\\.|[^/\\])+\/|`(?:``|[^`])+`|(?:\\.|[^.\\`/@"])+/.source;
+const filterRule = new RegExp(`^(!?)(${namePattern})\\.(${namePattern})$`);
+
+function parseFilterRule(text: string): FilterRule {
+  const [, not, schema, table] = filterRule.exec(text.trim()) ?? [];
+  if (schema === undefined || table === undefined) throw new RangeError(`extra-args: -f: ${text} is not of the form schema.table`);
+  try {
+    return { isExcluded: not === "!", schema: safeRegExp(nameSource(schema), "is"), table: safeRegExp(nameSource(table), "is") };
+  } catch (error) {
+    throw new RangeError(`extra-args: -f: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+/** As a regular expression. */
+function nameSource(pattern: string): string {
+  const escaped = (text: string) => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  if (pattern.startsWith("/")) return pattern.slice(1, -1);
+  if (pattern.startsWith("`")) return `^${escaped(pattern.slice(1, -1).replaceAll("``", "`"))}$`;
+  const source = pattern.replaceAll(/\\.|\[[^\]]+\]|./gsu, (part) => {
+    if (part === "*" || part === "?") return part === "*" ? ".*" : ".";
+    return /^\[./.test(part) ? part.replace("[!", "[^") : escaped(part.replace(/^\\/, ""));
+  });
+  return `^${source}$`;
 }
 
 /** Words of a command line: quotes hold spaces together. */
@@ -46,7 +94,7 @@ export function parseExtraArguments(text: string): DumperArguments {
     threads: null as number | null,
     databases: [] as string[],
     tables: [] as string[],
-    filters: [] as string[],
+    filters: [] as FilterRule[],
   };
   for (let index = 0; index < words.length; index++) {
     const word = words[index] as string;
@@ -108,7 +156,7 @@ export function parseExtraArguments(text: string): DumperArguments {
         break;
       case "-f":
       case "--filter":
-        result.filters.push(value());
+        result.filters.push(parseFilterRule(value()));
         break;
       case "-W":
       case "--no-views":
@@ -124,5 +172,7 @@ export function parseExtraArguments(text: string): DumperArguments {
         throw new RangeError(`extra-args: unknown option ${word}`);
     }
   }
+  if (result.filters.length > 0 && result.filters.every(({ isExcluded }) => isExcluded))
+    throw new RangeError("extra-args: -f only excludes tables, so nothing would be copied; put -f '*.*' first");
   return result;
 }

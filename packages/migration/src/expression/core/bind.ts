@@ -31,7 +31,7 @@ const nodeCountMax = 30_000;
 
 const text = (value: string) => stringLiteral(encodeUtf8(value), literalCollation);
 
-export function bindFilter(root: Ast.Expression, column: BindColumn): Expression {
+export function bindFilter(root: Ast.Expression, isMariadb: boolean, column: BindColumn): Expression {
   let nodeCount = 0;
   const bind = (ast: Ast.Expression): Expression => {
     if (++nodeCount > nodeCountMax) throw new ExpressionError("it is too complex");
@@ -43,7 +43,7 @@ export function bindFilter(root: Ast.Expression, column: BindColumn): Expression
       case "operation":
         return operation(ast);
       case "call":
-        return bindCall(ast.name, ast.args.map(bind));
+        return bindCall(ast.name, ast.args.map(bind), isMariadb);
       case "case": {
         const { operand, branches, otherwise } = ast;
         const conditionOf = (when: Ast.Expression) => (operand === undefined ? when : apply("=", operand, when));
@@ -102,7 +102,7 @@ function listsCompared(operator: Ast.Operator, left: readonly Ast.Expression[], 
     );
 }
 
-function bindCall(name: string, args: readonly Expression[]): Expression {
+function bindCall(name: string, args: readonly Expression[], isMariadb: boolean): Expression {
   const shown = name.toUpperCase();
   let bound: Expression;
   try {
@@ -122,7 +122,10 @@ function bindCall(name: string, args: readonly Expression[]): Expression {
   const isValid = call("json_valid", [document]);
   const kind = call("json_type", [call("json_extract", args)]);
   const isScalar = () => call("and", [isValid, call("not", [call("in", [kind, text("ARRAY"), text("OBJECT")])])]);
-  if (name === "json_value") return call("case", [isScalar(), bound]);
+  if (name === "json_value") {
+    const asDigit = () => call("case", [call("=", [bound, text("true")]), text("1"), text("0")]);
+    return call("case", [isScalar(), isMariadb ? call("case", [call("=", [kind, text("BOOLEAN")]), asDigit(), bound]) : bound]);
+  }
   return document.type.kind === "json" && !isOfText(document) ? bound : ofText(call("case", [isValid, bound]));
 }
 

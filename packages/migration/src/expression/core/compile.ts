@@ -20,9 +20,10 @@ export function compileExpression(
   table: TableDefinition | null,
   localTime: LocalTime,
   nowMs: () => number = () => 0,
+  isMariadb = false,
 ): Expression {
   const ast = parseFilter(text);
-  const variant = (isPrecise: boolean) => reported(() => compileVariant(ast, table, { localTime, nowMs, isPrecise }));
+  const variant = (isPrecise: boolean) => reported(() => compileVariant(ast, table, { localTime, nowMs, isPrecise, isMariadb }));
   const declared = variant(false);
   let precise: Variant | undefined;
   return (row) => reported(() => (declared.losesFractions(row) ? (precise ??= variant(true)) : declared).evaluate(row));
@@ -37,10 +38,15 @@ interface Variant {
 function compileVariant(
   ast: Ast.Expression,
   table: TableDefinition | null,
-  { localTime, nowMs, isPrecise }: { readonly localTime: LocalTime; readonly nowMs: () => number; readonly isPrecise: boolean },
+  {
+    localTime,
+    nowMs,
+    isPrecise,
+    isMariadb,
+  }: { readonly localTime: LocalTime; readonly nowMs: () => number; readonly isPrecise: boolean; readonly isMariadb: boolean },
 ): Variant {
   const inputs: { readonly index: number; readonly reader: ColumnReader }[] = [];
-  const expression = bindFilter(ast, (name, isTestedForNull) => {
+  const expression = bindFilter(ast, isMariadb, (name, isTestedForNull) => {
     if (table === null) return column(0, nullType);
     const index = table.columns.findIndex((each) => each.name.toLowerCase() === name.toLowerCase());
     const found = table.columns[index];

@@ -25,11 +25,11 @@ export interface ExpressionFilter {
 /** Throws 20041 for what is wrong in an expression whatever the table is. */
 export function createExpressionFilter(
   rules: readonly ExpressionFilterRule[],
-  options: { readonly caseSensitive: boolean; readonly timezone: string; readonly nowMs: () => number },
+  options: { readonly caseSensitive: boolean; readonly timezone: string; readonly nowMs: () => number; readonly isMariadb?: boolean },
 ): ExpressionFilter {
   const localTime = localTimeOf(options.timezone);
-  const { nowMs } = options;
-  for (const rule of rules) compileRule(rule, null, localTime, nowMs);
+  const { nowMs, isMariadb = false } = options;
+  for (const rule of rules) compileRule(rule, null, localTime, nowMs, isMariadb);
   const fold = (name: string) => (options.caseSensitive ? name : name.toLowerCase());
   const byTable = new WeakMap<TableDefinition, RowFilter>();
   return {
@@ -39,7 +39,7 @@ export function createExpressionFilter(
       if (known !== undefined) return known;
       const own = rules.filter((rule) => fold(rule.schema) === fold(table.schema) && fold(rule.table) === fold(table.name));
       if (own.length === 0) return null;
-      const compiled = own.map((rule) => compileRule(rule, table, localTime, nowMs));
+      const compiled = own.map((rule) => compileRule(rule, table, localTime, nowMs, isMariadb));
       const filter: RowFilter = {
         skipsUpdates: compiled.some(({ updateOld, updateNew }) => updateOld !== null || updateNew !== null),
         keepRow: (kind, before, after) => !compiled.some((rule) => isDropped(rule, kind, before ?? [], after ?? [])),
@@ -57,11 +57,17 @@ interface CompiledRule {
   readonly delete: Expression | null;
 }
 
-function compileRule(rule: ExpressionFilterRule, table: TableDefinition | null, localTime: LocalTime, nowMs: () => number): CompiledRule {
+function compileRule(
+  rule: ExpressionFilterRule,
+  table: TableDefinition | null,
+  localTime: LocalTime,
+  nowMs: () => number,
+  isMariadb: boolean,
+): CompiledRule {
   const compile = (text: string): Expression | null => {
     if (text === "") return null;
     try {
-      return reporting(rule.name, compileExpression(text, table, localTime, nowMs));
+      return reporting(rule.name, compileExpression(text, table, localTime, nowMs, isMariadb));
     } catch (error) {
       if (error instanceof ExpressionError) throw dmErrors.expressionGrammar([rule.name, text, error.message]);
       throw error;

@@ -32,6 +32,8 @@ export interface EventFilter {
   decideStatement(statement: FilteredStatement): { readonly decision: FilterDecision; readonly eventType: string };
   /** Whether the `sql-pattern` of an Ignore rule matches. No other rule can show that a change logged as text is unwanted. */
   ignoresText(schema: string, table: string, sql: string): boolean;
+  /** Whether a rule for only some tables of the schema may decide on such a statement. */
+  dependsOnTable(schema: string, eventTypes: readonly string[]): boolean;
   readonly isEmpty: boolean;
 }
 
@@ -161,6 +163,11 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     isEmpty: compiled.length === 0,
     ignoresText: (schema, table, sql) =>
       compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && rule.sqlPatterns.some((each) => each.test(sql))),
+    dependsOnTable: (schema, eventTypes) =>
+      compiled.some((rule) => {
+        if (!rule.schema.matches(schema) || rule.table.text === "*") return false;
+        return rule.action === "Do" || rule.sqlPatterns.length > 0 || eventTypes.some((type) => rule.events.has(type));
+      }),
     decide: (event) => decideStatement(event, [event.eventType], event.sql).decision,
     decideStatement: (statement) => decideStatement(statement, statement.eventTypes, statement.sql),
   };

@@ -62,6 +62,8 @@ export interface OnlineDdlRecord {
   readonly ddls: readonly string[];
   /** So far, only the name suggests a tool. */
   readonly isGuess?: true;
+  /** The triggers that kept the shadow up to date were dropped. */
+  readonly isDetached?: true;
 }
 
 /** A logged statement about one table; RENAME includes both names. */
@@ -97,6 +99,8 @@ interface TableName {
   readonly schema: string;
   readonly table: string;
 }
+
+const triggerPrefixLengthMax = 60;
 
 export class OnlineDdl {
   readonly #tables: OnlineTables;
@@ -166,6 +170,28 @@ export class OnlineDdl {
     return this.#keep({ ghostSchema, ghostTable, ddls: this.#records.get(keyOf(ghostSchema, ghostTable))?.ddls ?? [] });
   }
 
+  /** The shadows that pt-online-schema-change keeps up to date with this trigger, now marked as having lost it. */
+  detach(schema: string, trigger: string): OnlineDdlRecord[] {
+    return this.#fedBy(schema, trigger).map((record) => this.#keep({ ...record, isDetached: true }));
+  }
+
+  /** Undoes `detach`: the tool may drop each trigger just before it creates it. */
+  attach(schema: string, trigger: string): OnlineDdlRecord[] {
+    return this.#fedBy(schema, trigger).flatMap(({ isDetached, ...record }) => (isDetached ? this.#keep(record) : []));
+  }
+
+  isDetached(schema: string, shadow: string): boolean {
+    return this.#records.get(keyOf(schema, shadow))?.isDetached === true;
+  }
+
+  #fedBy(schema: string, trigger: string): OnlineDdlRecord[] {
+    return this.records.filter(({ isGuess, ghostSchema, ghostTable }) => {
+      const { kind, realTable } = this.#tables.classify(ghostTable);
+      const prefix = `pt_osc_${schema}_${realTable}`.replaceAll(/\W/g, "_").slice(0, triggerPrefixLengthMax);
+      return !isGuess && ghostSchema === schema && kind === "shadow" && trigger.replace(/_(?:ins|upd|del)$/, "") === prefix;
+    });
+  }
+
   /** The table is dropped or renamed. Null if nothing was saved for it. */
   drop(schema: string, table: string): OnlineDdlRecord | null {
     const record = this.#records.get(keyOf(schema, table));
@@ -197,8 +223,9 @@ export class OnlineDdl {
       case "alter": {
         if (kind === "real") return { kind: "passThrough" };
         if (kind === "trash") return { kind: "nothing" };
-        const ddls = appended(this.#records.get(keyOf(event.schema, event.table))?.ddls ?? [], event.sqlOnReal);
-        return { kind: "save", record: this.#keep({ ghostSchema: event.schema, ghostTable: event.table, ddls }) };
+        const before = this.#records.get(keyOf(event.schema, event.table));
+        const ddls = appended(before?.ddls ?? [], event.sqlOnReal);
+        return { kind: "save", record: this.#keep({ ...before, ghostSchema: event.schema, ghostTable: event.table, ddls }) };
       }
       case "rename": {
         const to = this.#tables.classify(event.toTable);

@@ -25,6 +25,8 @@ export interface Router {
   schemasOf(schema: string): string[];
   /** Whether a table rule can send a table of this schema to `target`. */
   mayFill(schema: string, target: Pick<Route, "schema" | "table">): boolean;
+  /** The names in this schema that can end up as `target`. Those that a rule renames by a pattern cannot be listed. */
+  sourcesOf(schema: string, target: Pick<Route, "schema" | "table">): { readonly names: readonly string[]; readonly isComplete: boolean };
 }
 
 export function createRouter(rules: readonly RouteRule[], options: { readonly caseSensitive: boolean; readonly sourceId: string }): Router {
@@ -73,6 +75,14 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
           (rule.targetSchema || schema) === target.schema &&
           (rule.targetTable === "" ? rule.table?.matches(target.table) === true : rule.targetTable === target.table),
       ),
+    sourcesOf: (schema, target) => {
+      const patterns = tableRulesOf(schema)
+        .filter((rule) => (rule.targetSchema || schema) === target.schema && rule.targetTable === target.table)
+        .flatMap((rule) => rule.table?.text ?? []);
+      const renamed = patterns.filter((text) => !/^~|[*?[]/.test(text));
+      const isRenamedAway = renamed.length > 0 && decide(schema, target.table).table !== target.table;
+      return { names: [...new Set(isRenamedAway ? renamed : [...renamed, target.table])], isComplete: renamed.length === patterns.length };
+    },
   };
 }
 

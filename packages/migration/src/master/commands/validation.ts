@@ -2,7 +2,7 @@
 import type { Message } from "@skein/rpc";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { asCodedError, dmErrors } from "../../errors.ts";
-import { repair } from "../../validation/repair.ts";
+import { clearWarnings, repair } from "../../validation/repair.ts";
 import { type ValidatorStage, validatorStage } from "../../validation/stage.ts";
 import { keys } from "../../wire/keys.ts";
 import { stageNumbers } from "../../wire/messages.ts";
@@ -98,6 +98,10 @@ export function validationCommands(context: ServiceContext, questions: WorkerQue
       const recount = ({ sourceId }: SubtaskConfig) => ask(leader, sourceId, "GetWorkerValidatorStatus", { taskName: name }, signal);
       if (wanted.apply !== "") await Promise.all(task.subtasks.map(recount));
       return { result: true, msg: "", ...outcome };
+    }, {}),
+    ClearValidationWarnings: answering(async (request, signal) => {
+      const task = runningTask(context, questions, await context.leader(), text(request, "taskName"));
+      return { result: true, msg: "", cleared: await clearWarnings(task, signal) };
     }, {}),
   };
 }

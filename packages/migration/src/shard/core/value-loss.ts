@@ -4,6 +4,7 @@ import {
   type AlterChange,
   type AlterTable,
   type ColumnDefinition,
+  type ColumnSpec,
   createSchemaTracker,
   type DdlStatement,
   quoteIdentifier,
@@ -55,10 +56,35 @@ export function unevenColumns(
     if (!hasKey(target)) return [{ name, reason: "the table has no key, so shards that lack the column may change the rows of others" }];
     const there = columnOf(target, nameOf(column));
     if (there === undefined) return [];
-    // The tracker spells the default as servers do.
-    const added = columnOf(altered(target, [{ kind: "modifyColumn", column }], flavor, session) ?? target, nameOf(column)) ?? there;
-    return fillsAlike(added, there) ? [] : [{ name, reason: "the target already has it with another default" }];
+    return fillsAlike(spelled(column, target, flavor, session) ?? there, there)
+      ? []
+      : [{ name, reason: "the target already has it with another default" }];
   });
+}
+
+/** The added columns that the target has already, and may have filled with other values. `before` is the source's table. */
+export function refilledColumns(
+  changes: readonly AlterChange[],
+  before: TableDefinition,
+  target: TableDefinition,
+  flavor: "mysql" | "mariadb",
+  session: SessionFacts,
+): string[] {
+  const retired = new Set(changes.flatMap(retiredBy));
+  return changes.flatMap((change) => {
+    if (change.kind !== "addColumn" || change.column.generated !== undefined) return [];
+    const name = nameOf(change.column);
+    const there = columnOf(target, name);
+    if (there === undefined || retired.has(name) || (change.ifNotExists === true && columnOf(before, name) !== undefined)) return [];
+    const added = spelled(change.column, target, flavor, session) ?? there;
+    const isConstant = added.autoIncrement !== true && /^(?:NULL$|[bx]?'|[-\d.]|$)/i.test(added.defaultSql ?? "");
+    return isConstant && there.onUpdateSql === undefined && fillsAlike(added, there) ? [] : [change.column.name];
+  });
+}
+
+/** For a column that the table has. The tracker spells the default as servers do. */
+function spelled(column: ColumnSpec, table: TableDefinition, flavor: "mysql" | "mariadb", session: SessionFacts) {
+  return columnOf(altered(table, [{ kind: "modifyColumn", column }], flavor, session) ?? table, nameOf(column));
 }
 
 /** Null if the changes do not fit the table. */

@@ -21,7 +21,8 @@ export function defaultSqlFor(source: ColumnDefinition, target: ColumnDefinition
   if (defaultSql === undefined) return target?.defaultSql === undefined && target?.nullable === false ? "DEFAULT" : null;
   if (!/^(?:'|x'|0x|-?\d)/i.test(defaultSql)) return null;
   // The target's own default has all digits and characters, even those that servers do not print.
-  if (defaultSql === target?.defaultSql) return "DEFAULT";
+  const bare = (sql?: string) => (type.name === "float" ? Number(sql?.replaceAll("'", "")) : sql);
+  if (bare(defaultSql) === bare(target?.defaultSql)) return "DEFAULT";
   // A TIMESTAMP in a statement is in its session's time zone, which a definition does not keep.
   if (type.name === "timestamp") return null;
   return (defaultSql.startsWith("'") ? "_utf8mb4" : "") + bytesOf(defaultSql);

@@ -22,8 +22,8 @@ export interface SessionOptions {
   readonly collationNames: ReadonlyMap<number, string>;
   /** The text is sent in the charset that the source's client spoke, not in UTF-8. */
   readonly isAsLogged: boolean;
-  /** A foreign key names a table that is not migrated: the target could not look it up. */
-  readonly lacksParent: boolean;
+  /** A foreign key joins a table that is not migrated, or whose rows are newer than the statement: the target cannot check it. */
+  readonly lacksKeyRows: boolean;
 }
 
 /** Modes that both families support and that affect a rewritten statement. The printer handles quoting. */
@@ -69,12 +69,12 @@ export function truncatesFractions({ sqlMode }: QueryEvent, flavor: SessionOptio
 
 /** Settings for running a statement verbatim within a family. */
 export function writtenSession(event: QueryEvent, options: SessionOptions): string[] {
-  const { flavor, targetVersion, isAsLogged, lacksParent, collationNames, defaults } = options;
+  const { flavor, targetVersion, isAsLogged, lacksKeyRows, collationNames, defaults } = options;
   const assignments = [...timeOf(event, options.timezone), ...whatIsUnsaid(event, defaults)];
   const { clientCollation, connectionCollation, serverCollation } = event;
   if (connectionCollation !== null) assignments.push(`collation_connection = ${connectionCollation}`);
   if (serverCollation !== null) assignments.push(`collation_server = ${serverCollation}`);
-  if (event.foreignKeyChecks !== null) assignments.push(`foreign_key_checks = ${onOff(event.foreignKeyChecks && !lacksParent)}`);
+  if (event.foreignKeyChecks !== null) assignments.push(`foreign_key_checks = ${onOff(event.foreignKeyChecks && !lacksKeyRows)}`);
   if (event.uniqueChecks !== null) assignments.push(`unique_checks = ${onOff(event.uniqueChecks)}`);
   if (event.explicitDefaultsForTimestamp !== null && event.explicitDefaultsForTimestamp !== defaults.explicitDefaultsForTimestamp)
     assignments.push(`explicit_defaults_for_timestamp = ${onOff(event.explicitDefaultsForTimestamp)}`);

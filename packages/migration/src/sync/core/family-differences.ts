@@ -34,14 +34,18 @@ export function familyDifference(
   const [from, to] = [old.type.name, column.type.name];
   const isReformatted =
     to === "json" ? targetFlavor === "mariadb" : mariadbTypes.test(to) || (mariadbTypes.test(from) && /binary$|blob$/.test(to));
+  const replacesNulls = old.nullable && column.nullable === false;
+  if (from === to && isReformatted && replacesNulls)
+    return { condition: `${nameLiteral(old.name)} IS NULL`, problem: `MySQL and MariaDB replace NULL in ${old.name} differently` };
   if (from !== to && isReformatted) {
     return {
-      condition: `${nameLiteral(old.name)} IS NOT NULL`,
+      condition: replacesNulls ? "TRUE" : `${nameLiteral(old.name)} IS NOT NULL`,
       problem: `the source reformats the values of ${old.name} when converting ${from} to ${to}, but the target would keep their text`,
     };
   }
   // MariaDB converts '12.5' to 12, MySQL to 13.
-  if (/char$|text$|binary$|blob$/.test(old.type.name) && column.type.name.endsWith("int")) {
+  const isString = /char$|text$|binary$|blob$/.test(from) || (from === "json" && targetFlavor === "mariadb");
+  if (isString && to.endsWith("int")) {
     return {
       condition: `CONVERT(${nameLiteral(old.name)} USING utf8mb4) NOT REGEXP ${textLiteral("^-?[0-9]+$")}`,
       problem: `non-integer strings in ${old.name} would be converted differently than in the source`,

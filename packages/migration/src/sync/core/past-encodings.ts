@@ -1,12 +1,13 @@
 /**
- * The binlog may omit charsets and signedness. If the source's current table and the target's disagree on them, either the target differs
- * on purpose or a pending ALTER has changed the source.
+ * The binlog may omit charsets, signedness and the members of an ENUM or SET. If the source's current table and the target's disagree on
+ * them, either the target differs on purpose or a pending ALTER has changed the source.
  */
 import { type ColumnDefinition, type DdlStatement, statementRenames, type TableDefinition } from "@skein/mysql";
 import { standsForJson } from "./first-structure.ts";
 
 export function encodeDifferently(present: TableDefinition, target: TableDefinition): boolean {
-  return present.charset !== target.charset || present.columns.some((column) => differingTwin(column, target) !== undefined);
+  const differs = (column: ColumnDefinition) => (differingTwin(column, target) ?? otherMembers(column, target)) !== undefined;
+  return present.charset !== target.charset || present.columns.some(differs);
 }
 
 /** The present table, with the target's encodings wherever a pending statement explains the difference. */
@@ -23,7 +24,11 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
       (change) => change.kind === "options" && change.options.some(({ name }) => name === "CHARACTER SET" || name === "COLLATE"),
     );
   const redefined = changes.flatMap((change) => ("column" in change ? [change.column] : []));
-  const columns = present.columns.map((column) => {
+  const withPastMembers = (column: ColumnDefinition): ColumnDefinition => {
+    const members = redefined.some(({ name }) => isSameName(name, column.name)) ? otherMembers(column, target) : undefined;
+    return members === undefined ? column : { ...column, type: { ...column.type, members } };
+  };
+  const columns = present.columns.map(withPastMembers).map((column) => {
     const twin = differingTwin(column, target);
     // JSON has no charset, although the text that stands for it in MariaDB does.
     if (twin === undefined || standsForJson(twin, column.type)) return column;
@@ -49,6 +54,11 @@ export function isReplaced(schema: string, name: string, pending: readonly DdlSt
 function differingTwin({ name, type }: ColumnDefinition, target: TableDefinition): ColumnDefinition | undefined {
   const twin = target.columns.find((column) => isSameName(column.name, name));
   return twin?.type.charset === type.charset && twin?.type.unsigned === type.unsigned ? undefined : twin;
+}
+
+function otherMembers({ name, type }: ColumnDefinition, target: TableDefinition): ColumnDefinition["type"]["members"] {
+  const twin = target.columns.find((column) => isSameName(column.name, name))?.type;
+  return twin?.name === type.name && JSON.stringify(twin.members) !== JSON.stringify(type.members) ? twin.members : undefined;
 }
 
 function isSameName(one: string | undefined, other: string): boolean {

@@ -5,6 +5,8 @@ import { createLexer, type QueryEvent, type ServerFlavor } from "@skein/mysql";
 const inlineReferencesSince = 90_000;
 /** Earlier versions of MariaDB cannot be given the source's `character_set_collations`. */
 const defaultCollationsSince = 110_200;
+/** In the course of MySQL 9, such a default turned from a member's position into its name. */
+const numberAsMember = /\b(?:ENUM|SET)\s*\((?=[^()]*['"]\d+['"])[^()]*\)[^,]*\bDEFAULT\s+\d/i;
 
 interface Dialect {
   readonly flavor: ServerFlavor;
@@ -24,6 +26,7 @@ export function dependsOnVersion(
   if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
   if (dialect.flavor === "mariadb")
     return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
+  if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(sql)) return true;
   if (sourceVersion < inlineReferencesSince === targetVersion < inlineReferencesSince) return false;
   return count("REFERENCES") > count("FOREIGN");
 }

@@ -1,5 +1,13 @@
 /** Adapts a statement's text for the target. Only routed names, the source's time limits and a differing default charset are changed. */
-import { type NameInText, quoteIdentifier, quoteTable, renameInText, type StatementOutline, schemaOfName } from "@skein/mysql";
+import {
+  type NameInText,
+  quoteIdentifier,
+  quoteTable,
+  renameInText,
+  type StatementOutline,
+  schemaOfName,
+  startTransactionClause,
+} from "@skein/mysql";
 
 export interface PlaceName {
   readonly schema: string;
@@ -87,8 +95,8 @@ export function writtenStatement(
     const prefix = kept.length === 0 ? "" : `SET STATEMENT ${kept.map((variable) => variable.text).join(", ")} FOR `;
     text = prefix + text.slice(outline.bodyStart);
   }
-  // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction. Table options may follow the words.
-  text = outline.what === "create table" ? text.replace(/(?<=\n\)[^\n'"]*) START TRANSACTION\b|\s+START\s+TRANSACTION\s*$/i, "") : text;
+  // MySQL's CREATE TABLE … SELECT: the rows come by themselves, in this transaction.
+  text = outline.what === "create table" ? text.replace(startTransactionClause, "") : text;
   // The target may lack the schema if table rules send all the statement's tables elsewhere.
   const isInSchema = (name: NameInText) =>
     name.schema === undefined && name.role !== "referenced" && name.role !== "qualifier" && routed(name).schema === schema;

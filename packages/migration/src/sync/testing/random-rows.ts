@@ -2,7 +2,10 @@
  * Tables of random columns and keys, and random transactions over them: committed, rolled back as a whole or in part, beside
  * temporary tables, or prepared and ended later. A statement that the source refuses is part of the work.
  */
+
 import type { Random } from "@skein/base";
+import type { DatabaseServer, SqlSession } from "@skein/servers";
+import { expect } from "vitest";
 
 interface Column {
   readonly name: string;
@@ -163,4 +166,16 @@ export class RandomRows {
       }
     }
   }
+}
+
+/**
+ * Call after a session's statements. MariaDB refuses another session's XA COMMIT until the one that prepared the transaction has ended, and
+ * a transaction that is left over holds up every later copy.
+ */
+export async function releasePrepared(server: DatabaseServer, session: SqlSession, statements: readonly string[]): Promise<void> {
+  if (statements.at(-1)?.startsWith("XA PREPARE") !== true) return;
+  const [own] = await session.query("SELECT CONNECTION_ID() id");
+  session.destroy();
+  const listed = () => server.sql(`SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ${own?.["id"]}`);
+  await expect.poll(listed, { interval: 5, timeout: 60_000 }).toEqual([]);
 }

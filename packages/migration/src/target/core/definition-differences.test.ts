@@ -51,3 +51,17 @@ test.each([
 ])("%s differs from %s", (source, target, difference) => {
   expect(differences(["mariadb", source], ["mariadb", target])).toEqual([difference]);
 });
+
+test.each([
+  ["RANGE COLUMNS(a)", "LESS THAN ('2020-01-01')", "LESS THAN ('2020-01-10')"],
+  ["RANGE COLUMNS(a,b)", "LESS THAN (1,'m')", "LESS THAN (1,'n')"],
+  ["LIST (a)", "IN (1,2)", "IN (1,3)"],
+])("partitions by %s with other values differ", (method, ours, theirs) => {
+  const parse = (values: string) =>
+    parseCreateTable(`CREATE TABLE t (a int, b int) PARTITION BY ${method} (PARTITION p VALUES ${values})`, {
+      flavor: "mysql",
+      schema: "s",
+    });
+  const found = definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" });
+  expect(found).toEqual([expect.stringContaining("table: partitioning is")]);
+});

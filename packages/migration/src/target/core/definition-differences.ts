@@ -39,6 +39,16 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
   return [...differences, ...expressionDifferences(source, target, families)];
 }
 
+/**
+ * The order decides which row an ON DUPLICATE KEY UPDATE changes. It takes two texts of SHOW CREATE TABLE, since CREATE TABLE sorts the
+ * keys, and so does the parser.
+ */
+export function keyOrderDifferences(source: string, target: string): string[] {
+  const namesIn = (text: string) => [...text.matchAll(/^ {2}UNIQUE KEY (`(?:[^`]|``)+`)/gm)].map(([, name]) => name).join();
+  const [own, other] = [namesIn(source), namesIn(target)];
+  return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
+}
+
 /** Of the expressions that both tables have. Those that one lacks are among the facts. */
 function expressionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
   const [ours, theirs] = [expressionsOf(source, families), expressionsOf(target, families)];
@@ -138,7 +148,8 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
   const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
-  if (/binary$|blob$/.test(type.name) && /^0x|^x'|[^\0-~]/.test(bare)) return "some bytes";
+  const holdsBytes = /binary$|blob$/.test(type.name) || type.charset === "binary";
+  if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
   if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
@@ -157,18 +168,33 @@ function indexText({ kind, parts, invisible, using }: IndexDefinition, columns: 
   return `${kind} (${texts.join()})${method}${invisible ? " invisible" : ""}`;
 }
 
-/** The method, and the partitions' names and numeric bounds. Those of system versioning come and go with each server's own history. */
+/** The method, and the partitions' names and values. Those of system versioning come and go with each server's own history. */
 function partitioningText(partitioning: string, { source, target }: Families): string | undefined {
   if (/^\s*SYSTEM_TIME/i.test(partitioning)) return source === target ? "SYSTEM_TIME" : undefined;
   const method = /^\s*(?:LINEAR )?\w+/.exec(partitioning)?.[0];
-  const names = [...partitioning.matchAll(/\bPARTITION `?([^\s`]+)`? VALUES\b(?: LESS THAN \((-?\d+)\))?/g)].map(([, name, bound]) =>
-    bound === undefined ? name : `${name} < ${bound}`,
-  );
+  const names = [...partitioning.matchAll(partitionValues)].map(([, name, relation, list = ""]) => {
+    const values = (list.match(/'(?:[^'\\]|''|\\.)*'|-?\b(?:0x\w+|\d+|NULL)\b/gi) ?? []).map(partitionValue);
+    if (values.length === 0) return name;
+    return relation === "IN" ? `${name} in ${values.toSorted().join()}` : `${name} < ${values.join()}`;
+  });
   return method && [method.trim(), ...names].join(" ").toLowerCase();
 }
 
+const partitionValues =
+  /\bPARTITION `?([^\s`]+)`? VALUES (IN|LESS THAN) ?(\((?:'(?:[^'\\]|''|\\.)*'|[^'()]|\((?:'(?:[^'\\]|''|\\.)*'|[^'()])*\))*\))?/g;
+
+/** Servers print a date either as it was written or in full, and unusual text in hex or with their own escapes. */
+function partitionValue(literal: string): string {
+  if (/^0x|[^ -~]|[\\?]|.'./.test(literal)) return "some text";
+  if (!/^'\d[-\d :./]*'$/.test(literal)) return literal;
+  const digits = literal.replaceAll(/(?<=[- :/])\d(?!\d)/g, "0$&").replaceAll(/\D/g, "");
+  const [, year, month, day, time = ""] = /^(\d{4})(\d\d)(\d\d)(\d*?)0*$/.exec(digits) ?? [];
+  return year === undefined ? literal : `${year}-${month}-${day} ${time}`.trim();
+}
+
 /** Without the options that name a server's folders or routed tables, and those that Aria adds by a server's setting. */
-function optionsText({ options = [], rowFormat }: TableDefinition): string {
-  const kept = options.filter((option) => !/^(?:\w+ DIRECTORY|UNION|PAGE_CHECKSUM|TABLESPACE)\b/.test(option));
+function optionsText({ options = [], rowFormat, engine }: TableDefinition): string {
+  const isSetting = (option: string) => engine === "Aria" && option.startsWith("PAGE_CHECKSUM");
+  const kept = options.filter((option) => !/^(?:\w+ DIRECTORY|UNION|TABLESPACE)\b/.test(option) && !isSetting(option));
   return [...kept, ...(rowFormat === undefined ? [] : [`ROW_FORMAT=${rowFormat}`])].sort().join(" ");
 }

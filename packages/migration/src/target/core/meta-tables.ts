@@ -25,6 +25,7 @@ export const metaTableSuffixes = [
   "fence",
   "fence_connection",
   "ddl_step",
+  "row_warning",
   "shard_group",
   "shard_source",
 ] as const;

@@ -17,7 +17,7 @@ import { binlogVersion, type LogFormat, parseFormat } from "./format-event.ts";
 import { parseMariadbGtidEvent, parseMysqlGtid, parseTaggedGtid } from "./gtid-event.ts";
 import { MalformedBinlogError } from "./malformed.ts";
 import { firstOffset, type Position } from "./position.ts";
-import { parseQuery } from "./query-event.ts";
+import { parseQuery, startTransactionClause } from "./query-event.ts";
 import { endsStatement, parseRows, type RowsTools } from "./rows-event.ts";
 import { parseTableMap, type TableMap } from "./table-map.ts";
 import type { BinlogTools } from "./tools.ts";
@@ -384,7 +384,7 @@ export class BinlogDecoder {
       case "statement":
         if (this.#inTransaction) return facts(false);
         // CREATE TABLE … SELECT of MySQL: the rows follow, up to an XID.
-        if (/^\s*CREATE\s+TABLE\b/i.test(fields.sql) && /\n\)[^\n'"]* START TRANSACTION\b|\bSTART\s+TRANSACTION\s*$/i.test(fields.sql)) {
+        if (/^\s*CREATE\s+TABLE\b/i.test(fields.sql) && startTransactionClause.test(fields.sql)) {
           this.#inTransaction = true;
           return facts(false);
         }

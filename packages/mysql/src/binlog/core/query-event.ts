@@ -202,6 +202,9 @@ function parseStatus(reader: ByteReader, writer: QueryWriter | undefined): Statu
 
 const savepointForm = /^(?:SAVEPOINT|RELEASE\s+SAVEPOINT|ROLLBACK\s+(?:WORK\s+)?TO)\b/i;
 
+/** MySQL logs CREATE TABLE … SELECT with these words, and its rows after it. Table options may follow them. */
+export const startTransactionClause = /(?<=\n\)[^\n'"]*) START TRANSACTION\b|\s+START\s+TRANSACTION\s*$/i;
+
 function roleOf(sql: string): QueryEvent["role"] {
   const head = sql.slice(0, 40).trimStart();
   if (/^(?:BEGIN|START\s+TRANSACTION)\b/i.test(head)) return "begin";

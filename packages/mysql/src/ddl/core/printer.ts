@@ -21,6 +21,7 @@ import type {
   TypeSpec,
 } from "./ast.ts";
 import { type DdlDialect, mapCharset, mapCollation } from "./collations.ts";
+import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
 import { stringSql } from "./lexer.ts";
 
@@ -54,7 +55,20 @@ const plainDefault =
 
 /** A string with the charset and the `column ->` before it, or a quoted name. */
 const stringOrName =
-  /(?:((?:`[^`]*`)+|(?<![\p{L}\d_$])[\p{L}\d_$]+)\s*(->>?)\s*)?(?:\b_(?:utf8\w*|latin1|ascii) ?)?('(?:[^'\\]|''|\\.)*')|`[^`]*`/gisu;
+  /(?:((?:`[^`]*`)+|(?<![\p{L}\d_$])[\p{L}\d_$]+)\s*(->>?)\s*)?(?:\b_(?:utf8\w*|latin1|ascii) ?|\b(_binary ?))?('(?:[^'\\]|''|\\.)*')|`[^`]*`/gisu;
+
+function hexSql(text: string): string {
+  return `x'${Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("")}'`;
+}
+
+/** MariaDB fits the current time to the column. The others take it only with the column's precision, or as an expression. */
+function fittedNow(sql: string, { name, decimals = 0 }: TypeSpec): string {
+  const now = /^CURRENT_TIMESTAMP(?:\((\d)\))?$/i.exec(sql);
+  if (now === null) return sql;
+  const digits = Number(now[1] ?? 0);
+  if ((name !== "datetime" && name !== "timestamp") || (digits > 0 && digits < decimals)) return `(${sql})`;
+  return decimals === 0 ? "CURRENT_TIMESTAMP" : `CURRENT_TIMESTAMP(${decimals})`;
+}
 
 const mysqlEngines = /^(?:innodb|myisam|memory|heap|csv|archive|blackhole|merge|mrg_myisam|federated|ndb|ndbcluster)$/i;
 const mariadbEngines = /^(?:ndb|ndbcluster)$/i;
@@ -292,8 +306,10 @@ class Printer {
    */
   #expression(sql: string): string {
     if (this.#dialect !== "mariadb") return sql;
-    return sql.replaceAll(stringOrName, (whole, column: string | undefined, arrow: string | undefined, literal: string | undefined) => {
-      if (literal === undefined || arrow === undefined) return literal ?? whole;
+    return sql.replaceAll(stringOrName, (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
+      if (literal === undefined) return whole;
+      if (arrow === undefined && binary !== undefined) return /[^ -~]|\\/.test(literal) ? hexSql(unquote(literal)) : whole;
+      if (arrow === undefined) return literal;
       const extracted = `json_extract(${column},${literal})`;
       return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
     });
@@ -304,7 +320,7 @@ class Printer {
     if (!plainDefault.test(sql)) return `(${sql})`;
     // MySQL: a literal default of a BLOB, TEXT, JSON or GEOMETRY column has to be an expression.
     if (needsExpression(type.name) && sql !== "NULL" && !sql.startsWith("(")) return `(${sql})`;
-    return sql;
+    return fittedNow(sql, type);
   }
 
   column(column: ColumnSpec): string {
@@ -329,7 +345,8 @@ class Printer {
       else text += this.#dialect === "mysql" ? " /*!80023 INVISIBLE */" : " INVISIBLE"; // older ones have it visible
     }
     if (column.defaultSql !== undefined) text += ` DEFAULT ${this.#default(column.defaultSql, column.type)}`;
-    if (column.onUpdateSql !== undefined) text += ` ON UPDATE ${column.onUpdateSql}`;
+    if (column.onUpdateSql !== undefined)
+      text += ` ON UPDATE ${this.#dialect === "mariadb" ? column.onUpdateSql : fittedNow(column.onUpdateSql, column.type)}`;
     if (column.autoIncrement) text += " AUTO_INCREMENT";
     for (const key of column.keys ?? []) text += key === "primary" ? " PRIMARY KEY" : " UNIQUE KEY";
     if (column.comment !== undefined) text += ` COMMENT ${stringSql(column.comment)}`;

@@ -176,7 +176,10 @@ export function buildColumn(
     if (context.flavor === "mariadb") column.nullable = true;
   } else if (spec.rowBound === undefined) {
     if (spec.defaultSql !== undefined && (column.nullable || !/^NULL$/i.test(spec.defaultSql))) {
-      column.defaultSql = canonicalDefault(spec.defaultSql, type, context.flavor);
+      // MySQL 9.7 takes a number as a member's name. MySQL 8 and MariaDB take it as its position.
+      const takesName = context.flavor === "mysql" && context.version >= 90_700 && type.name === "enum";
+      const isName = takesName && /^\d+$/.test(spec.defaultSql) && type.members?.includes(spec.defaultSql) === true;
+      column.defaultSql = isName ? `'${spec.defaultSql}'` : canonicalDefault(spec.defaultSql, type, context.flavor);
     } else if (spec.defaultSql === undefined && implicitTimestamp && !column.nullable && spec.onUpdateSql === undefined) {
       column.defaultSql = canonicalDefault(options.firstTimestamp ? now(type) : "'0000-00-00 00:00:00'", type, context.flavor);
       if (options.firstTimestamp) column.onUpdateSql = canonicalDefault(now(type), type, context.flavor);

@@ -1,5 +1,5 @@
 /** Builds the CREATE TABLE that reproduces a tracked table in a target of any family. */
-import { quoteIdentifier } from "../../core/quote.ts";
+import { quoteIdentifier, quoteTable } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
@@ -31,6 +31,14 @@ const vectorSince: Record<DdlDialect, number> = { mariadb: 110_700, mysql: 90_00
  * features that the target has no equivalent for.
  */
 export function targetCreateTable(table: TableDefinition, options: TargetOptions): TargetTable {
+  try {
+    return translate(table, options);
+  } catch (error) {
+    throw ddlErrors.noEqual.is(error) ? error.with({ annotate: `table ${quoteTable(table.schema, table.name)}` }) : error;
+  }
+}
+
+function translate(table: TableDefinition, options: TargetOptions): TargetTable {
   const vector = table.columns.find((column) => column.type.name === "vector");
   if (vector !== undefined && options.version !== undefined && options.version < vectorSince[options.dialect]) {
     throw ddlErrors.noEqual([options.dialect, `the type vector (column ${vector.name})`]);
@@ -173,6 +181,11 @@ export function withHashedParts(index: IndexSpec, table: TableDefinition): Index
   return { ...rest, parts, ...(name === undefined ? {} : { name }) };
 }
 
+function readsSequence(expression: string): boolean {
+  const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "");
+  return /\b(?:next|last|set)val\s*\(|\b(?:next|previous)\s+value\s+for\b/i.test(code);
+}
+
 /** The differences that are about more than the spelling of one clause. */
 function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlDialect, note: (text: string) => void): CreateTable {
   if (dialect === "mariadb") return statement;
@@ -184,6 +197,8 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
   if (bounds.size > 0) note(`columns ${[...bounds].join(", ")} (row start and end of system versioning) are left out`);
   const periods = (statement.periods ?? []).filter((period) => period.name.toUpperCase() !== "SYSTEM_TIME");
   if (periods.length > 0) refuse(`the period ${periods[0]?.name}`);
+  const numbered = dialect === "mysql" ? table.columns.find(({ defaultSql = "" }) => readsSequence(defaultSql)) : undefined;
+  if (numbered !== undefined) refuse(`the sequence in the default of column ${numbered.name}`);
   const indexes = statement.indexes.map((written) => {
     const index = dialect === "mysql" ? withHashedParts(written, table) : written;
     for (const part of index.parts) {

@@ -1,0 +1,43 @@
+import { parseCreateTable } from "@skein/mysql";
+import { expect, test } from "vitest";
+import { createFilterRisks } from "./filter-risks.ts";
+
+/** `ignored` has items such as `c: delete`; the event `some` stands for a row filter on deletes. */
+function risks(definition: string, ignored: readonly string[], logsCascades = false): string[] {
+  const rules = ignored.map((item) => item.split(": ") as [string, string]);
+  const filters = rules
+    .filter(([, event]) => event !== "some")
+    .map(([tablePattern, event]) => ({ schemaPattern: "d", tablePattern, events: [event], sqlPatterns: [], action: "Ignore" as const }));
+  const unused = { insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
+  const expressionFilters = rules
+    .filter(([, event]) => event === "some")
+    .map(([table]) => ({ name: table, schema: "d", table, deleteValueExpr: "id > 1", ...unused }));
+  const table = parseCreateTable(`CREATE TABLE c ${definition}`, { flavor: "mysql", schema: "d" });
+  return createFilterRisks({ filters, expressionFilters, caseSensitive: false }, () => true)(table, null, logsCascades).map(
+    ({ detail }) => detail,
+  );
+}
+
+test.each([
+  ["CASCADE", [], 0, 0],
+  ["CASCADE", ["c: delete"], 1, 0],
+  ["CASCADE", ["c: some"], 1, 0],
+  ["CASCADE", ["p: delete"], 0, 1],
+  ["CASCADE", ["p: some"], 0, 1],
+  ["CASCADE", ["*: delete"], 0, 0],
+  ["CASCADE", ["c: update"], 0, 0],
+  ["SET NULL", ["c: update"], 1, 0],
+  ["SET NULL", ["*: delete"], 0, 1],
+  ["RESTRICT", ["c: all"], 0, 0],
+])("ON DELETE %s with the filters %j: %i warnings, and %i if the source logs cascades", (action, ignored, unlogged, logged) => {
+  const child = `(id int, FOREIGN KEY (id) REFERENCES p (id) ON DELETE ${action})`;
+  expect([risks(child, ignored).length, risks(child, ignored, true).length]).toEqual([unlogged, logged]);
+});
+
+test("partitions are emptied in spite of a filter for their table", () => {
+  const hashed = "(id int) PARTITION BY HASH (id)";
+  expect(risks(hashed, ["c: truncate table", "c: drop table"])).toEqual([expect.stringContaining('"truncate table partition" is not')]);
+  expect(risks(hashed, ["c: truncate table", "c: truncate table partition"])).toEqual([]);
+  expect(risks("(id int)", ["c: truncate table"])).toEqual([]);
+  expect(risks("(id int) PARTITION BY LIST (id) (PARTITION p VALUES IN (1))", ["c: drop table"])).toHaveLength(1);
+});

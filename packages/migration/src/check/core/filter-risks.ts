@@ -1,0 +1,68 @@
+/** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see. */
+import type { CodedError } from "@skein/base";
+import { ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { dmErrors } from "../../errors.ts";
+import { createEventFilter, type EventFilter } from "../../filter/core/event-filter.ts";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import type { PlaceName } from "../../sync/core/written-statement.ts";
+
+/** `existing` is null if the target has no such table yet. */
+export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];
+
+type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive">;
+type Change = "update" | "delete";
+
+export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
+  const events = createEventFilter(config.filters, config);
+  const fold = (name: string) => (config.caseSensitive ? name : name.toLowerCase());
+  const heldBack = ({ schema, name }: PlaceName, change: Change): "all" | "some" | "none" => {
+    if (events.decide({ schema, table: name, eventType: change }) !== "do") return "all";
+    const expressions = config.expressionFilters
+      .filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(name))
+      .map((rule) => (change === "delete" ? rule.deleteValueExpr : rule.updateOldValueExpr + rule.updateNewValueExpr));
+    return expressions.some((text) => text !== "") ? "some" : "none";
+  };
+  const cascadeGaps: (...args: Parameters<FilterRisks>) => string[] = (source, existing, logsCascades) =>
+    cascadesOf(source).flatMap(({ parent, cause, effect, columns }) => {
+      if (!isMigrated(parent.schema, parent.name)) return [];
+      const [ofParent, ofChild] = [heldBack(parent, cause), heldBack(source, effect)];
+      const parentName = quoteTable(parent.schema, parent.name);
+      if (logsCascades) {
+        return ofParent !== "none" && ofChild !== "all"
+          ? `the source logs the cascades of filtered ${cause}s in ${parentName} as ${effect}s in this table`
+          : [];
+      }
+      const isRepeated = cascadesOf(existing ?? source).some((there) => there.cause === cause && there.columns === columns);
+      return isRepeated && ofChild !== "none" && ofParent !== "all"
+        ? `its ${effect}s are filtered, but the target's foreign key cascades the ${cause}s in ${parentName}`
+        : [];
+    });
+  return (source, existing, logsCascades) =>
+    [...new Set([...cascadeGaps(source, existing, logsCascades), ...partitionGaps(events, source)])].map((gap) =>
+      dmErrors.filterGap([quoteTable(source.schema, source.name), gap]),
+    );
+}
+
+function cascadesOf(table: TableDefinition) {
+  return (ignoresForeignKeys(table) ? [] : table.foreignKeys).flatMap((key) => {
+    const parent = { schema: key.referencedSchema ?? table.schema, name: key.referencedTable };
+    const causes = (["delete", "update"] as const).filter((cause) => isCascading([cause === "delete" ? key.onDelete : key.onUpdate]));
+    return causes.map((cause) => {
+      const effect: Change = key.onDelete === "CASCADE" ? cause : "update";
+      return { parent, cause, effect, columns: key.columns.join().toLowerCase() };
+    });
+  });
+}
+
+function partitionGaps(events: EventFilter, { schema, name, partitioning }: TableDefinition): string[] {
+  if (partitioning === undefined) return [];
+  const passes = (sql: string, ...eventTypes: string[]) =>
+    events.decideStatement({ schema, table: name, eventTypes, sql }).decision === "do";
+  const table = quoteTable(schema, name);
+  // Only partitions with values can be dropped.
+  return (/\bVALUES\b/i.test(partitioning) ? ["truncate", "drop"] : ["truncate"])
+    .filter((verb) => !passes(`${verb} table ${table}`, `${verb} table`))
+    .filter((verb) => passes(`alter table ${table} ${verb} partition p`, "alter table", `${verb} table partition`))
+    .map((verb) => `"${verb} table" is filtered, but "${verb} table partition" is not`);
+}

@@ -1,0 +1,75 @@
+/**
+ * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
+ * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
+ */
+import { type Connection, comparePositions, outlineStatement, type Position, type QueryEvent, sqlModeNames } from "@skein/mysql";
+import { endpointOf } from "../endpoint.ts";
+import { isServerFault } from "../errors.ts";
+import { createOnlineTables } from "../filter/core/online-ddl.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
+import { type Rename, renamesOf } from "../sync/core/rename-evidence.ts";
+import type { PlaceName } from "../sync/core/written-statement.ts";
+import { LogHistory } from "../sync/log-history.ts";
+import { textOf } from "../target/core/meta-tables.ts";
+import { type CopyRun, type CopyTable, isMerged, move } from "./copy-run.ts";
+import { clearTable } from "./table-place.ts";
+import { restartsMax } from "./table-steps.ts";
+
+/** Parks the finished tables that were replaced since `begin`. Every table is parked or finished before. */
+export async function parkReplacedTables(
+  run: CopyRun,
+  source: { readonly connection: Connection; readonly begin: Position; readonly filter: TableFilter },
+  signal: AbortSignal,
+): Promise<void> {
+  const { config, world } = run;
+  const tools = config.onlineDdl ? createOnlineTables(config.shadowTableRules, config.trashTableRules) : null;
+  const replaced = new Set<CopyTable>();
+  try {
+    for await (const { from, to, end } of loggedRenames(run, source.connection, source.begin, signal)) {
+      // Replication turns a tool's swap into an ALTER.
+      if (!source.filter.tableAllowed(from.schema, from.name) || (tools?.classify(from.name).kind ?? "real") !== "real") continue;
+      const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
+      const table = find(run, to);
+      if (table?.row.state === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    // Replication reads the same events, and reports it if they are gone.
+    if (!isServerFault(error)) throw error;
+    world.log.warn("the copy could not look for renamed tables", { task: config.name, source: config.sourceId, error });
+  }
+  for (const table of replaced) {
+    if (++table.restarts > restartsMax || (await isMerged(run, table, signal))) continue;
+    await clearTable(run, table, signal);
+    move(table, { kind: "park" });
+  }
+}
+
+/** The binlog of a long copy is large, so it is read only if a table has come or gone since its first event. */
+async function* loggedRenames(run: CopyRun, connection: Connection, begin: Position, signal: AbortSignal) {
+  const history = new LogHistory(run.world, endpointOf(run.config.from), async () => connection);
+  let isWorthReading = run.tables.some(({ row }) => row.state === "gone");
+  for await (const event of history.since({ ...begin, gtidSet: null }, signal)) {
+    if (event.kind !== "query" && event.kind !== "rows") continue;
+    isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
+    if (!isWorthReading) return;
+    if (event.kind === "query") yield* renamesIn(event, run.flavor).map((rename) => ({ ...rename, end: event.end }));
+  }
+}
+
+async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds: number, signal: AbortSignal): Promise<boolean> {
+  // The times of files come from a clock that may be a little behind the server's.
+  const sql = `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE UNIX_TIMESTAMP(CREATE_TIME) >= ${sinceSeconds - 1}`;
+  const { rows } = await connection.query(sql, signal);
+  return rows.some(([schema, name]) => find(run, { schema: textOf(schema ?? ""), name: textOf(name ?? "") }) !== undefined);
+}
+
+function renamesIn({ role, sql, sqlMode, schema }: QueryEvent, flavor: CopyRun["flavor"]): readonly Rename[] {
+  if (role !== "statement" || !/\bRENAME\b/i.test(sql)) return [];
+  const outline = outlineStatement(sql, { flavor, sqlMode: sqlModeNames(sqlMode ?? 0n, flavor).join(",") });
+  return outline === null ? [] : renamesOf(outline, schema);
+}
+
+function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {
+  return tables.find((table) => table.schema === schema && table.table === name);
+}

@@ -1,0 +1,70 @@
+/** The text of a rebuilt statement in the target's dialect. */
+import {
+  type ColumnDefinition,
+  type ColumnSpec,
+  type DdlDialect,
+  type DdlStatement,
+  printStatement,
+  type QueryEvent,
+  statementSchema,
+  targetCreateTable,
+} from "@skein/mysql";
+import { withRoutedKeys } from "../filter/core/router.ts";
+import { type DdlHandlerOptions } from "./ddl-options.ts";
+import { commentVersion } from "./server-defaults.ts";
+
+/**
+ * Prints the statement for the target, spelling out defaults that may differ. A unique key with another collation treats other values
+ * as equal, which would lose rows.
+ */
+export function printRebuilt(
+  options: DdlHandlerOptions & { readonly dialect: DdlDialect },
+  statement: DdlStatement,
+  routed: DdlStatement,
+  event: QueryEvent,
+  isSpelledOut: boolean,
+): string {
+  const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target } = options;
+  const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
+  const printing = { dialect, collations: target.collations };
+  if (spellOut || isSpelledOut || dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion)) {
+    if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
+      const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
+      if (tracked !== undefined) {
+        const columns = tracked.columns.map((column, at) => withWrittenFloat(column, statement.columns[at]));
+        const table = {
+          ...withRoutedKeys(tracked, router),
+          columns,
+          schema: routed.table.schema ?? tracked.schema,
+          name: routed.table.name,
+        };
+        const nextNumber = statement.options?.find(({ name }) => name === "AUTO_INCREMENT");
+        const { sql, notes } = targetCreateTable(table, {
+          ...printing,
+          ifNotExists: statement.ifNotExists === true,
+          ...(nextNumber === undefined ? {} : { nextNumber }),
+        });
+        for (const text of notes) note(text);
+        return sql;
+      }
+    }
+  }
+  if (routed.kind === "createDatabase" || (routed.kind === "alterDatabase" && setsCharset(routed))) {
+    const schema = tracker.schema(statementSchema(statement) ?? event.schema);
+    const spelled = { ...routed.options, ...(schema === undefined ? {} : { charset: schema.charset, collation: schema.collation }) };
+    return printStatement({ ...routed, options: spelled }, { ...printing, note });
+  }
+  return printStatement(routed, { ...printing, note });
+}
+
+/** Whether the statement alone determines the defaults of its schema. */
+export function setsCharset(statement: DdlStatement): boolean {
+  if (statement.kind === "createDatabase") return statement.ifNotExists !== true;
+  return statement.kind === "alterDatabase" && (statement.options.charset ?? statement.options.collation) !== undefined;
+}
+
+/** The tracker keeps a FLOAT's default as servers print it, with six digits. */
+function withWrittenFloat(column: ColumnDefinition, written: ColumnSpec | undefined): ColumnDefinition {
+  const isRounded = column.type.name === "float" && written?.name === column.name && /^'?[-+.\d]/.test(written.defaultSql ?? "");
+  return isRounded && written.defaultSql !== undefined ? { ...column, defaultSql: written.defaultSql } : column;
+}

@@ -1,0 +1,96 @@
+/** The part of rebuilt statements that concerns the tables of gh-ost and pt-online-schema-change. */
+
+import {
+  type DdlStatement,
+  mapTables,
+  outlineStatement,
+  printStatement,
+  type QueryEvent,
+  statementRenames,
+  statementTables,
+} from "@skein/mysql";
+import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
+import type { PlaceName } from "./core/written-statement.ts";
+import { type DdlHandlerOptions } from "./ddl-options.ts";
+import { parseOwn } from "./logged-ddl.ts";
+import { refuseOwnValues } from "./refused-alters.ts";
+import { refuseSharedAlter } from "./shared-tables.ts";
+import { checkToolValues } from "./tool-values.ts";
+
+/** Throws if a rename that involves a tool's tables is no swap that can be followed. */
+export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, event: QueryEvent): void {
+  if (statement.kind !== "renameTables" || options.online === null) return;
+  const place = ({ schema, name }: { readonly schema?: string; readonly name: string }) => ({
+    schema: schema ?? event.schema,
+    table: name,
+  });
+  const renames = statementRenames(statement).map(({ from, to }) => ({ from: place(from), to: place(to) }));
+  const { online, tables } = options;
+  const isTools = renames.some(
+    ({ from, to }) => online.isToolTable(from.schema, from.table) || online.isToolRename(from.schema, from.table, to.table),
+  );
+  if (isTools && renames.some(({ from }) => tables.isWanted(from.schema, from.table))) online.checkSwap(renames, event.sql.slice(0, 500));
+}
+
+/** Call before the ALTERs that a tool has run on its shadow table run on the real one. */
+export async function checkTool(
+  options: DdlHandlerOptions,
+  { ddls, ghostSchema, ghostTable }: OnlineDdlRecord,
+  table: PlaceName,
+  event: QueryEvent,
+  signal: AbortSignal,
+) {
+  const { flavor, tables } = options;
+  for (const sql of tables.isWanted(table.schema, table.name) && !tables.isCopied(table.schema, table.name, event.end) ? ddls : []) {
+    const outline = outlineStatement(sql, { flavor });
+    if (outline !== null) await refuseOwnValues(options, outline, table, signal);
+    await refuseSharedAlter(options, table, parseOwn(options, sql), { ...event, sql }, signal);
+  }
+  const statements = ddls.flatMap((sql) => parseOwn(options, sql));
+  await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
+}
+
+/** What a single statement means for the record of a tool's run. */
+export function toolAction(options: DdlHandlerOptions, statement: DdlStatement): OnlineDdlAction {
+  const { online, flavor } = options;
+  if (online === null) return { kind: "passThrough" };
+  const [first] = statementTables(statement);
+  if (first?.schema === undefined) return { kind: "passThrough" };
+  const [rename] = statementRenames(statement);
+  const isTools =
+    statementTables(statement).some(({ schema = "", name }) => online.isToolTable(schema, name)) ||
+    (rename !== undefined && online.isToolRename(first.schema, rename.from.name, rename.to.name));
+  if (!isTools) return { kind: "passThrough" };
+  const place = { schema: first.schema, table: first.name };
+  if (rename !== undefined && statement.kind === "renameTables") {
+    return online.handle({
+      kind: "rename",
+      ...place,
+      toSchema: rename.to.schema ?? first.schema,
+      toTable: rename.to.name,
+      sql: printStatement(statement, { dialect: flavor }),
+    });
+  }
+  switch (statement.kind) {
+    case "createTable":
+    case "createTableLike":
+      return online.handle({ kind: "create", ...place });
+    case "dropTables":
+      return online.handle({ kind: "drop", ...place });
+    case "alterTable":
+    case "createIndex":
+    case "dropIndex": {
+      const { realTable } = online.classify(first.name);
+      const onReal = mapTables(statement, (schema, table) => ({ schema, name: table === first.name ? realTable : table }));
+      return online.handle({ kind: "alter", ...place, sqlOnReal: printStatement(onReal, { dialect: flavor }) });
+    }
+    case "renameTables":
+    case "truncateTable":
+    case "createDatabase":
+    case "alterDatabase":
+    case "dropDatabase":
+    case "other":
+      // TRUNCATE and the like of a tool's own table are of no concern to the real one.
+      return online.classify(first.name).kind === "real" ? { kind: "passThrough" } : { kind: "nothing" };
+  }
+}

@@ -1,0 +1,74 @@
+/** Warnings that rows may differ, as stored in the target. The table exists only once there has been one. */
+import { CodedError, type CodedErrorFields, hexDigest } from "@skein/base";
+import type { Pool } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
+import { isMissingTable } from "./target-errors.ts";
+
+export type WarningPlace = Pick<SubtaskConfig, "metaSchema" | "name" | "sourceId">;
+
+export interface StoredWarning {
+  /** Changes when the warning is raised again, so that a comparison which began earlier does not clear it. */
+  readonly number: bigint;
+  readonly key: string;
+  readonly warning: CodedError;
+}
+
+type Queries = Pick<Pool, "query">;
+
+const rowWarningTable = ({ metaSchema, name }: WarningPlace): string => metaTable(metaSchema, name, "row_warning");
+
+export function createRowWarningTable(place: WarningPlace): string {
+  return `CREATE TABLE IF NOT EXISTS ${rowWarningTable(place)} (
+  \`number\` bigint NOT NULL AUTO_INCREMENT,
+  \`id\` varchar(64) NOT NULL,
+  \`digest\` char(64) NOT NULL,
+  \`warning\` longtext NOT NULL,
+  PRIMARY KEY (\`number\`),
+  UNIQUE KEY (\`id\`,\`digest\`)
+) ${metaTableOptions}`;
+}
+
+/** Null removes the warning. */
+export function warningStatement(place: WarningPlace, key: string, warning: CodedError | null): string {
+  const [table, id, digest] = [rowWarningTable(place), textLiteral(place.sourceId), textLiteral(hexDigest("sha256", Buffer.from(key)))];
+  if (warning === null) return `DELETE FROM ${table} WHERE id = ${id} AND digest = ${digest}`;
+  const { code, scope, level, detail, rawCause, workaround } = warning;
+  const fields: CodedErrorFields = { code, class: warning.class, scope, level, detail, rawCause, workaround };
+  return `REPLACE INTO ${table} (id, digest, warning) VALUES (${id}, ${digest}, ${textLiteral(JSON.stringify({ key, ...fields }))})`;
+}
+
+/** Oldest first. `target` is in "bytes" mode. */
+export async function listWarnings(target: Queries, place: WarningPlace, signal: AbortSignal): Promise<StoredWarning[]> {
+  const rows = await select(target, "`number`, warning", place, signal);
+  const stored = rows.map(([number, text]) => {
+    const { key, ...fields } = JSON.parse(textOf(text ?? "")) as CodedErrorFields & { readonly key: string };
+    return { number: BigInt(number ?? 0), key, warning: new CodedError(fields) };
+  });
+  return stored.sort((a, b) => Number(a.number - b.number));
+}
+
+export async function countWarnings(target: Queries, place: WarningPlace, signal: AbortSignal): Promise<number> {
+  return Number((await select(target, "COUNT(*)", place, signal))[0]?.[0] ?? 0);
+}
+
+/** Lists the warnings of all these sources. `clear` removes them, but none that was raised since, and returns their texts. */
+export async function presentWarnings(target: Queries, places: readonly [WarningPlace, ...WarningPlace[]], signal: AbortSignal) {
+  const all = (await Promise.all(places.map((place) => listWarnings(target, place, signal)))).flat();
+  return {
+    async clear(): Promise<string[]> {
+      const numbers = all.map(({ number }) => number).join();
+      if (all.length > 0) await target.query(`DELETE FROM ${rowWarningTable(places[0])} WHERE \`number\` IN (${numbers})`, signal);
+      return all.map(({ warning }) => `${warning.code}: ${warning.detail}`);
+    },
+  };
+}
+
+async function select(target: Queries, what: string, place: WarningPlace, signal: AbortSignal) {
+  try {
+    return (await target.query(`SELECT ${what} FROM ${rowWarningTable(place)} WHERE id = ${textLiteral(place.sourceId)}`, signal)).rows;
+  } catch (error) {
+    if (isMissingTable(error)) return [];
+    throw error;
+  }
+}
