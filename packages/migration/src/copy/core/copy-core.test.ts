@@ -227,6 +227,11 @@ test.each([
   expect(chosen.join(" ")).toBe(expected);
 });
 
+test.each(["", "-B a", "-f 'a.*'"])("extra-args %j keep a table that is added to a migrated schema", (text) => {
+  const added = { schemaAllowed: () => false, tableAllowed: () => true };
+  expect(askedTables(parseExtraArguments(text), added).tableAllowed("a", "t")).toBe(true);
+});
+
 test.each(["-f shop", "-f @rules.txt", "-f '!a.t'", "-f '/(/.t'"])("extra-args %j are refused", (text) => {
   expect(() => parseExtraArguments(text)).toThrow("extra-args: -f");
 });

@@ -28,13 +28,14 @@ interface FilterRule {
 /** What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides. */
 export function askedTables({ tables, databases, filters }: DumperArguments, listed: TableFilter): TableFilter {
   if (tables.length > 0) return { schemaAllowed: () => false, tableAllowed: (schema, table) => tables.includes(`${schema}.${table}`) };
+  const isInDatabases = (schema: string) => databases.length === 0 || databases.includes(schema);
   const schemaAllowed = (schema: string) =>
     listed.schemaAllowed(schema) &&
-    (databases.length === 0 || databases.includes(schema)) &&
+    isInDatabases(schema) &&
     (filters.length === 0 || filters.some((rule) => !rule.isExcluded && rule.schema.test(schema)));
   const tableAllowed = (schema: string, table: string) =>
-    schemaAllowed(schema) &&
     listed.tableAllowed(schema, table) &&
+    isInDatabases(schema) &&
     (filters.length === 0 || filters.findLast((rule) => rule.schema.test(schema) && rule.table.test(table))?.isExcluded === false);
   return { schemaAllowed, tableAllowed };
 }

@@ -8,6 +8,7 @@ import type { TableFilterRules, TablePattern } from "../../config/subtask-config
 import { compilePattern, type NamePattern } from "./name-pattern.ts";
 
 export interface TableFilter {
+  /** About the schema itself, not its tables: a table can be added to a task that already has its schema. */
   schemaAllowed(schema: string): boolean;
   tableAllowed(schema: string, table: string): boolean;
 }
