@@ -98,14 +98,18 @@ export class SimulatedCluster {
 
   /** The host's next process runs in a new boot. */
   powerOff(host: number): void {
-    for (const process of this.#processes) if (process.host === host) process.kill();
+    this.#killAll(host);
     this.#boots.set(host, this.#processes.length);
   }
 
   /** The host's next process runs in the same boot, but cannot see the earlier ones. */
   removeContainer(host: number): void {
-    for (const process of this.#processes) if (process.host === host) process.kill();
+    this.#killAll(host);
     this.#containers.set(host, this.#processes.length);
+  }
+
+  #killAll(host: number): void {
+    for (const process of this.#processes) if (process.host === host) process.kill();
   }
 
   /** Of all hosts, and of the storage with its write cache. */

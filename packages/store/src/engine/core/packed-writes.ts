@@ -15,7 +15,7 @@ export function joined(batch: readonly KeyWrites[]): PackedWrites {
   let at = 0;
   const next = () => {
     for (let write = batch[at]; write !== undefined; write = batch[at]) {
-      const span = write.kind === "packed" ? write.next() : spanOf(write);
+      const span = write.kind === "packed" ? write.next() : spanOfWrite(write);
       if (write.kind !== "packed" || span === null) at++;
       if (span !== null) return span;
     }
@@ -24,7 +24,7 @@ export function joined(batch: readonly KeyWrites[]): PackedWrites {
   return { kind: "packed", next };
 }
 
-function spanOf(write: Extract<EngineWrite, KeyWrites>): WriteSpan {
+function spanOfWrite(write: Extract<EngineWrite, KeyWrites>): WriteSpan {
   const { family, key } = write;
   const bytes = write.kind === "put" ? Buffer.concat([key, write.value]) : key;
   return { family, isPut: write.kind === "put", bytes, keyAt: 0, keyEnd: key.length, valueAt: key.length, valueEnd: bytes.length };
