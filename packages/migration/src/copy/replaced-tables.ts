@@ -2,14 +2,24 @@
  * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
  */
-import { type Connection, comparePositions, outlineStatement, type Position, type QueryEvent, sqlModeNames } from "@skein/mysql";
+import {
+  type Connection,
+  comparePositions,
+  outlineStatement,
+  type Position,
+  type QueryEvent,
+  type StatementOutline,
+  sqlModeNames,
+} from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
-import { createOnlineTables } from "../filter/core/online-ddl.ts";
+import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { type Rename, renamesOf } from "../sync/core/rename-evidence.ts";
-import type { PlaceName } from "../sync/core/written-statement.ts";
+import { renamesOf } from "../sync/core/rename-evidence.ts";
+import { keyOf } from "../sync/core/table-key.ts";
+import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
+import { isSignedCreate, isToolTrigger } from "../sync/tool-runs.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, isMerged, move } from "./copy-run.ts";
 import { clearTable } from "./table-place.ts";
@@ -22,12 +32,10 @@ export async function parkReplacedTables(
   signal: AbortSignal,
 ): Promise<void> {
   const { config, world } = run;
-  const tools = config.onlineDdl ? createOnlineTables(config.shadowTableRules, config.trashTableRules) : null;
   const replaced = new Set<CopyTable>();
   try {
     for await (const { from, to, end } of loggedRenames(run, source.connection, source.begin, signal)) {
-      // Replication turns a tool's swap into an ALTER.
-      if (!source.filter.tableAllowed(from.schema, from.name) || (tools?.classify(from.name).kind ?? "real") !== "real") continue;
+      if (!source.filter.tableAllowed(from.schema, from.name)) continue;
       const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
       const table = find(run, to);
       if (table?.row.state === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
@@ -48,12 +56,43 @@ export async function parkReplacedTables(
 /** The binlog of a long copy is large, so it is read only if a table has come or gone since its first event. */
 async function* loggedRenames(run: CopyRun, connection: Connection, begin: Position, signal: AbortSignal) {
   const history = new LogHistory(run.world, endpointOf(run.config.from), async () => connection);
+  const { onlineDdl, shadowTableRules, trashTableRules } = run.config;
+  const shadows = onlineDdl ? new Shadows(createOnlineTables(shadowTableRules, trashTableRules)) : null;
   let isWorthReading = run.tables.some(({ row }) => row.state === "gone");
   for await (const event of history.since({ ...begin, gtidSet: null }, signal)) {
     if (event.kind !== "query" && event.kind !== "rows") continue;
     isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
     if (!isWorthReading) return;
-    if (event.kind === "query") yield* renamesIn(event, run.flavor).map((rename) => ({ ...rename, end: event.end }));
+    if (event.kind !== "query") continue;
+    const outline = outlineOf(event, run.flavor);
+    if (outline === null) continue;
+    shadows?.watch(outline, event);
+    // Replication turns a tool's swap into an ALTER.
+    for (const rename of renamesOf(outline, event.schema)) if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end };
+  }
+}
+
+/** The shadow tables that a tool is seen to work on. A name alone proves nothing. */
+class Shadows {
+  readonly #tools: OnlineTables;
+  readonly #seen = new Map<string, PlaceName & { isTools: boolean }>();
+
+  constructor(tools: OnlineTables) {
+    this.#tools = tools;
+  }
+
+  watch(outline: StatementOutline, { sql, schema }: QueryEvent): void {
+    for (const shadow of this.#seen.values()) shadow.isTools ||= isToolTrigger(outline, sql, shadow.name);
+    const [made] = outline.what.startsWith("create table") ? concernedNames(outline, schema) : [];
+    if (made === undefined || this.#tools.classify(made.name).kind !== "shadow") return;
+    this.#seen.set(keyOf(made.schema, made.name), { ...made, isTools: isSignedCreate(outline, sql) });
+  }
+
+  /** Forgets a table that is renamed. Returns whether it was a tool's. */
+  take({ schema, name }: PlaceName): boolean {
+    const shadow = this.#seen.get(keyOf(schema, name));
+    this.#seen.delete(keyOf(schema, name));
+    return shadow?.isTools === true;
   }
 }
 
@@ -64,10 +103,9 @@ async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds:
   return rows.some(([schema, name]) => find(run, { schema: textOf(schema ?? ""), name: textOf(name ?? "") }) !== undefined);
 }
 
-function renamesIn({ role, sql, sqlMode, schema }: QueryEvent, flavor: CopyRun["flavor"]): readonly Rename[] {
-  if (role !== "statement" || !/\bRENAME\b/i.test(sql)) return [];
-  const outline = outlineStatement(sql, { flavor, sqlMode: sqlModeNames(sqlMode ?? 0n, flavor).join(",") });
-  return outline === null ? [] : renamesOf(outline, schema);
+function outlineOf({ role, sql, sqlMode }: QueryEvent, flavor: CopyRun["flavor"]): StatementOutline | null {
+  if (role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(sql)) return null;
+  return outlineStatement(sql, { flavor, sqlMode: sqlModeNames(sqlMode ?? 0n, flavor).join(",") });
 }
 
 function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {

@@ -449,24 +449,54 @@ test("tables that MySQL cannot have fail the precheck by name, unless the target
   ]);
 });
 
-test.each([
+describe.each([
   ["MariaDB", () => [mariadb10, mariadb11] as const],
   ["MySQL", () => [mysql8, mysql9] as const],
-])("%s: a copied table that is replaced before the copy ends is copied again", async (_family, pair) => {
-  const [source, target] = pair();
-  await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
-  const config = testSubtask(source, target, { mode: "all", name: "rotated" });
-  const rotation = "USE d; CREATE TABLE n LIKE u; INSERT n VALUES (2); RENAME TABLE u TO u_old, n TO u; INSERT u VALUES (3)";
-  let rotated: Promise<unknown> | undefined;
-  const pace = async () => {
-    const status = copy.status();
-    if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished")) await (rotated ??= source.sql(rotation));
-  };
-  await using copy = createCopyUnit(world, config, { worker: "w1", pace });
-  await copy.run(never);
-  await using connection = await openSource(world, config.to, never);
-  await catchUp(config, world, await loadCopyState(connection, config, connection.flavor, never));
-  expect(await expectEqual(source, target, "d")).toBe(3);
+])("%s: a table that is swapped once its copy is finished", (_family, pair) => {
+  /** Runs `during` before the whole copy ends and `after` behind it. Returns the target's tables. */
+  async function migrate(during: string, after = "DO 0"): Promise<string[]> {
+    const [source, target] = pair();
+    await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
+    const config = testSubtask(source, target, { mode: "all", name: "rotated" });
+    let swapped: Promise<unknown> | undefined;
+    const pace = async () => {
+      const status = copy.status();
+      if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished"))
+        await (swapped ??= source.sql(`USE d; ${during}`));
+    };
+    await using copy = createCopyUnit(world, config, { worker: "w1", pace });
+    await copy.run(never);
+    await source.sql(`USE d; ${after}`);
+    await using connection = await openSource(world, config.to, never);
+    await catchUp(config, world, await loadCopyState(connection, config, connection.flavor, never));
+    expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+    return (await target.sql("SHOW TABLES FROM d")).map((row) => String(row["Tables_in_d"])).sort();
+  }
+
+  test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {
+    const rotation = `CREATE TABLE ${name} LIKE u; INSERT ${name} VALUES (2); RENAME TABLE u TO _u_old, ${name} TO u; INSERT u VALUES (3)`;
+    expect(await migrate(rotation)).toEqual(["_u_old", "u"]);
+  });
+
+  const ghost = [
+    "CREATE /* gh-ost */ TABLE _u_ghc (id INT PRIMARY KEY); CREATE /* gh-ost */ TABLE _u_gho LIKE u; ALTER TABLE _u_gho ADD c INT",
+    "INSERT _u_gho (id) SELECT id FROM u; RENAME TABLE u TO _u_del, _u_gho TO u",
+    "DROP TABLE _u_ghc; DROP TABLE _u_del",
+  ];
+  const percona = [
+    `CREATE TABLE _u_new LIKE u; ALTER TABLE _u_new ADD c INT;
+      CREATE TRIGGER pt_osc_d_u_ins AFTER INSERT ON u FOR EACH ROW REPLACE INTO _u_new (id) VALUES (NEW.id)`,
+    "INSERT _u_new (id) SELECT id FROM u; RENAME TABLE u TO _u_old, _u_new TO u",
+    "DROP TABLE _u_old",
+  ];
+  test.each([
+    ["gh-ost", 1, ghost],
+    ["gh-ost", 2, ghost],
+    ["pt-online-schema-change", 1, percona],
+    ["pt-online-schema-change", 2, percona],
+  ])("has no tables of %s beside it if the copy ends after step %d", async (_tool, count, steps) => {
+    expect(await migrate(steps.slice(0, count).join(";"), steps.slice(count).join(";"))).toEqual(["u"]);
+  });
 });
 
 describe("defaults that the servers read differently", () => {

@@ -48,7 +48,7 @@ import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
-import { checkSwap, checkTool, toolAction } from "./tool-statements.ts";
+import { checkSwap, checkTool, dropCopiedToolTable, toolAction } from "./tool-statements.ts";
 import { sessionEngine } from "./unlogged-options.ts";
 
 export interface RebuiltDdlOptions extends DdlHandlerOptions {
@@ -104,6 +104,7 @@ export class RebuiltDdl {
   }
 
   async #single(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
+    await dropCopiedToolTable(this.#options, statement, event, signal);
     const online = toolAction(this.#options, statement);
     switch (online.kind) {
       case "nothing":

@@ -164,6 +164,12 @@ export class Tables {
     return order.isCovered({ start: end, end, gtid }, copy.table(schema, table)?.low ?? copy.end);
   }
 
+  /** Whether the copy brought a table of this name to the target before the change ending there. */
+  wasCopiedBefore(schema: string, table: string, end: Position): boolean {
+    const { copy, filter } = this.#options;
+    return copy?.table(schema, table) != null && filter.tableAllowed(schema, table) && !this.isCopied(schema, table, end);
+  }
+
   /** Whether the copy may have read some of the table's rows after the change ending there. */
   mayBeCopied(schema: string, table: string, end: Position): boolean {
     const { copy, order } = this.#options;

@@ -22,6 +22,11 @@ export function isToolTrigger({ what, names }: StatementOutline, sql: string, sh
   return [/`/, /[\s.("]/].some((separator) => sql.toLowerCase().split(separator).includes(shadow.toLowerCase()));
 }
 
+/** Whether the statement is gh-ost's creation of a table. */
+export function isSignedCreate({ what }: StatementOutline, sql: string): boolean {
+  return what.startsWith("create table") && signature.test(sql);
+}
+
 export class ToolRuns {
   readonly #options: ToolRunsOptions;
 
@@ -65,7 +70,7 @@ export class ToolRuns {
     if (online.isToolTable(schema, name)) return;
     // gh-ost shortens long names and can be given others. A shadow that does not name its table is followed like any other.
     const isMisnamed = outline.names.some(({ role, name: like }) => role === "like" && like !== realTable);
-    if (isCreate && signature.test(event.sql) && !isMisnamed) {
+    if (isSignedCreate(outline, event.sql) && !isMisnamed) {
       const record = online.begin(schema, name);
       if (record !== null) await save(record, false);
       return;

@@ -6,10 +6,12 @@ import {
   outlineStatement,
   printStatement,
   type QueryEvent,
+  quoteTable,
   statementRenames,
   statementTables,
 } from "@skein/mysql";
 import type { OnlineDdlAction, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
@@ -48,6 +50,25 @@ export async function checkTool(
   }
   const statements = ddls.flatMap((sql) => parseOwn(options, sql));
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
+}
+
+/** The copy takes a tool's tables like any others. They leave the target when the statement drops or renames them in the source. */
+export async function dropCopiedToolTable(
+  options: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { online, tables, router, target } = options;
+  const [table] = statement.kind === "dropTables" || statement.kind === "renameTables" ? statementTables(statement) : [];
+  if (table === undefined) return;
+  const { schema = event.schema, name } = table;
+  if (online?.isToolTable(schema, name) !== true || !tables.wasCopiedBefore(schema, name, event.end)) return;
+  const route = router.route(schema, name);
+  // Under another name, it may hold the rows of real tables.
+  if (route.table !== name) return;
+  await target.ddl(bytesOf(`DROP TABLE IF EXISTS ${quoteTable(route.schema, name)}`), { signal, assignments: ["foreign_key_checks = 0"] });
+  tables.forget();
 }
 
 /** What a single statement means for the record of a tool's run. */
