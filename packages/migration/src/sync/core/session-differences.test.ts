@@ -20,3 +20,11 @@ test.each([
   const sql = `ALTER TABLE t ADD ${column}`;
   expect(encodingDifference({ sql, sqlBytes: Buffer.from(sql, encoding) }, { flavor: "mariadb", sqlMode: "" }) !== null).toBe(differs);
 });
+
+test.each([
+  [String.raw`c TEXT DEFAULT ('a\nb')`, true],
+  [String.raw`c TEXT AS (CONCAT(LEFT(s, 1), 'a\nb'))`, true],
+  [String.raw`c TEXT DEFAULT ('ab'), ADD e ENUM('a\nb') DEFAULT 'a\nb'`, false],
+])("in MySQL's NO_BACKSLASH_ESCAPES mode, %s differs: %s", (column, differs) => {
+  expect(modeDifference(`ALTER TABLE t ADD ${column}`, { flavor: "mysql", sqlMode: "NO_BACKSLASH_ESCAPES" }) !== null).toBe(differs);
+});

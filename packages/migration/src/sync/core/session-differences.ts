@@ -12,7 +12,13 @@ const oracleFunctions = /^(?:CONCAT|DECODE|LENGTH|[LR]PAD|[LR]?TRIM|(?:REGEXP_)?
 /** Describes what the statement needs its SQL mode for; null if translating it is safe. */
 export function modeDifference(sql: string, dialect: Dialect): string | null {
   const modes = dialect.sqlMode.split(",");
+  const doublesBackslashes = dialect.flavor === "mysql" && modes.includes("NO_BACKSLASH_ESCAPES");
+  let expressionDepth = 0;
   for (const [previous, token] of tokenPairs(sql, dialect)) {
+    if (token.keyword === "(" && (expressionDepth > 0 || /^(?:DEFAULT|AS|CHECK)$/.test(previous.keyword))) expressionDepth++;
+    else if (token.keyword === ")" && expressionDepth > 0) expressionDepth--;
+    if (doublesBackslashes && expressionDepth > 0 && token.kind === "string" && token.text.includes("\\"))
+      return "MySQL doubles the backslashes of an expression in the source's NO_BACKSLASH_ESCAPES mode";
     if (modes.includes("ORACLE") && token.keyword === "(" && oracleFunctions.test(previous.keyword))
       return `${previous.keyword}() gives other results in the source's ORACLE mode`;
     if (modes.includes("EMPTY_STRING_IS_NULL") && previous.keyword === "DEFAULT" && token.kind === "string" && token.text === "")
