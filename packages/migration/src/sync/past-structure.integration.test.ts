@@ -37,11 +37,12 @@ test.each([
   },
 );
 
-test("rows from before an ALTER that reorders an ENUM and a SET have the target's members", async () => {
+test("rows from before an ALTER of an ENUM and a SET are read only if the target has their first members", async () => {
   await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
   await using target = await startMariadb(world);
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('new','paid'), s SET('a','b'))";
   const logged = `INSERT t VALUES (1, 'new', 'a');
-    ALTER TABLE t MODIFY e ENUM('void','new','paid'), MODIFY s SET('b','a'); INSERT t VALUES (2, 'new', 'a')`;
+    ALTER TABLE t MODIFY e ENUM('new','paid','void'), MODIFY s SET('a','b','c'); INSERT t VALUES (2, 'void', 'c')`;
   await check(source, target, { copied, logged });
+  await check(source, target, { prepared: copied.replace("'new','paid'", "'paid','new'"), copied, logged, stopsWith: 44007 });
 });

@@ -6,7 +6,7 @@ import { type ColumnDefinition, type DdlStatement, statementRenames, type TableD
 import { standsForJson } from "./first-structure.ts";
 
 export function encodeDifferently(present: TableDefinition, target: TableDefinition): boolean {
-  const differs = (column: ColumnDefinition) => (differingTwin(column, target) ?? otherMembers(column, target)) !== undefined;
+  const differs = (column: ColumnDefinition) => (differingTwin(column, target) ?? fewerMembers(column, target)) !== undefined;
   return present.charset !== target.charset || present.columns.some(differs);
 }
 
@@ -25,7 +25,7 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
     );
   const redefined = changes.flatMap((change) => ("column" in change ? [change.column] : []));
   const withPastMembers = (column: ColumnDefinition): ColumnDefinition => {
-    const members = redefined.some(({ name }) => isSameName(name, column.name)) ? otherMembers(column, target) : undefined;
+    const members = redefined.some(({ name }) => isSameName(name, column.name)) ? fewerMembers(column, target) : undefined;
     return members === undefined ? column : { ...column, type: { ...column.type, members } };
   };
   const columns = present.columns.map(withPastMembers).map((column) => {
@@ -56,9 +56,12 @@ function differingTwin({ name, type }: ColumnDefinition, target: TableDefinition
   return twin?.type.charset === type.charset && twin?.type.unsigned === type.unsigned ? undefined : twin;
 }
 
-function otherMembers({ name, type }: ColumnDefinition, target: TableDefinition): ColumnDefinition["type"]["members"] {
+/** The target's members, if the source has only more at the end. Any other order may be the user's own, and says nothing about the past. */
+function fewerMembers({ name, type }: ColumnDefinition, target: TableDefinition): ColumnDefinition["type"]["members"] {
   const twin = target.columns.find((column) => isSameName(column.name, name))?.type;
-  return twin?.name === type.name && JSON.stringify(twin.members) !== JSON.stringify(type.members) ? twin.members : undefined;
+  const { members = [] } = type;
+  if (twin?.name !== type.name || twin.members === undefined || twin.members.length >= members.length) return undefined;
+  return twin.members.every((member, at) => member === members[at]) ? twin.members : undefined;
 }
 
 function isSameName(one: string | undefined, other: string): boolean {
