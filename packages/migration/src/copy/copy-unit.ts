@@ -56,6 +56,8 @@ export interface CopyUnitOptions {
 
 const defaultChunkBytes = 16 * 1024 * 1024;
 const defaultStatementBytes = 512 * 1024;
+/** Each round copies the tables that were created or changed during the one before. */
+const roundsMax = 1000;
 
 export function createCopyUnit(world: World, config: SubtaskConfig, options: CopyUnitOptions): Unit {
   return new CopyUnit(world, config, options);
@@ -229,7 +231,7 @@ class CopyUnit implements Unit {
     };
     /** Every table that was there at this position is known. */
     let end: Position | null = null;
-    for (;;) {
+    for (let round = 0; ; round++) {
       await this.#register(run, control, asked, signal);
       if (end !== null && config.mode !== "full") {
         const { filter } = this.#options.selection ?? selectionOf(config);
@@ -241,6 +243,10 @@ class CopyUnit implements Unit {
           if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
         }
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
+      }
+      if (round === roundsMax) {
+        const problem = `after ${roundsMax} passes, the source still has new or changed tables`;
+        throw dmErrors.dumpRun([`${problem}; resume the task when that has ended, or exclude short-lived tables`]);
       }
       this.#hasStarted = true;
       this.#note();

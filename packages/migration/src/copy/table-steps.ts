@@ -15,6 +15,7 @@ import { planReading } from "./table-reading.ts";
 import { copyWhole } from "./whole-table.ts";
 
 export const restartsMax = 10;
+const beginTriesMax = 100;
 
 /** Watermark, structure and target table; then it is read in chunks. */
 export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLink, signal: AbortSignal): Promise<void> {
@@ -36,10 +37,11 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   }
   if (table.row.state === "waiting" && table.row.isTargetOurs) await clearTable(run, table, signal); // made by a worker that died right then
   let low: Position;
-  for (;;) {
+  for (let tries = 1; ; tries++) {
     low = await sourceWork(() => lowWatermark(run.world, connection, signal), signal);
     const after = await read();
     if (after?.text === before?.text) break;
+    if (tries === beginTriesMax) throw dmErrors.dumpRun([`the structure of ${schema}.${name} changed ${tries} times as its copy began`]);
     before = after;
   }
   if (before === null) return await markGone(run, table, low, signal);
