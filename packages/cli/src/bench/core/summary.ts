@@ -54,7 +54,7 @@ export function summarise(benchCase: Pick<BenchCase, "name" | "metrics" | "goals
     const ratio = contenders.find(({ name }) => name === peer)?.ratio;
     if (ratio === undefined) continue; // the peer did not run: nothing to say
     verdicts.push({
-      goal: `${must} × ${peer}${aim === undefined ? "" : ` (aim ${aim} ×)`}: ${ratio.toFixed(2)} ×`,
+      goal: `${Number(must.toFixed(2))} × ${peer}${aim === undefined ? "" : ` (aim ${aim} ×)`}: ${ratio.toFixed(2)} ×`,
       reached: ratio >= must,
       aimReached: aim === undefined ? null : ratio >= aim,
     });
