@@ -32,6 +32,21 @@ export interface AsmClient extends AsyncDisposable, Pick<FileSession, "call" | "
 
 const pingMs = 1000;
 const openCallsMax = 128;
+const startSecondsMax = 10;
+
+/** For tools. An ASM server says that it is ready a moment before CSS lets it take calls, and scripts go on at that line. */
+export async function connectOnceStarted(tool: Tool, options: AsmClientOptions): Promise<AsmClient> {
+  const { clock } = tool.world;
+  const endMs = clock.monotonicMs() + startSecondsMax * tool.secondMs;
+  for (;;) {
+    try {
+      return await connectToAsm(tool, options);
+    } catch (error) {
+      if (!asmErrors.connectionLost.is(error) || clock.monotonicMs() > endMs) throw error;
+    }
+    await clock.sleep(tool.secondMs / 4, tool.signal);
+  }
+}
 
 export async function connectToAsm(tool: Tool, options: AsmClientOptions): Promise<AsmClient> {
   await using registry = await Registry.open(tool, options.dcrPaths);

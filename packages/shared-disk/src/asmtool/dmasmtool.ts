@@ -1,5 +1,5 @@
 import { Secret } from "@skein/base";
-import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
+import { type AsmClient, connectOnceStarted } from "../asm/asm-client.ts";
 import { asmErrors } from "../asm/errors.ts";
 import { matchStatement } from "../asmcmd/statement.ts";
 import { type Arguments, readArguments } from "../config/arguments.ts";
@@ -77,8 +77,8 @@ export async function runCommand(session: Session, commands: Commands, statement
 }
 
 async function logIn(tool: Tool, ini: DcrIni, args: Arguments<keyof typeof keywords>): Promise<AsmClient> {
-  if (!args.has("HOST")) return await connectToAsm(tool, ini);
+  if (!args.has("HOST")) return await connectOnceStarted(tool, ini);
   const [, password] = /^ASMSYS\/(.*)$/is.exec(args.required("USERID")) ?? [];
   if (password === undefined || !(await readRegistry(tool, ini.dcrPaths)).isPassword(new Secret(password))) throw asmErrors.denied();
-  return await connectToAsm(tool, { ...ini, address: { host: args.required("HOST"), port: Number(args.required("PORT_NUM")) } });
+  return await connectOnceStarted(tool, { ...ini, address: { host: args.required("HOST"), port: Number(args.required("PORT_NUM")) } });
 }

@@ -1,6 +1,6 @@
 /** dmctlcvt: converts dm.ctl to text and back. */
 import { causeText } from "@skein/base";
-import { connectToAsm } from "../asm/asm-client.ts";
+import { connectOnceStarted } from "../asm/asm-client.ts";
 import { readArguments } from "../config/arguments.ts";
 import { dcrIniOf } from "../config/dcr-ini.ts";
 import { readIni, readUserText, writeUserText } from "../config/read-ini.ts";
@@ -30,7 +30,7 @@ export async function runDmctlcvt(tool: Tool): Promise<number> {
   const controlPath = type === "1" ? source : target;
   if (!/(^|\/)(dm|dmmpp|dss)\.ctl$/i.test(controlPath)) throw databaseErrors.badControlName(controlPath);
   const node = controlPath.startsWith("+") ? dcrIniOf(await readIni(tool, given.required("DCR_INI"))) : null;
-  await using shared = node && (await connectToAsm(tool, node));
+  await using shared = node && (await connectOnceStarted(tool, node));
   const files = shared ?? localFiles(tool, type === "2");
 
   if (type === "1") {

@@ -1,7 +1,7 @@
 /** dminit: creates the database on the shared disks, and each instance's configuration on this host. */
 import type { Random, Secret } from "@skein/base";
 import { type Account, globalPrivileges, hashPassword, newAccount, type Privilege } from "@skein/sql";
-import { type AsmClient, connectToAsm } from "../asm/asm-client.ts";
+import { type AsmClient, connectOnceStarted } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
 import { readArguments } from "../config/arguments.ts";
 import { sameName } from "../config/ini.ts";
@@ -30,7 +30,7 @@ export async function runDminit(tool: Tool): Promise<number> {
   const { config } = await readRegistry(tool, init.dcrPaths);
   const control = newControl(tool, init, groupOf(config, "DB").endpoints);
   await requireStopped(tool, init.dcrPaths);
-  await using files = await connectToAsm(tool, { dcrPaths: init.dcrPaths, seqno: init.dcrSeqno });
+  await using files = await connectOnceStarted(tool, { dcrPaths: init.dcrPaths, seqno: init.dcrSeqno });
   if (!init.overwrites) await requireAbsent(tool, files, init);
   await writeInstanceFiles(tool, init);
   // DM's line for each of its buffer pools; this engine has one.

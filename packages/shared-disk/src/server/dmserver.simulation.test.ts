@@ -1,10 +1,12 @@
 import { isLong } from "@skein/sim";
 import { expect, test } from "vitest";
+import { runDmasmsvr } from "../asm/dmasmsvr.ts";
 import { runDmasmtool } from "../asmtool/dmasmtool.ts";
 import { runDmctlcvt } from "../database/dmctlcvt.ts";
 import { runDisql } from "../disql/disql.ts";
-import { controlPath, example } from "../local/example-files.ts";
-import { namesOf, type SimulatedCluster } from "../monitor/testing/simulated-cluster.ts";
+import { asmMalIni, controlPath, diskGroupScript, example } from "../local/example-files.ts";
+import { formattedCluster, namesOf, type SimulatedCluster } from "../monitor/testing/simulated-cluster.ts";
+import { runDmserver } from "./dmserver.ts";
 import { addLogs, bringUp, configFolder, simulatedDatabase } from "./testing/simulated-database.ts";
 import { viewColumns } from "./testing/view-columns.ts";
 
@@ -335,6 +337,17 @@ test("an idle dmserver halts when it loses its dmasmsvr, even if CSS sees no fai
   cluster.kill("ASM1");
   await cluster.pass(3);
   expect(cluster.process("DSC1").output()).toContain("[-11041]");
+});
+
+test("dmasmtool waits for a dmasmsvr that is starting, but not for ever", async () => {
+  const cluster = await formattedCluster({ servers: { ASM: runDmasmsvr, DB: runDmserver } });
+  const createGroups = () =>
+    cluster.run(runDmasmtool, { argv: [example.dcrIni], input: [...diskGroupScript(cluster.layout).split("\n"), "lsdg"] });
+  for (const host of [0, 1]) await cluster.write(host, "/home/data/dmasvrmal.ini", asmMalIni([0, 1]));
+  expect(await createGroups()).toContain("[-11041]");
+  cluster.start("CSS0", "CSS1", "ASM0", "ASM1");
+  await cluster.until(() => cluster.process("ASM1").output().includes("is Ready"));
+  expect(await createGroups()).toMatch(/name: DMDATA/);
 });
 
 test("every view has DM's columns", async () => {
