@@ -65,3 +65,9 @@ test.each([
   const found = definitionDifferences(parse(ours), parse(theirs), { source: "mysql", target: "mysql" });
   expect(found).toEqual([expect.stringContaining("table: partitioning is")]);
 });
+
+test("the index of a foreign key may have another name, but no other definition", () => {
+  const table = (index: string) => ["mysql", `(a int, ${index}, CONSTRAINT f FOREIGN KEY (a) REFERENCES p (id))`] as const;
+  expect(differences(table("KEY _f (a)"), table("KEY f (a)"))).toEqual([]);
+  expect(differences(table("KEY _f (a)"), table("UNIQUE KEY f (a)"))).toHaveLength(2);
+});

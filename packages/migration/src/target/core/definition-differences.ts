@@ -27,7 +27,7 @@ type Facts = Map<string, string>;
 
 /** One phrase per difference; empty if there is none. */
 export function definitionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
-  const [ours, theirs] = [factsOf(source, families), factsOf(target, families)];
+  const [ours, theirs] = [factsOf(source, families), factsOf(withKeyIndexNames(target, source), families)];
   const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
   const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
     const [own, other] = [ours.get(label), theirs.get(label)];
@@ -47,6 +47,22 @@ export function keyOrderDifferences(source: string, target: string): string[] {
   const namesIn = (text: string) => [...text.matchAll(/^ {2}UNIQUE KEY (`(?:[^`]|``)+`)/gm)].map(([, name]) => name).join();
   const [own, other] = [namesIn(source), namesIn(target)];
   return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
+}
+
+/** The index that a server makes for a foreign key gets its name from the way in which the key came about. */
+function withKeyIndexNames(target: TableDefinition, source: TableDefinition): TableDefinition {
+  const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => column).join();
+  const keys = new Set(source.foreignKeys.map(({ columns }) => columns.join()));
+  const unmatched = (own: TableDefinition, other: TableDefinition) =>
+    own.indexes.filter(
+      (index) => index.kind === "index" && keys.has(columnsOf(index)) && !other.indexes.some(({ name }) => name === index.name),
+    );
+  const names = new Map<IndexDefinition, string>();
+  for (const own of unmatched(source, target)) {
+    const twin = unmatched(target, source).find((index) => !names.has(index) && columnsOf(index) === columnsOf(own));
+    if (twin !== undefined) names.set(twin, own.name);
+  }
+  return { ...target, indexes: target.indexes.map((index) => ({ ...index, name: names.get(index) ?? index.name })) };
 }
 
 /** Of the expressions that both tables have. Those that one lacks are among the facts. */
