@@ -60,6 +60,7 @@ export class Addition {
   #unit: Unit | null = null;
   #isAhead = false;
   #failure: string | null = null;
+  #isRetrying = false;
 
   constructor(options: ReplicationOptions, runner: UnitRunner, former: readonly SavedScope[]) {
     const { world, config } = options;
@@ -92,8 +93,9 @@ export class Addition {
     if (load !== null) what += `: ${load.finishedRows} of about ${load.totalRows} rows`;
     if (status?.kind === "Sync") what = `added tables are catching up, ${status.sync.secondsBehindMaster} s behind`;
     if (this.#isAhead) what = "added tables are waiting for the others to reach their position";
+    if (this.#isRetrying) what += `; the previous attempt failed: ${this.#failure}`;
     const blocker =
-      this.#failure === null
+      this.#failure === null || this.#isRetrying
         ? { what, nextStep: "Wait. The other tables continue to replicate." }
         : {
             what: `added tables failed: ${this.#failure}`,
@@ -129,12 +131,14 @@ export class Addition {
   async #retrying<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
     for (let count = 1; ; count++) {
       try {
-        return await attempt();
+        const result = await attempt();
+        [this.#failure, this.#isRetrying] = [null, false];
+        return result;
       } catch (error) {
         if (signal.aborted || this.#runner.isStopping || count === failureCountMax || dmErrors.fenced.is(error)) throw error;
-        this.#failure = asCodedError(error).message;
+        [this.#failure, this.#isRetrying] = [asCodedError(error).message, false];
         await this.#options.world.clock.sleep(retryMs, signal);
-        this.#failure = null;
+        this.#isRetrying = true;
       }
     }
   }
