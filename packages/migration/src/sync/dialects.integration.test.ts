@@ -534,3 +534,26 @@ describe("defaults that the servers read differently", () => {
     expect(warnings.filter(({ code }) => code === 36173)).toHaveLength(columns.length);
   });
 });
+
+describe.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MySQL", () => [mysql8, mysql9] as const],
+  ["MariaDB to MySQL", () => [mariadb11, mysql8] as const],
+])("%s: a table made like one that is not migrated", (_family, pair) => {
+  async function migrate(logged: string) {
+    const pattern = "CREATE TABLE p (id INT PRIMARY KEY, s CHAR(3) CHARSET latin1, KEY (s), CHECK (id > 0))";
+    const config = await prepare(...pair(), { copied: oneRow, logged: `${pattern}; ${logged}` });
+    const ignoreTables = [{ schema: "d", table: "p" }];
+    return await warningsOf({ ...config, blockAllowList: { ...config.blockAllowList, ignoreTables } });
+  }
+
+  test("gets the source's definition", async () => {
+    const [source, target] = pair();
+    expect(await migrate("CREATE TABLE x LIKE p; INSERT x VALUES (1, 'é'); CREATE TABLE y LIKE p")).toEqual([]);
+    await source.sql("DROP TABLE d.p");
+    await expectEqual(source, target, "d");
+  });
+
+  test("stops the task if that has changed since", () =>
+    expect(migrate("CREATE TABLE x LIKE p; ALTER TABLE p ADD n INT FIRST")).rejects.toMatchObject({ code: 10006 }));
+});

@@ -28,17 +28,18 @@ export function printRebuilt(
   const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
   const printing = { dialect, collations: target.collations };
   if (spellOut || isSpelledOut || dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion)) {
-    if (statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined) {
+    const isPlain = statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined;
+    if (isPlain || (isSpelledOut && statement.kind === "createTableLike" && routed.kind === "createTableLike")) {
       const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);
       if (tracked !== undefined) {
-        const columns = tracked.columns.map((column, at) => withWrittenFloat(column, statement.columns[at]));
+        const columns = tracked.columns.map((column, at) => withWrittenFloat(column, isPlain ? statement.columns[at] : undefined));
         const table = {
           ...withRoutedKeys(tracked, router),
           columns,
           schema: routed.table.schema ?? tracked.schema,
           name: routed.table.name,
         };
-        const nextNumber = statement.options?.find(({ name }) => name === "AUTO_INCREMENT");
+        const nextNumber = isPlain ? statement.options?.find(({ name }) => name === "AUTO_INCREMENT") : undefined;
         const { sql, notes } = targetCreateTable(table, {
           ...printing,
           ifNotExists: statement.ifNotExists === true,

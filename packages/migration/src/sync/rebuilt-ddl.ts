@@ -176,6 +176,8 @@ export class RebuiltDdl {
       return nothingDone;
     }
 
+    using pattern =
+      statement.kind === "createTableLike" ? await tables.borrow(statement.like.schema ?? event.schema, statement.like.name, signal) : null;
     let before: TableDefinition | undefined;
     if (statement.kind === "createTableLike") {
       // The new table does not exist at this position, even if either server has it by now.
@@ -209,7 +211,8 @@ export class RebuiltDdl {
     });
     await this.#options.beforeExecute();
     await this.#createSchemas(statement, event, signal);
-    const isSpelledOut = statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal));
+    const isSpelledOut =
+      pattern !== null || (statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal)));
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
       await this.#learnCharset(statement.table, routed, event, signal);

@@ -194,6 +194,26 @@ export class Tables {
     return definition;
   }
 
+  /**
+   * Tracks a table that is not migrated, for the one statement that uses it as a pattern. Null if the target has it, or if the source has
+   * changed it since.
+   */
+  async borrow(schema: string, table: string, signal: AbortSignal): Promise<Disposable | null> {
+    const { tracker, pending } = this.#options;
+    if (this.isWanted(schema, table) || (await this.#likeTarget(schema, table, signal)) !== null) return null;
+    const present = await this.#fromSource(schema, table, signal);
+    const changed = (await pending.list(signal)).flatMap((statement) =>
+      statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
+    );
+    const key = keyOf(schema, table);
+    if (present === null || changed.some((each) => keyOf(each.schema ?? "", each.name).toLowerCase() === key.toLowerCase())) return null;
+    tracker.removeTable(schema, table);
+    await this.#adopt(present, signal);
+    // Its later changes are not followed.
+    this.#unsaved.delete(key);
+    return { [Symbol.dispose]: () => tracker.removeTable(schema, table) };
+  }
+
   /** The migrated tables where replication starts. Without a copy or a checkpoint, their structures can only be guessed. */
   async starting(signal: AbortSignal): Promise<{ readonly definition: TableDefinition; readonly isGuess: boolean }[]> {
     const { copy, saved } = this.#options;
