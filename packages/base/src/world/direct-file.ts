@@ -11,11 +11,14 @@ const blockBytes = 4096;
 const wasmPageBytes = 64 * 1024;
 const bufferBytes = 256 * 1024;
 const bufferCount = 16;
+/** Those of closed files. Each takes gigabytes of address space until it is collected, and scans open every device once a second. */
+const spareBuffers: AlignedBuffers[] = [];
 
 export async function openDirectFile(path: string, isReadOnly: boolean): Promise<DiskFile> {
   const handle = await open(path, constants.O_DIRECT | (isReadOnly ? constants.O_RDONLY : constants.O_RDWR));
-  const buffers = new AlignedBuffers();
-  const close = () => handle.close();
+  const buffers = spareBuffers.pop() ?? new AlignedBuffers();
+  let closed: Promise<void> | undefined;
+  const close = () => (closed ??= handle.close().finally(() => spareBuffers.push(buffers)));
   return {
     read: (offset, length) => buffers.lend((buffer) => read(handle, buffer, offset, length)),
     write: (offset, data) => buffers.lend((buffer) => write(handle, buffer, offset, data)),
