@@ -162,8 +162,10 @@ export class AsmNode implements AsyncDisposable {
 
   async #takeControl(): Promise<Handlers<ControlCalls>> {
     const { world, disks, readRecord, saveRecord } = this.#options;
-    const askAll: Control["askAll"] = (question) =>
-      this.#retrying(true, () => Promise.all(this.#view.members.map((seqno) => this.#ask(seqno, question, {}) as Promise<string[]>)));
+    const askAll: Control["askAll"] = async (question) => {
+      const ask = async (seqno: number) => [seqno, (await this.#ask(seqno, question, {})) as string[]] as const;
+      return new Map(await this.#retrying(true, () => Promise.all(this.#view.members.map(ask))));
+    };
     const control = { world, disks, askAll, store: new CatalogStore(disks, await readRecord(), saveRecord) };
     const rebuilder = new Rebuilder(control);
     this.#rebuilder = rebuilder;

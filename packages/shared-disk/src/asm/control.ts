@@ -7,6 +7,6 @@ export interface Control {
   readonly world: World;
   readonly store: CatalogStore;
   readonly disks: DataDisks;
-  /** One answer from each member of the view. */
-  readonly askAll: (question: "openPaths" | "diskKeys") => Promise<string[][]>;
+  /** One answer from each member of the view, by its number. */
+  readonly askAll: (question: "openPaths" | "diskKeys") => Promise<Map<number, string[]>>;
 }

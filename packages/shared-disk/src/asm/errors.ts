@@ -10,8 +10,14 @@ export const asmErrors = {
   diskUsed: defineError(-11008, (path: string) => text(`disk [${path}] is already used; see lsdsk`, `磁盘[${path}]已被使用，请查看 lsdsk`)),
   badDisk: defineError(-11009, (path: string) =>
     text(
-      `[${path}] is not an ASM disk in the load path of every node; check it with listdisks in dmasmcmd`,
-      `[${path}]不是所有节点都能访问的 ASM 磁盘，请用 dmasmcmd 的 listdisks 检查`,
+      `[${path}] is not an ASM disk in the load path; check it with listdisks in dmasmcmd`,
+      `[${path}]不是加载路径中的 ASM 磁盘，请用 dmasmcmd 的 listdisks 检查`,
+    ),
+  ),
+  diskNotShared: defineError(-11009, (path: string, seqnos: string) =>
+    text(
+      `disk [${path}] is not in the load path of node ${seqnos}; attach it there, and check it with listdisks in dmasmcmd`,
+      `磁盘[${path}]不在节点 ${seqnos} 的加载路径中，请在该节点连接它，并用 dmasmcmd 的 listdisks 检查`,
     ),
   ),
   diskNotAttached: defineError(-11009, (disk: string, folders: string) =>

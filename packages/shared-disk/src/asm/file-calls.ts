@@ -43,7 +43,7 @@ export function layoutOf(catalog: Catalog, path: string): Layout {
 }
 
 export async function isOpen({ askAll }: Control, pathOrFolder: string): Promise<boolean> {
-  return (await askAll("openPaths")).flat().some((path) => isWithin(path, pathOrFolder));
+  return [...(await askAll("openPaths")).values()].flat().some((path) => isWithin(path, pathOrFolder));
 }
 
 async function grow(control: Control, draft: Catalog, path: string, sizeBytes: number): Promise<void> {

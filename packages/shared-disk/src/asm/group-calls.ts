@@ -97,7 +97,8 @@ async function freeDiskAt(control: Control, path: string): Promise<LabeledDisk> 
 }
 
 async function checkShared({ askAll }: Control, { key, path }: LabeledDisk | GroupDisk): Promise<void> {
-  if (!(await askAll("diskKeys")).every((keys) => keys.includes(key))) throw asmErrors.badDisk(path);
+  const lacking = [...(await askAll("diskKeys"))].filter(([, keys]) => !keys.includes(key)).map(([seqno]) => seqno);
+  if (lacking.length > 0) throw asmErrors.diskNotShared(path, lacking.join(", "));
 }
 
 /** Devices may have been renumbered, so a disk goes by the path that it has now. */

@@ -14,8 +14,8 @@ const stepMbMax = 16;
 
 export class Rebuilder {
   readonly #control: Control;
-  /** By group: the names of the disks that were failed or missing when it was last tended. */
-  readonly #failed = new Map<string, string[]>();
+  /** By group: the keys of the disks that were missing when it was last tended. */
+  readonly #missing = new Map<string, string[]>();
   #step: { readonly repair: Repair; readonly ended: Promise<void> } | undefined;
 
   constructor(control: Control) {
@@ -23,11 +23,15 @@ export class Rebuilder {
   }
 
   get failedDisks(): FailedDisk[] {
-    return [...this.#failed].flatMap(([group, names]) => names.map((name) => ({ group, name })));
+    return [...this.#missing].flatMap(([group, missing]) =>
+      (this.#control.store.mounted(group)?.disks ?? [])
+        .filter(({ key, isFailed }) => isFailed || missing.includes(key))
+        .map(({ name, isLeaving }) => ({ group, name, isLeaving })),
+    );
   }
 
   forgetAllBut(groups: readonly string[]): void {
-    for (const group of this.#failed.keys()) if (!groups.includes(group)) this.#failed.delete(group);
+    for (const group of this.#missing.keys()) if (!groups.includes(group)) this.#missing.delete(group);
   }
 
   async layout(request: LayoutRequest): Promise<Layout | null> {
@@ -46,12 +50,8 @@ export class Rebuilder {
     const { store, disks, world } = this.#control;
     const members = (await store.get(group)).disks;
     const present = (await disks.scan()).map(({ key }) => key);
-    const failed = members.filter(({ key, isFailed, isLeaving }) => !isLeaving && (isFailed || !present.includes(key)));
-    this.#failed.set(
-      group,
-      failed.map(({ name }) => name),
-    );
     const missing = members.filter(({ key, isFailed }) => !isFailed && !present.includes(key)).map(({ key }) => key);
+    this.#missing.set(group, missing);
     if (missing.length > 0 && canLose(await store.get(group), missing)) {
       world.log.error("ASM disks have vanished", { group, disks: missing.join() });
       await store.change(group, (draft) => failDisks(draft, missing));

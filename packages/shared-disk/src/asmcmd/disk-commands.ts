@@ -4,7 +4,8 @@ import { causeText } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { type DiskLabel, writeLabel } from "../dcr/disk-label.ts";
 import { dcrErrors } from "../dcr/errors.ts";
-import { type FoundDisk, findDisks, inspectDisk, SystemDisk } from "../dcr/system-disk.ts";
+import { findDisks } from "../dcr/find-disks.ts";
+import { type FoundDisk, inspectDisk, SystemDisk } from "../dcr/system-disk.ts";
 import { errors } from "../errors.ts";
 import { refuseIfInUse } from "./offline.ts";
 

@@ -3,7 +3,8 @@ import type { Tool } from "../config/tool.ts";
 import { type DscError, errors } from "../errors.ts";
 import type { Place } from "./core/layout.ts";
 import { dcrErrors } from "./errors.ts";
-import { findDisks, type Header, inspectDisk, type Stored, SystemDisk } from "./system-disk.ts";
+import { findDisks } from "./find-disks.ts";
+import { type Header, inspectDisk, type Stored, SystemDisk } from "./system-disk.ts";
 
 interface Copy {
   readonly disk: SystemDisk;
@@ -88,17 +89,28 @@ export class DiskSet implements AsyncDisposable {
     await Promise.allSettled(this.#copies.values().map(({ disk }) => disk[Symbol.asyncDispose]()));
   }
 
+  /** A set that is seldom used may not have noticed a replacement yet, so it looks for one before it gives up. */
   async #onMajority<Result>(call: (disk: SystemDisk) => Promise<Result>): Promise<Result[]> {
+    try {
+      return await this.#onKnownDisks(call);
+    } catch (error) {
+      if (this.count === 1) throw error;
+      await this.#startScan();
+      return await this.#onKnownDisks(call);
+    }
+  }
+
+  async #onKnownDisks<Result>(call: (disk: SystemDisk) => Promise<Result>): Promise<Result[]> {
     this.#rescanIfDue();
     const results: Result[] = [];
     const running = new Map<Copy, Promise<unknown>>();
     const hasMajority = Promise.withResolvers<void>();
-    let reason = "missing or slow";
+    let failure: string | undefined;
     const attempt = async (copy: Copy) => {
       if (results.push(await call(copy.disk)) > this.count / 2) hasMajority.resolve();
     };
     for (const copy of this.#copies.values().filter(({ overdue }) => overdue === 0)) {
-      const ended = attempt(copy).catch((error: unknown) => (reason = `${copy.disk.path}: ${causeText(error)}`));
+      const ended = attempt(copy).catch((error: unknown) => (failure = `${copy.disk.path}: ${causeText(error)}`));
       running.set(
         copy,
         ended.then(() => running.delete(copy)),
@@ -106,8 +118,8 @@ export class DiskSet implements AsyncDisposable {
     }
     await Promise.race([Promise.all(running.values()), hasMajority.promise]);
     if (results.length < this.count) await this.#awaitStragglers(running);
-    this.#noteHealth(results.length < this.count, reason);
-    if (results.length <= this.count / 2) throw dcrErrors.noMajority(results.length, this.count, reason);
+    if (results.length === this.count) this.#isDegraded = false;
+    else this.#degrade(results.length, failure ?? this.#absence());
     return results;
   }
 
@@ -122,9 +134,16 @@ export class DiskSet implements AsyncDisposable {
     }
   }
 
-  #noteHealth(isDegraded: boolean, reason: string): void {
-    if (isDegraded && !this.#isDegraded) this.#tool.world.log.warn("a DCR or voting disk cannot be used", { reason });
-    this.#isDegraded = isDegraded;
+  #absence(): string {
+    const late = [...this.#copies.values()].filter(({ overdue }) => overdue > 0).map(({ disk }) => disk.path);
+    return late.length > 0 ? `${late.join(", ")}: no answer` : "missing";
+  }
+
+  /** Throws without a majority. */
+  #degrade(usableCount: number, reason: string): void {
+    if (!this.#isDegraded) this.#tool.world.log.warn("a DCR or voting disk cannot be used", { reason });
+    this.#isDegraded = true;
+    if (usableCount <= this.count / 2) throw dcrErrors.noMajority(usableCount, this.count, reason);
   }
 
   #rescanIfDue(): void {

@@ -1,4 +1,3 @@
-import { posix } from "node:path";
 import { causeText, type DiskFile } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { errors } from "../errors.ts";
@@ -78,16 +77,4 @@ export async function inspectDisk(tool: Tool, path: string): Promise<FoundDisk> 
   await using disk = await SystemDisk.open(tool, path);
   const label = await disk.label();
   return { path, label, header: label === null || label.kind === "DATA" ? null : await disk.header() };
-}
-
-/** Leaves out whatever cannot be read as a disk. */
-export async function findDisks(tool: Tool, folders: readonly string[]): Promise<FoundDisk[]> {
-  const listings = await Promise.allSettled(
-    folders.map(async (folder) => (await tool.world.disk.list(folder)).map((name) => posix.join(folder, name))),
-  );
-  return fulfilled(await Promise.allSettled([...new Set(fulfilled(listings).flat())].map((path) => inspectDisk(tool, path))));
-}
-
-function fulfilled<Value>(results: readonly PromiseSettledResult<Value>[]): Value[] {
-  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
 }

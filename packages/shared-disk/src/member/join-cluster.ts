@@ -79,6 +79,8 @@ class Agent implements Member {
     if (tool.signal.aborted) return;
     try {
       await presence.loop((elapsedSeconds) => this.#turn(duties, elapsedSeconds));
+      // Thrown in a turn, a disk error would be retried.
+      if (this.#fatal && !this.#hasStopped()) throw this.#fatal.error;
     } catch (error) {
       this.#beat.failure = clipped(failureOf(error));
       // If this cannot be written, CSS notices the silence instead.
@@ -110,7 +112,7 @@ class Agent implements Member {
     });
   }
 
-  /** True when the member has stopped in good order. */
+  /** True when the member has stopped in good order, or must halt. */
   async #turn(duties: Duties, elapsedSeconds: number): Promise<boolean> {
     const { world, secondMs } = this.#options.tool;
     const presence = this.#presence;
@@ -118,8 +120,7 @@ class Agent implements Member {
     const beats = await presence.voting.scan("CSS", seqnosOf(this.config, "CSS"));
     this.#css = observe(this.#css, beats, elapsedSeconds);
     await presence.follow(beats);
-    if (this.#hasStopped()) return true;
-    if (this.#fatal) throw this.#fatal.error;
+    if (this.#hasStopped() || this.#fatal) return true;
     this.#checkCss();
     duties.reportHealth();
     await presence.write(this.#beat);

@@ -279,8 +279,17 @@ test("why names a failed disk until it is replaced", async () => {
   ]);
   const tooSmall = ["alter diskgroup DMLOG replace asmdisk DMASMLOG0 with '/dev/raw/new.asm'"];
   expect(await cluster.run(runDmasmtool, { argv: [example.dcrIni], input: tooSmall })).toContain("room for 52 MB, but must hold 256 MB");
-  const input = ["alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'", "wait diskgroup DMDATA"];
+  // A slow disk, so that the copy takes a while.
+  cluster.onWrite = ({ name }, path) => {
+    if (!path.endsWith("new.asm") || !name.startsWith("ASM")) return;
+    cluster.freeze(name);
+    cluster.simulation.clock.schedule(200, () => cluster.thaw(name));
+  };
+  const input = ["alter diskgroup DMDATA replace asmdisk DMASMDATA0 with '/dev/raw/new.asm'"];
   await cluster.run(runDmasmtool, { argv: [example.dcrIni], input });
+  await cluster.pass(3);
+  expect(await cluster.monitor("why")).toMatch(/^DMASMDATA0: this failed disk is leaving DMDATA.*\n +next: .*wait diskgroup DMDATA/m);
+  await cluster.run(runDmasmtool, { argv: [example.dcrIni], input: ["wait diskgroup DMDATA"] });
   await cluster.pass(3);
   expect(await cluster.monitor("why")).not.toContain("DMASMDATA0");
   await database.expectServing(0, 1);
@@ -397,6 +406,35 @@ test("a full disk group fails statements with a coded error, until it has room a
   await query(1, insert);
   expect(await query(0, "select length(content) from test.t")).toEqual(["5000000"]);
   await database.expectServing(0, 1);
+});
+
+test("an idle dmasmsvr finds a replaced DCRV disk when it must record a failed mirror", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  cluster.loseDisk("/dev/raw/raw1");
+  const disk = "'/dev/raw/new.asm'";
+  await cluster.asmcmd(`create emptyfile ${disk} size 64`, `create dcrvdisk ${disk} 'new'`, "recover dcrvdisk '/dev/raw'");
+  await cluster.pass(2);
+  for (const lost of ["raw2", "raw3"]) cluster.loseDisk(`/dev/raw/${lost}`);
+  await database.expectServing(0, 1);
+  await cluster.pass(2);
+  expect([database.failuresOf(0), database.failuresOf(1)]).toEqual([0, 0]);
+});
+
+test("a DCRV disk that hangs stops nobody, gets no more calls, and is replaced while it hangs", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  const waitingCalls = cluster.hangDisk("/dev/raw/raw1");
+  await cluster.pass(13);
+  expect(await cluster.monitor("why")).toContain("2 of 3 DCRV disks are intact (/dev/raw/raw2, /dev/raw/raw5)");
+  const count = waitingCalls();
+  await cluster.pass(12);
+  expect(waitingCalls()).toBe(count);
+  const disk = "'/dev/raw/new.asm'";
+  await cluster.asmcmd(`create emptyfile ${disk} size 64`, `create dcrvdisk ${disk} 'new'`, "recover dcrvdisk '/dev/raw'");
+  expect(await cluster.monitor("why")).not.toContain("DCRV");
+  await database.expectServing(0, 1);
+  expect(database.longestSilenceMs()).toBeLessThan(1000);
 });
 
 test("why tells when the archive is stuck, and a lost redo file needs a salvage that says what it gave up", async () => {

@@ -35,7 +35,13 @@ export function explain(picture: Picture): Explanation[] {
 
 export function explainDisks(picture: Picture): Explanation[] {
   const failed = picture.state.groups.ASM.seats.flatMap(({ seqno }) => seatedBeat(picture, "ASM", seqno)?.failedDisks ?? []);
-  return failed.map(({ group, name }) => {
+  return failed.map(({ group, name, isLeaving }) => {
+    if (isLeaving)
+      return {
+        name,
+        reason: text(`this failed disk is leaving ${group}, and its data is being copied`, `这块故障磁盘正在退出 ${group}，其数据正在复制`),
+        next: text(`run in dmasmtool: wait diskgroup ${group}`, `在 dmasmtool 中执行: wait diskgroup ${group}`),
+      };
     const [online, replace] = [`alter diskgroup ${group} online asmdisk ${name}`, `replace asmdisk ${name} with '<disk>'`];
     return {
       name,

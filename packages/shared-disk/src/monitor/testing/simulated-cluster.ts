@@ -139,6 +139,13 @@ export class SimulatedCluster {
     return () => void (blocks && disks.set(path, blocks));
   }
 
+  /** For good. Returns a function that counts the calls that wait for the disk. */
+  hangDisk(path: string): () => number {
+    const { hung } = this.#storage;
+    hung.set(path, 0);
+    return () => hung.get(path) ?? 0;
+  }
+
   /** Zeros the blocks of a disk that contain this text. */
   wipe(path: string, text: string): void {
     const blocks = this.#storage.disks.get(path) ?? new Map<number, Uint8Array>();

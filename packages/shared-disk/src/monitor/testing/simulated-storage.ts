@@ -22,6 +22,8 @@ const bytesOf = (path: string) => (/raw[36]$/.test(path) ? 512 : 64) * 1024 * 10
 export class SimulatedStorage {
   /** Blocks by offset, by path. */
   readonly disks = new Map<string, Map<number, Uint8Array>>();
+  /** The paths whose reads and writes never end, and how many of them are waiting. */
+  readonly hung = new Map<string, number>();
   /** The durable content of the blocks that were written since the disk's last sync. */
   readonly #unsynced = new Map<string, Map<number, Uint8Array>>();
 
@@ -56,13 +58,19 @@ export class SimulatedStorage {
 
   #open({ clock, random }: World, path: string, survivesWrite: Attachment["survivesWrite"]): DiskFile {
     const nothing = async () => {};
+    const travel = () => {
+      const waiting = this.hung.get(path);
+      if (waiting === undefined) return clock.sleep(random.float());
+      this.hung.set(path, waiting + 1);
+      return new Promise(() => {});
+    };
     return {
       read: async (offset, length) => {
-        await clock.sleep(random.float());
+        await travel();
         return this.#read(path, offset, length);
       },
       write: async (offset, data) => {
-        await clock.sleep(random.float());
+        await travel();
         const isWhole = survivesWrite(path);
         this.#write(path, offset, isWhole ? data : data.subarray(0, sectorBytes * random.below(Math.ceil(data.length / sectorBytes))));
         if (!isWhole) await new Promise(() => {});

@@ -69,6 +69,8 @@ export interface LinkSilence {
 export interface FailedDisk {
   readonly group: string;
   readonly name: string;
+  /** It was replaced or dropped, and its data is being copied from the mirrors. */
+  readonly isLeaving: boolean;
 }
 
 export interface Vote {

@@ -1,0 +1,47 @@
+/** Lists the disks in folders. A failing path to a disk often hangs rather than fails, and must not hold up the others. */
+import { posix } from "node:path";
+import type { Tool } from "../config/tool.ts";
+import { type FoundDisk, inspectDisk } from "./system-disk.ts";
+
+interface Watch {
+  last?: FoundDisk | undefined;
+  /** The start of an inspection that is overdue. No other begins meanwhile, since each would block one of Node's I/O threads. */
+  lateSinceMs?: number | undefined;
+}
+
+/** After this long, a known disk is taken to be what it was. */
+const slowMs = 1000;
+/** After this long, it is left out. */
+const hungMs = 10_000;
+/** By process, then by path. */
+const watches = new WeakMap<Tool["world"], Map<string, Watch>>();
+
+/** Leaves out whatever cannot be read as a disk. */
+export async function findDisks(tool: Tool, folders: readonly string[]): Promise<FoundDisk[]> {
+  const list = async (folder: string) => (await tool.world.disk.list(folder).catch(() => [])).map((name) => posix.join(folder, name));
+  const paths = new Set((await Promise.all(folders.map(list))).flat());
+  const byPath = watches.get(tool.world) ?? new Map<string, Watch>();
+  watches.set(tool.world, byPath);
+  for (const path of paths) if (!byPath.has(path)) byPath.set(path, {});
+  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch)));
+  return found.filter((disk) => disk !== undefined);
+}
+
+async function look(tool: Tool, path: string, watch: Watch): Promise<FoundDisk | undefined> {
+  const { clock } = tool.world;
+  if (watch.lateSinceMs !== undefined) return clock.monotonicMs() - watch.lateSinceMs < hungMs ? watch.last : undefined;
+  const startMs = clock.monotonicMs();
+  const ended = inspectDisk(tool, path).then(
+    (disk) => (watch.last = disk),
+    () => (watch.last = undefined),
+  );
+  // A data disk that is left out loses its place in its group, which a short pause of the storage must not cause.
+  if (watch.last?.label?.kind === "DATA") return await ended;
+  const timeout = Promise.withResolvers<FoundDisk | undefined>();
+  const timer = clock.timer(watch.last === undefined ? hungMs : slowMs, () => {
+    watch.lateSinceMs = startMs;
+    void ended.then(() => (watch.lateSinceMs = undefined));
+    timeout.resolve(watch.last);
+  });
+  return await Promise.race([ended, timeout.promise]).finally(() => timer.cancel());
+}
