@@ -67,7 +67,18 @@ function sharingFirst(build: (first: Operand, rest: readonly Operand[], type: Sq
   };
 }
 
-const listedItemsMax = 4;
+export const listedItemsMax = 4;
+
+/** Two values are equal as `type` if their keys are the same. NULL stays NULL. */
+export function equalityKey(operand: Operand, type: SqlType): Evaluator {
+  const read = comparedAs({ ...operand, isFixed: false }, type);
+  if (isNativelyOrdered(type)) return read;
+  const keyOf = sortKey(type);
+  return (row, context) => {
+    const value = read(row, context);
+    return value === null ? null : keyOf(value);
+  };
+}
 
 function isInList(subject: Operand, items: readonly Operand[]): Evaluator {
   if (items.length <= listedItemsMax) return anyOf(items.map((item) => equals(subject, item)));
@@ -81,15 +92,14 @@ function isInList(subject: Operand, items: readonly Operand[]): Evaluator {
 
 function isInSet(subject: Operand, items: readonly Operand[]): Evaluator {
   const type = comparisonType(subject.type, typeAt(items, 0));
-  const keyOf = isNativelyOrdered(type) ? (value: Value) => value : sortKey(type);
-  const read = comparedAs(subject, type);
-  const inputs = items.map((item) => comparedAs({ ...item, isFixed: false }, type));
-  const readKeys = oncePerContext((row, context) => new Set(inputs.map((input) => keyOf(input(row, context)))));
+  const read = equalityKey(subject, type);
+  const inputs = items.map((item) => equalityKey(item, type));
+  const readKeys = oncePerContext((row, context) => new Set(inputs.map((input) => input(row, context))));
   return (row, context) => {
     const value = read(row, context);
     if (value === null) return null;
     const keys = readKeys(row, context);
-    return keys.has(keyOf(value)) ? 1 : keys.has(keyOf(null)) ? null : 0;
+    return keys.has(value) ? 1 : keys.has(null) ? null : 0;
   };
 }
 

@@ -1,5 +1,7 @@
+import { anyAlternative } from "./alternatives.ts";
 import { functionNamed, variationOf } from "./call.ts";
 import { casts } from "./casts.ts";
+import { listedItemsMax } from "./comparison.ts";
 import type { CallExpression, Evaluator, Expression } from "./expression.ts";
 import { isTrue } from "./logic.ts";
 import { asTruth, converted } from "./readers.ts";
@@ -44,6 +46,8 @@ function compileCall(expression: CallExpression): Operand {
       ? { ...operand, evaluate: oncePerContext(operand.evaluate) }
       : operand,
   );
+  if (name === "or" && args.length > listedItemsMax)
+    return { type, isFixed, evaluate: anyAlternative(expression.args, args, compileOperand) };
   const compiled = casts.get(name)?.(argument(args, 0), type) ?? functionNamed(name).compile(args, type);
   if (typeof compiled === "function") return { type, isFixed, evaluate: compiled };
   const unrounded = { ...compiled, isFixed };

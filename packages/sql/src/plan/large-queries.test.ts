@@ -32,6 +32,18 @@ test.each([
   expect(await session.query(`SELECT COUNT(*) FROM ${from}`)).toEqual([["2"]]);
 });
 
+test.each(["(a, s) IN", "(a, s) NOT IN"])("a long list of rows for %s gives what its halves of four give", async (test) => {
+  await session.execute(`DROP TABLE IF EXISTS pairs; CREATE TABLE pairs (a INT, s VARCHAR(5));
+    INSERT INTO pairs VALUES (1, 'x'), (1, 'Y'), (2, 'é'), (3, NULL), (NULL, 'x'), (7, 'x'), (9, 'q'), (NULL, 'none')`);
+  const first = "(1, 'y'), (2, 'E'), (3, 'a'), (4, 'b')";
+  for (const second of ["(5, 'x'), (6, 'c'), (8, 'd')", "(5, 'x'), (7, NULL), (NULL, 'q'), ('1', 'x')"]) {
+    const halves = `(${test} (${first})) + 0 ${test.includes("NOT") ? "AND" : "OR"} (${test} (${second})) + 0`;
+    expect(await session.query(`SELECT ${test} (${first}, ${second}) FROM pairs`)).toEqual(
+      await session.query(`SELECT ${halves} FROM pairs`),
+    );
+  }
+});
+
 const doubling = times(25, (at) => `c${at + 1} AS (SELECT 1 FROM c${at} x, c${at} y)`);
 const chain = times(40, (at) => `c${at + 1} AS (SELECT 1 FROM c${at} WHERE ${times(200, () => "1 IN (SELECT 1)").join(" AND ")})`);
 
