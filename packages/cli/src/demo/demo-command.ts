@@ -467,7 +467,7 @@ function showVerdict(screen: Screen, results: readonly TableComparison[], figure
         ? "  take-over   none: too few rows"
         : `  take-over   ${takeOver.seconds.toFixed(1)} s after kill -9 at ${percent(takeOver.killedAt)}, from the ${percent(takeOver.keptPart)} that were committed`,
       `  meanwhile   ${grouped(figures.transactions)} transactions by the application, the last ones applied ${figures.drainSeconds.toFixed(1)} s after it stopped`,
-      `  lag         at most ${Math.round(figures.lagMaxMs)} ms while replicating`,
+      `  lag         at most ${Math.round(figures.lagMaxMs)} ms in the second half of replication`,
       `  compared    ${grouped(rows)} rows on both sides in ${figures.compareSeconds.toFixed(1)} s`,
       `  total       ${figures.wholeSeconds.toFixed(0)} s`,
     ].join("\n"),
