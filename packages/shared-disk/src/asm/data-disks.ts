@@ -41,7 +41,7 @@ export class DataDisks implements AsyncDisposable {
   }
 
   async scan(): Promise<LabeledDisk[]> {
-    const found = await findDisks(this.#tool, this.folders);
+    const found = await findDisks(this.#tool, this.folders, { waitsForData: true });
     return found.flatMap(({ path, label }) => (label ? [{ key: `${label.name}@${label.createdMs}`, path, label }] : []));
   }
 

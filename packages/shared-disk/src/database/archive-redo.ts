@@ -1,24 +1,20 @@
-/** An archive file holds a fixed range of one node's redo stream, so archiving a part twice changes nothing. */
+/** An archive file holds a fixed range of one redo log, so archiving a part twice changes nothing. */
 
 import { type AsmClient } from "../asm/asm-client.ts";
 import { megabyte } from "../asm/core/catalog.ts";
+import type { RedoPart } from "../redo/log-ring.ts";
 import type { Archive } from "./arch-ini.ts";
 import { findFile, keepNewest } from "./shared-files.ts";
 
-export interface RedoPart {
-  readonly dbMagic: number;
-  readonly seqno: number;
-  readonly position: number;
-  readonly bytes: Uint8Array;
-}
-
-export async function archiveRedo(files: AsmClient, archive: Archive, { dbMagic, seqno, position, bytes }: RedoPart): Promise<void> {
+export async function archiveRedo(files: AsmClient, archive: Archive, dbMagic: number, redo: RedoPart): Promise<void> {
+  const { seqno, position, bytes } = redo;
+  const formatted = new Date(redo.formattedMs).toISOString().replace(/\D/g, "").slice(0, 14);
   const fileBytes = archive.fileMb * megabyte;
   const prefix = `ARCHIVE_${dbMagic.toString(16)}_EP${seqno}_`;
   for (let done = 0; done < bytes.length; ) {
     const offset = (position + done) % fileBytes;
     const startMb = (position + done - offset) / megabyte;
-    const path = `${archive.folder}/${prefix}${String(startMb).padStart(10, "0")}_${archive.fileMb}.log`;
+    const path = `${archive.folder}/${prefix}${formatted}_${String(startMb).padStart(10, "0")}_${archive.fileMb}.log`;
     if ((await findFile(files, path)) === undefined) {
       await files.call("create", { path, sizeBytes: 0 });
       if (archive.spaceMb > 0)

@@ -3,7 +3,7 @@ import type { Tool } from "../config/tool.ts";
 import { type DscError, errors } from "../errors.ts";
 import type { Place } from "./core/layout.ts";
 import { dcrErrors } from "./errors.ts";
-import { findDisks } from "./find-disks.ts";
+import { findDisks, hungDataDisks } from "./find-disks.ts";
 import { type Header, inspectDisk, type Stored, SystemDisk } from "./system-disk.ts";
 
 interface Copy {
@@ -65,7 +65,9 @@ export class DiskSet implements AsyncDisposable {
     await this.#scanning;
     await this.#startScan();
     const paths = [...this.#copies.values()].map(({ disk }) => disk.path).toSorted();
-    return paths.length < this.count ? dcrErrors.needsRecovery(paths.length, this.count, paths.join(", ")) : null;
+    if (paths.length < this.count) return dcrErrors.needsRecovery(paths.length, this.count, paths.join(", "));
+    const hung = hungDataDisks(this.#tool);
+    return hung.length > 0 ? dcrErrors.diskHangs(hung.join(", ")) : null;
   }
 
   async read<Value>(place: Place): Promise<Value | null> {

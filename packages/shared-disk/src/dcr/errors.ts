@@ -106,6 +106,12 @@ export const dcrErrors = {
     ),
   ),
   diskCount: defineError(-11808, () => text("name 1, 3 or 5 different DCRV disks", "请指定 1、3 或 5 块不同的 DCRV 磁盘")),
+  diskHangs: defineError(-11809, (paths: string) =>
+    text(
+      `${paths} does not answer, and its disk group waits for it; repair its path, or make the operating system fail its calls`,
+      `${paths} 没有响应，其磁盘组正在等待；请修复其链路，或让操作系统对其 I/O 返回错误`,
+    ),
+  ),
   needsRecovery: defineError(-11809, (usable: number, total: number, paths: string) =>
     text(
       `${usable} of ${total} DCRV disks are intact (${paths}); in dmasmcmd, run create dcrvdisk on a new disk, then recover dcrvdisk`,

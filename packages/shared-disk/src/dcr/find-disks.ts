@@ -16,27 +16,33 @@ const hungMs = 10_000;
 /** By process, then by path. */
 const watches = new WeakMap<Tool["world"], Map<string, Watch>>();
 
-/** Leaves out whatever cannot be read as a disk. */
-export async function findDisks(tool: Tool, folders: readonly string[]): Promise<FoundDisk[]> {
+/** Leaves out whatever cannot be read as a disk. A data disk that is left out may lose its place in its group, hence `waitsForData`. */
+export async function findDisks(tool: Tool, folders: readonly string[], { waitsForData = false } = {}): Promise<FoundDisk[]> {
   const list = async (folder: string) => (await tool.world.disk.list(folder).catch(() => [])).map((name) => posix.join(folder, name));
   const paths = new Set((await Promise.all(folders.map(list))).flat());
   const byPath = watches.get(tool.world) ?? new Map<string, Watch>();
   watches.set(tool.world, byPath);
   for (const path of paths) if (!byPath.has(path)) byPath.set(path, {});
-  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch)));
+  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch, waitsForData)));
   return found.filter((disk) => disk !== undefined);
 }
 
-async function look(tool: Tool, path: string, watch: Watch): Promise<FoundDisk | undefined> {
+export function hungDataDisks({ world }: Tool): string[] {
+  const isHung = ({ last, lateSinceMs = Infinity }: Watch) =>
+    last?.label?.kind === "DATA" && world.clock.monotonicMs() - lateSinceMs >= hungMs;
+  return [...(watches.get(world) ?? [])].filter(([, watch]) => isHung(watch)).map(([path]) => path);
+}
+
+async function look(tool: Tool, path: string, watch: Watch, waitsForData: boolean): Promise<FoundDisk | undefined> {
   const { clock } = tool.world;
-  if (watch.lateSinceMs !== undefined) return clock.monotonicMs() - watch.lateSinceMs < hungMs ? watch.last : undefined;
+  const isAwaited = waitsForData && watch.last?.label?.kind === "DATA";
+  if (!isAwaited && watch.lateSinceMs !== undefined) return clock.monotonicMs() - watch.lateSinceMs < hungMs ? watch.last : undefined;
   const startMs = clock.monotonicMs();
   const ended = inspectDisk(tool, path).then(
     (disk) => (watch.last = disk),
     () => (watch.last = undefined),
   );
-  // A data disk that is left out loses its place in its group, which a short pause of the storage must not cause.
-  if (watch.last?.label?.kind === "DATA") return await ended;
+  if (isAwaited) return await ended;
   const timeout = Promise.withResolvers<FoundDisk | undefined>();
   const timer = clock.timer(watch.last === undefined ? hungMs : slowMs, () => {
     watch.lateSinceMs = startMs;

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { asmErrors } from "../asm/errors.ts";
+import type { Archive } from "../redo/log-ring.ts";
 import { read, rowsOf, write } from "./testing/rows.ts";
 import { type SimulatedNodes, startNodes } from "./testing/simulated-nodes.ts";
 
@@ -44,7 +45,7 @@ test("full disks refuse a commit with a code, and take deletions, whose space is
 test("while the archive is full, the log fills up and commits fail with a code; then all redo is archived in order", async () => {
   let isFull = false;
   const archived = [0, 0];
-  const archive = async (seqno: number, position: number, bytes: Uint8Array) => {
+  const archive: Archive = async ({ seqno, position, bytes }) => {
     if (isFull) throw asmErrors.noSpace("DMARCH", 1);
     expect(position).toBe(archived[seqno]);
     archived[seqno] = position + bytes.length;

@@ -5,6 +5,7 @@ import type { View } from "../dcr/core/view.ts";
 import type { Requests } from "../latches/page-cache.ts";
 import type { Silence } from "../link/link.ts";
 import type { DataFile, LogFile } from "../pages/files.ts";
+import type { Archive } from "../redo/log-ring.ts";
 import type { Language } from "../text.ts";
 
 export interface EngineOptions {
@@ -19,7 +20,7 @@ export interface EngineOptions {
   /** Of the errors that statements get. Default English. */
   readonly language?: Language;
   /** Gets redo in order before its space is reused, also that of lost nodes. After a crash, a position may come again. */
-  readonly archive?: (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
+  readonly archive?: Archive;
   /** A recovery by this node in its first view ends a damaged log at the damage, and so may lose commits or parts of them. */
   readonly isSalvaging?: boolean;
   /** Told of each node whose log is cut. */

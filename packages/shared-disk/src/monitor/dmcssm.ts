@@ -57,7 +57,7 @@ async function greet(monitor: Monitor): Promise<void> {
     monitor.report(text("Wait CSS Control Node choosed succeed.\n"));
   } catch (error) {
     // A monitor may be started before the cluster.
-    if (!monitorErrors.noCss.is(error) && !monitorErrors.noControl.is(error)) throw error;
-    monitor.report(formatFailure(error));
+    if (![monitorErrors.noCss, monitorErrors.noControl, monitorErrors.controlCutOff].some((kind) => kind.is(error))) throw error;
+    monitor.report(formatFailure(failureOf(error)));
   }
 }

@@ -20,6 +20,12 @@ export const monitorErrors = {
     text(`auto restart is on for ${group}; wait for CSS to start it`, `${group} 已打开自动拉起，请等待 CSS 自动启动`),
   ),
   cssGroup: defineError(-1053, () => text("this command is for ASM and DB groups only", "不允许对 CSS 组执行此命令")),
+  controlCutOff: defineError(-1057, (name: string, host: string) =>
+    text(
+      `${name} keeps control through the shared disks, but does not answer at ${host}; show and why work, but for other commands restore the network or run dmcssm on that host`,
+      `${name} 仍通过共享磁盘担任控制节点，但 ${host} 没有响应；show 和 why 可用，执行其他命令前请恢复网络或在该主机运行 dmcssm`,
+    ),
+  ),
   noControl: defineError(-1057, () =>
     text("the control CSS cannot be reached; wait for the election, or run why", "无法连接 CSS 控制节点，请等待选举完成或执行 why"),
   ),

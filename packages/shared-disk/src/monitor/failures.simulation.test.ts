@@ -261,8 +261,16 @@ describe("failures", () => {
     cluster.separated = ["DSC0", "DSC1"];
     await cluster.pass(2);
     expect(await cluster.monitor("why", "css stop", "why")).toMatch(/DMDCR_LINK_CHECK_IP, or else DSC1.*halts no node until css startup/s);
+    expect(await cluster.monitor("why")).toContain("ep halt GRP_DSC.<the node that has lost its network>");
     await cluster.monitor("ep halt GRP_DSC.DSC1");
     await cluster.serves("DSC0");
+  });
+
+  test("a monitor names the control CSS that it cannot reach", async () => {
+    const cluster = await runningCluster();
+    cluster.unplugged.add(1);
+    await cluster.type("CSS1", "set master force");
+    expect(await cluster.monitor("why")).toMatch(/CSS1 keeps control through the shared disks, but does not answer at 10.0.2.102/);
   });
 
   test("a lost network, a silent host and a cluster that has ended are reported in DM's words", async () => {
@@ -314,5 +322,12 @@ describe("failures", () => {
     }
     cluster.kill("DSC0");
     await cluster.serves("DSC1");
+  });
+
+  test("why names a data disk that hangs", async () => {
+    const cluster = await runningCluster({ isMirrored: true });
+    cluster.hangDisk("/dev/raw/raw3");
+    await cluster.pass(21);
+    expect(await cluster.monitor("why")).toContain("/dev/raw/raw3 does not answer");
   });
 });

@@ -6,7 +6,7 @@ import { controlCss, isControlSilent } from "../css/core/election.ts";
 import { activeSeqnos, type Picture } from "../css/core/picture.ts";
 import { cssErrors } from "../css/errors.ts";
 import { type CssCalls, type CssStatus, stamp } from "../css/protocol.ts";
-import { hostOf } from "../dcr/core/cluster-config.ts";
+import { endpointName, hostOf } from "../dcr/core/cluster-config.ts";
 import { type Text, text } from "../text.ts";
 import { type CssConnection, connectToCss } from "../voting/css-connection.ts";
 import { monitorErrors } from "./errors.ts";
@@ -66,7 +66,7 @@ export class Monitor implements AsyncDisposable {
 
   async control(): Promise<Css & CssStatus> {
     const status = await this.#poll(electionMsMax, () => true);
-    if (status === undefined) throw monitorErrors.noControl();
+    if (status === undefined) throw absenceOfControl(await this.status());
     return { ...status, ...(await this.css(status.picture, status.seqno)) };
   }
 
@@ -147,6 +147,13 @@ export class Monitor implements AsyncDisposable {
       if (wasCurrent && this.#bySeqno.size === 0 && !signal.aborted) this.report(allInactive);
     }
   }
+}
+
+function absenceOfControl(status: CssStatus): Error {
+  const seqno = controlCss(status.picture);
+  if (seqno === undefined || !isAwaitingControl(status)) return monitorErrors.noControl();
+  const { config } = status.picture.state;
+  return monitorErrors.controlCutOff(endpointName(config, "CSS", seqno), hostOf(config, "CSS", seqno));
 }
 
 function isAwaitingControl({ isControl, picture }: CssStatus): boolean {

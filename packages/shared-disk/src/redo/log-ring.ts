@@ -17,6 +17,8 @@ import {
 } from "./core/packages.ts";
 
 export interface LogHeader {
+  /** Positions start at 0 again when a node gets a new log, so this tells its logs apart. */
+  readonly formattedMs?: number;
   /** Replay starts here. Positions grow for ever. */
   readonly checkpoint: number;
   readonly lsn: number;
@@ -28,7 +30,14 @@ export interface LogHeader {
   readonly shareBytes: readonly number[];
 }
 
-export type Archive = (seqno: number, position: number, bytes: Uint8Array) => Promise<void>;
+export interface RedoPart {
+  readonly seqno: number;
+  readonly formattedMs: number;
+  readonly position: number;
+  readonly bytes: Uint8Array;
+}
+
+export type Archive = (part: RedoPart) => Promise<void>;
 
 /** `damage` is set if acknowledged commits may lie beyond the position. */
 export interface LogEnd {
@@ -45,8 +54,8 @@ const blankAheadBytes = 1024 * 1024;
 /** Neither header of a log is intact on any mirror. */
 export class HeadlessLog extends DscError {}
 
-export async function formatLog({ random }: World, files: readonly LogFile[], lsn = 0): Promise<void> {
-  const header = { checkpoint: 0, lsn, salt: random.u32(), origin: 0, shareBytes: sharesOf(files) };
+export async function formatLog({ clock, random }: World, files: readonly LogFile[], lsn = 0): Promise<void> {
+  const header = { formattedMs: clock.nowMs(), checkpoint: 0, lsn, salt: random.u32(), origin: 0, shareBytes: sharesOf(files) };
   await files[0]?.write(0, Buffer.concat([encodeHeader(0, header), encodeHeader(1, header), blankSectors(blockBytes)]));
   await files[0]?.sync();
 }
@@ -90,8 +99,9 @@ export class LogRing {
 
   /** Passes on the redo from the checkpoint to `end`. */
   async archive(end: number, archive: Archive | undefined): Promise<void> {
-    for (let at = this.header.checkpoint; at < end; at += readBytes)
-      await archive?.(this.seqno, at, await this.#read(at, Math.min(readBytes, end - at)));
+    const { checkpoint, formattedMs = 0 } = this.header;
+    for (let at = checkpoint; at < end; at += readBytes)
+      await archive?.({ seqno: this.seqno, formattedMs, position: at, bytes: await this.#read(at, Math.min(readBytes, end - at)) });
   }
 
   /** Frees the space before the new checkpoint. Both headers are written in turn, so that either may be damaged later. */

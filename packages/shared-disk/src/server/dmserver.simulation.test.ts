@@ -462,6 +462,9 @@ test("why tells when the archive is stuck, and a lost redo file needs a salvage 
   await bringUp(cluster, [0, 1]);
   expect(cluster.transcript()).toContain("-SALVAGE has given up the damaged redo of node 1");
   await database.expectServing(0, 1);
+  await query(1, "checkpoint(100)");
+  // The new log starts at position 0, like the one before.
+  expect((await asmtool("ls +DMLOG/arch/DSC1")).match(/_EP1_\d{14}_0{10}_/g)).toHaveLength(2);
 });
 
 test("a host that wakes up after it was expelled begins no write but heartbeats, and exits", async () => {

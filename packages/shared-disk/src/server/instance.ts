@@ -18,6 +18,7 @@ import { openEngine } from "../engine/open-engine.ts";
 import type { EngineStatus, SharedEngine } from "../engine/options.ts";
 import { DscError, type Failure, failureOf, joinFailures } from "../errors.ts";
 import type { Member, MemberHealth } from "../member/member.ts";
+import type { RedoPart } from "../redo/log-ring.ts";
 import { text } from "../text.ts";
 import { serverErrors } from "./errors.ts";
 import { type Peers, readPeers, requireUnmoved } from "./peers.ts";
@@ -243,7 +244,7 @@ export class Instance implements AsyncDisposable {
       onSalvage: (seqno) =>
         tool.say(text(`-SALVAGE has given up the damaged redo of node ${seqno}`, `-SALVAGE 已放弃节点 ${seqno} 损坏的联机日志`)),
       cacheBytes: ini.values.BUFFER * megabyte,
-      ...(ini.values.ARCH_INI === 1 && { archive: (seqno, position, bytes) => this.#archive(seqno, position, bytes) }),
+      ...(ini.values.ARCH_INI === 1 && { archive: (part) => this.#archive(part) }),
       answer: (request) => this.#answer(request),
       halt: (error) => member.halt(error),
     });
@@ -264,11 +265,11 @@ export class Instance implements AsyncDisposable {
     return this.#logs.keepOnly(logSetsOf(this.control).filter(({ node }) => this.peers.addresses.has(node)));
   }
 
-  async #archive(seqno: number, position: number, bytes: Uint8Array): Promise<void> {
-    const archive = this.peers.archives.get(seqno) ?? this.peers.archives.get(this.setup.dcrIni.seqno);
+  async #archive(part: RedoPart): Promise<void> {
+    const archive = this.peers.archives.get(part.seqno) ?? this.peers.archives.get(this.setup.dcrIni.seqno);
     assert(archive !== undefined, "an archiving node has a LOCAL archive");
     try {
-      await archiveRedo(this.files, archive, { dbMagic: this.control.dbMagic, seqno, position, bytes });
+      await archiveRedo(this.files, archive, this.control.dbMagic, part);
       this.archiveFailure = null;
     } catch (error) {
       this.archiveFailure = failureOf(error);

@@ -58,7 +58,9 @@ function explainLink(picture: Picture, type: MemberType, link: SilentLink, loser
     const address = seatedBeat(picture, type, seqno)?.malAddress;
     return address ? formatAddress(address) : nameOf(seqno);
   });
-  const halt = `ep halt ${groupOf(config, type).name}.${nameOf(losers[0] ?? link.ends[1])}`;
+  // Until the witness has been asked, the likely loser may be the only node that clients still reach.
+  const victim = link.hasWitness ? "<the node that has lost its network>" : nameOf(losers[0] ?? link.ends[1]);
+  const halt = `ep halt ${groupOf(config, type).name}.${victim}`;
   const outlook = outlookOf(picture, type, link, losers);
   return {
     name: link.ends.map(nameOf).join("-"),
