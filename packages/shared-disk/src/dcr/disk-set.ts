@@ -14,6 +14,7 @@ interface Copy {
 }
 
 const stragglerMs = 250;
+const idleMs = 3000;
 const rescanMs = { healthy: 10_000, degraded: 1000 };
 /** More than the writes that a dead process can have left on a minority of the disks. */
 const sequenceGap = 10_000;
@@ -26,6 +27,8 @@ export class DiskSet implements AsyncDisposable {
   readonly #copies = new Map<number, Copy>();
   readonly #sequences = new Map<number, number>();
   #scannedMs = 0;
+  /** Of the last call or finished scan. */
+  #usedMs = 0;
   #scanning: Promise<void> | undefined;
   #isDegraded = false;
 
@@ -91,19 +94,9 @@ export class DiskSet implements AsyncDisposable {
     await Promise.allSettled(this.#copies.values().map(({ disk }) => disk[Symbol.asyncDispose]()));
   }
 
-  /** A set that is seldom used may not have noticed a replacement yet, so it looks for one before it gives up. */
   async #onMajority<Result>(call: (disk: SystemDisk) => Promise<Result>): Promise<Result[]> {
-    try {
-      return await this.#onKnownDisks(call);
-    } catch (error) {
-      if (this.count === 1) throw error;
-      await this.#startScan();
-      return await this.#onKnownDisks(call);
-    }
-  }
-
-  async #onKnownDisks<Result>(call: (disk: SystemDisk) => Promise<Result>): Promise<Result[]> {
-    this.#rescanIfDue();
+    if (this.#wasIdle()) await this.#startScan();
+    else this.#rescanIfDue();
     const results: Result[] = [];
     const running = new Map<Copy, Promise<unknown>>();
     const hasMajority = Promise.withResolvers<void>();
@@ -148,6 +141,15 @@ export class DiskSet implements AsyncDisposable {
     if (usableCount <= this.count / 2) throw dcrErrors.noMajority(usableCount, this.count, reason);
   }
 
+  /** An idle set has not followed replacements, and a lost disk may read as empty rather than fail. */
+  #wasIdle(): boolean {
+    const nowMs = this.#tool.world.clock.monotonicMs();
+    const wasIdle = this.count > 1 && nowMs - this.#usedMs > idleMs;
+    // Calls that arrive during the scan must wait for it too.
+    if (!wasIdle) this.#usedMs = nowMs;
+    return wasIdle;
+  }
+
   #rescanIfDue(): void {
     const dueMs = this.#scannedMs + rescanMs[this.#isDegraded ? "degraded" : "healthy"];
     if (this.count === 1 || this.#scanning || this.#tool.world.clock.monotonicMs() < dueMs) return;
@@ -170,6 +172,7 @@ export class DiskSet implements AsyncDisposable {
     }
     // A disk that cannot be opened stays missing until the next scan.
     for (const { path, header } of found) if (header?.setId === this.header.setId) await this.#adopt(path, header).catch(() => {});
+    this.#usedMs = this.#tool.world.clock.monotonicMs();
   }
 
   async #adopt(path: string, header: Header): Promise<void> {

@@ -9,6 +9,11 @@ interface Watch {
   lateSinceMs?: number | undefined;
 }
 
+interface Patience {
+  readonly waitsForData: boolean;
+  readonly unknownMs: number;
+}
+
 /** After this long, a known disk is taken to be what it was. */
 const slowMs = 1000;
 /** After this long, it is left out. */
@@ -21,9 +26,11 @@ export async function findDisks(tool: Tool, folders: readonly string[], { waitsF
   const list = async (folder: string) => (await tool.world.disk.list(folder).catch(() => [])).map((name) => posix.join(folder, name));
   const paths = new Set((await Promise.all(folders.map(list))).flat());
   const byPath = watches.get(tool.world) ?? new Map<string, Watch>();
+  // A running process must not stop for a new disk, unless it needs that disk.
+  const unknownMs = waitsForData || byPath.size === 0 ? hungMs : slowMs;
   watches.set(tool.world, byPath);
   for (const path of paths) if (!byPath.has(path)) byPath.set(path, {});
-  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch, waitsForData)));
+  const found = await Promise.all([...paths].map((path) => look(tool, path, byPath.get(path) as Watch, { waitsForData, unknownMs })));
   return found.filter((disk) => disk !== undefined);
 }
 
@@ -33,7 +40,7 @@ export function hungDataDisks({ world }: Tool): string[] {
   return [...(watches.get(world) ?? [])].filter(([, watch]) => isHung(watch)).map(([path]) => path);
 }
 
-async function look(tool: Tool, path: string, watch: Watch, waitsForData: boolean): Promise<FoundDisk | undefined> {
+async function look(tool: Tool, path: string, watch: Watch, { waitsForData, unknownMs }: Patience): Promise<FoundDisk | undefined> {
   const { clock } = tool.world;
   const isAwaited = waitsForData && watch.last?.label?.kind === "DATA";
   if (!isAwaited && watch.lateSinceMs !== undefined) return clock.monotonicMs() - watch.lateSinceMs < hungMs ? watch.last : undefined;
@@ -44,7 +51,7 @@ async function look(tool: Tool, path: string, watch: Watch, waitsForData: boolea
   );
   if (isAwaited) return await ended;
   const timeout = Promise.withResolvers<FoundDisk | undefined>();
-  const timer = clock.timer(watch.last === undefined ? hungMs : slowMs, () => {
+  const timer = clock.timer(watch.last === undefined ? unknownMs : slowMs, () => {
     watch.lateSinceMs = startMs;
     void ended.then(() => (watch.lateSinceMs = undefined));
     timeout.resolve(watch.last);

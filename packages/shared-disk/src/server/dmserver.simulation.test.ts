@@ -421,6 +421,21 @@ test("an idle dmasmsvr finds a replaced DCRV disk when it must record a failed m
   expect([database.failuresOf(0), database.failuresOf(1)]).toEqual([0, 0]);
 });
 
+test("a new ASM control node reads from the current DCRV disks, although the old ones still answer", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  for (const old of ["raw1", "raw2", "raw5"]) {
+    cluster.wipe(`/dev/raw/${old}`, "");
+    const disk = `'/dev/raw/${old}.asm'`;
+    await cluster.asmcmd(`create emptyfile ${disk} size 64`, `create dcrvdisk ${disk} 'new'`, "recover dcrvdisk '/dev/raw'");
+    await cluster.pass(11);
+  }
+  cluster.kill("ASM0");
+  await database.expectServing(1);
+  await bringUp(cluster, [0, 1]);
+  await database.expectServing(0, 1);
+});
+
 test("a DCRV disk that hangs stops nobody, gets no more calls, and is replaced while it hangs", async () => {
   await using database = await simulatedDatabase({ isMirrored: true });
   const { cluster } = database;
