@@ -70,7 +70,9 @@ test.each([
   simulate(1, async ({ start, engine }) => {
     const { session } = await start();
     const rows = Array.from({ length: 3000 }, (_, at) => `(${at + 1}, ${9999 - at})`);
-    await session.execute(`CREATE TABLE t (id INT PRIMARY KEY, v INT, KEY (v)); INSERT INTO t VALUES ${rows}; ADMIN CHECK TABLE t`);
+    await session.execute(
+      `CREATE TABLE t (id INT PRIMARY KEY, v INT, KEY (v)); INSERT INTO t VALUES ${rows.join(", ")}; ADMIN CHECK TABLE t`,
+    );
     const id = await idOf(session, "t");
     const rewind = await remember(engine, part === "rows" ? recordSpace(id) : indexSpace(id, 1));
     await session.execute(change);

@@ -21,7 +21,8 @@ export const engineErrors = {
   resultUndetermined: defineSqlError(
     1180,
     "08007",
-    () => "The storage failed or stopped answering during COMMIT, so the outcome is unknown. Check whether the changes are there before you retry",
+    () =>
+      "The storage failed or stopped answering during COMMIT, so the outcome is unknown. Check whether the changes are there before you retry",
   ),
   snapshotTooOld: defineSqlError(
     9006,
