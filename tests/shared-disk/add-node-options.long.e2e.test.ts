@@ -1,4 +1,5 @@
 /** `skein dsc add-node` with an SSH password, on a cluster with mirrors, archives and a private network. */
+import { quote } from "@skein/operator";
 import { Ledger } from "@skein/shared-disk";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { startTestHosts } from "../operator/hosts/test-hosts.ts";
@@ -45,6 +46,28 @@ test("mistakes in the options are named before anything changes", async () => {
 });
 
 const line = `${nodes} --address 10.0.2.103`;
+
+test("a disk that has left its group need not be attached to the new host", async () => {
+  const tool = (statement: string) => run(0, `dmasmtoolm dmdcr.ini RET_FLAG=1 <<<${quote(statement)}`);
+  await run(0, `truncate -s 4096M /dev/raw/raw8; dmasmcmdm RET_FLAG=1 <<<"create asmdisk '/dev/raw/raw8' 'LOG2'"`);
+  await run(0, "cp --sparse=always /dev/raw/raw6 /mnt/shared/retired");
+  await tool("alter diskgroup DMLOG replace asmdisk DMASMLOG1 with '/dev/raw/raw8'\nwait diskgroup DMLOG");
+  // As if it had been away while it was replaced.
+  await run(0, "mv /mnt/shared/retired /dev/raw/raw6");
+  await hosts.on(newHost, "rm /dev/raw; mkdir /dev/raw; ln -s /mnt/shared/raw/raw[1-57] /dev/raw");
+  expect(await attempt(`${line} --dry-run`)).toMatch(/cannot read and write the disks DMASMLOG2 in.*exit 1$/s);
+  await hosts.on(newHost, "ln -s /mnt/shared/raw/raw8 /dev/raw");
+  expect(await attempt(`${line} --dry-run`)).toMatch(/Will add.*exit 0$/s);
+});
+
+test("the error for a new host that stops answering says that the addition was rolled back", async () => {
+  const command = begin(line);
+  await command.printed(/\] Add it to the files/);
+  await hosts.on(newHost, "systemctl stop ssh.socket ssh || systemctl stop ssh; pkill '^sshd' || true");
+  await command.child.exited;
+  await hosts.on(newHost, "systemctl start ssh");
+  expect(command.output).toMatch(/code=80201.*\nThe operation was rolled back. Check that the host is up, and --ssh-port/s);
+});
 
 test("a rollback that cannot reach a node stops, and --force completes the rest", async () => {
   const killed = begin(line);

@@ -41,7 +41,7 @@ export async function checkNewHost(session: HostSession, target: Target, cluster
   const [disks, newDisks] = (await onBoth("list the shared disks", `asmcmd ${quote(`listdisks ${folders}`)}`, 'echo "$out"')).map(
     usedDisksOf,
   );
-  const missing = disks?.filter((name) => !newDisks?.includes(name)) ?? [];
+  const missing = disks?.filter((name) => cluster.disksInGroups.includes(name) && !newDisks?.includes(name)) ?? [];
   if (missing.length > 0) throw refusal(`it cannot read and write the disks ${missing.join(", ")} in ${folders}`);
   const [registry, newRegistry] = await onBoth("export the DCR", exportFunction(cluster.disks), "exported");
   if (registry !== newRegistry) throw refusal(`its ${cluster.disks.join(", ")} belongs to another cluster`);

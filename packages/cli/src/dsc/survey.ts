@@ -31,6 +31,8 @@ export interface SurveyedCluster extends Pick<AdditionRequest, "config" | "contr
   readonly model: Member;
   readonly sqlPort: number;
   readonly disks: readonly string[];
+  /** By name. A disk that was replaced while it was away still has its group in its label, but is not among these. */
+  readonly disksInGroups: readonly string[];
   /** Defines `monitor`, `sql` and `exported` for the model's host. */
   readonly functions: string;
 }
@@ -136,7 +138,9 @@ async function surveyDatabase(session: HostSession, members: readonly Member[], 
   );
   const look = (about: string, ...lines: string[]) => session.look(model.target, toolStep(model, about, functions, ...lines));
   const size = await look("log in as SYSDBA", `sql ${quote("select concat('bytes=', max(RLOG_SIZE)) as LOG from V$RLOGFILE")}`);
+  const query = "select concat('disk=', DISK_NAME) as DISK from V$ASMDISK where GROUP_ID is not null";
+  const disksInGroups = (await look("list the disks", `sql ${quote(query)}`)).match(/(?<=disk=)\S+/g) ?? [];
   const convert = `quietly tool dmctlcvt TYPE=1 ${quote(`SRC=${controlPath}`)} DEST="$work/dmctl.txt" ${quote(`DCR_INI=${dcr.path}`)}`;
   const control = parseControlText(await look("read dm.ctl", convert, 'cat "$work/dmctl.txt"'), controlPath);
-  return { model, sqlPort, disks, functions, control, logSizeMb: Number(/bytes=(\d+)/.exec(size)?.[1]) / 2 ** 20 };
+  return { model, sqlPort, disks, disksInGroups, functions, control, logSizeMb: Number(/bytes=(\d+)/.exec(size)?.[1]) / 2 ** 20 };
 }

@@ -12,7 +12,7 @@ import { type Credential, findCredential } from "../remote/credentials.ts";
 import type { Host } from "../remote/host.ts";
 import { createHostPool, type HostPool, type SshClient } from "../remote/host-pool.ts";
 import { quote } from "../remote/quote.ts";
-import { formatFailure } from "../run/failure.ts";
+import { asCoded, formatFailure } from "../run/failure.ts";
 import { beginJournal, beginning, type Journal, type Position, readJournal } from "../run/journal.ts";
 import { runOperation, turned } from "../run/operation.ts";
 import { createOutput, type Output } from "../run/output.ts";
@@ -60,8 +60,7 @@ export async function withHostSession(
     return 0;
   } catch (error) {
     if (!isCodedError(error)) throw error;
-    const kind = (["unreachable", "loginRefused"] as const).find((name) => hostErrors[name].is(error));
-    stderr.write(formatFailure(kind === undefined ? error : error.with({ workaround: options.advice[kind] }), []));
+    stderr.write(formatFailure(error, []));
     return signal.aborted ? 130 : 1;
   }
 }
@@ -158,7 +157,12 @@ export class HostSession {
 
   async #run(target: Target, step: ShellStep, signal?: AbortSignal): Promise<string> {
     const variables = [...this.secrets].map(([name, value]) => `${name}=${quote(value.reveal())}\n`).join("");
-    return runShellSteps(await this.#hostOf(target), [{ ...step, script: variables + step.script }], { signal });
+    try {
+      return await runShellSteps(await this.#hostOf(target), [{ ...step, script: variables + step.script }], { signal });
+    } catch (error) {
+      const kind = (["unreachable", "loginRefused"] as const).find((name) => hostErrors[name].is(error));
+      throw kind === undefined ? error : asCoded(error).with({ workaround: this.#options.advice[kind] });
+    }
   }
 
   async #hostOf({ manageHost: host, sshPort: port }: Target): Promise<Host> {
