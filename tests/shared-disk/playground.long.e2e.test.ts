@@ -25,9 +25,12 @@ test("the quick start works, on mirrored disks", { timeout: 300_000 }, async () 
   const page = await readFile(join(checkoutFolder, "docs/shared-disk/quick-start.md"), "utf8");
   const orders = page.match(/(?<=playground ctl )[^#\n]+/g) ?? [];
   expect(orders).toHaveLength(5);
-  for (const order of [...orders, "remove-node 2", "check", "stop"]) {
-    const answer = await processes.run(process.execPath, [...playground, "ctl", name, ...order.trim().split(" ")]);
-    expect({ order, ...answer }).toMatchObject({ order, code: 0, stderr: "" });
-  }
+  const ctl = (order: string) => processes.run(process.execPath, [...playground, "ctl", name, ...order.trim().split(" ")]);
+  const expectObeyed = async (...all: string[]) => {
+    for (const order of all) expect({ order, ...(await ctl(order)) }).toMatchObject({ order, code: 0, stderr: "" });
+  };
+  await expectObeyed(...orders, "kill DSC1");
+  expect((await ctl("add-node")).stderr).toContain("DSC1 is not running");
+  await expectObeyed("restart DSC1", "remove-node 2", "check", "stop");
   expect(await child.exited).toMatchObject({ code: 0 });
 });

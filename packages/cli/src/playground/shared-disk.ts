@@ -19,6 +19,12 @@ interface Playground {
   readonly ledger: Ledger;
 }
 
+interface Server {
+  readonly node: LocalNode;
+  readonly type: GroupType;
+  readonly name: string;
+}
+
 const lookMs = 1000;
 const looksPerPrint = 10;
 const namePrefixes: Readonly<Record<GroupType, string>> = { CSS: "CSS", ASM: "ASM", DB: "DSC" };
@@ -101,8 +107,12 @@ async function obey(playground: Playground, [verb = "", ...words]: readonly stri
   }
 }
 
-function findServer(cluster: LocalCluster, wanted: string): { node: LocalNode; type: GroupType; name: string } {
-  const servers = cluster.nodes.flatMap((node) => groupTypes.map((type) => ({ node, type, name: `${namePrefixes[type]}${node.seqno}` })));
+function serversOf(cluster: LocalCluster): Server[] {
+  return cluster.nodes.flatMap((node) => groupTypes.map((type) => ({ node, type, name: `${namePrefixes[type]}${node.seqno}` })));
+}
+
+function findServer(cluster: LocalCluster, wanted: string): Server {
+  const servers = serversOf(cluster);
   const found = servers.find(({ name }) => name === wanted.toUpperCase());
   if (found === undefined) throw new UsageError(`name one of these servers: ${servers.map(({ name }) => name).join(", ")}`);
   return found;
@@ -120,6 +130,8 @@ async function restart(cluster: LocalCluster, wanted: string): Promise<string> {
 
 async function addNode({ cluster, ledger }: Playground): Promise<string> {
   if (cluster.nodes.length === nodesMax) throw new UsageError(`a cluster has at most ${nodesMax} nodes`);
+  const down = serversOf(cluster).find(({ node, type }) => node.servers[type]?.state !== "running");
+  if (down !== undefined) throw new UsageError(`${down.name} is not running; restart or resume it before you add a node`);
   const node = await cluster.addNode();
   ledger.addWriter(node);
   return `node ${node.seqno} was added at ${node.endpoint.host}:${node.endpoint.port}`;
