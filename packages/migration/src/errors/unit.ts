@@ -219,6 +219,18 @@ export const unitErrors = {
       `this worker lost source ${source}: its epoch is ${epoch}, the target's is ${current}, held by ${owner}`,
     "Nothing was written. No action is needed: another worker has taken over the source.",
   ),
+  commitsLost: syncUnit(
+    36180,
+    () => "the target has lost transactions that it had committed: it crashed, was restored, or was replaced by a replica that was behind",
+    "The task continues from the checkpoint that the target has. To avoid this, set `innodb_flush_log_at_trx_commit = 1` there.",
+    { scope: "downstream" },
+  ),
+  startLost: syncUnit(
+    36182,
+    (position: string) => `the target has lost the task's checkpoint, which was at ${position}, and the task file has no start position`,
+    "Please `stop-task`, set `meta` to the position at which the target's data ends, and `start-task`.",
+    { scope: "downstream", mayHeal: false, needsResume: false },
+  ),
   otherSource: syncUnit(
     36102,
     (position: string, before: string, now: string) =>

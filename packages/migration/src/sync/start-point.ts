@@ -45,6 +45,10 @@ export function isAtStartTime(options: StartOptions, copy: CopyWatermarks | null
   return options.startTime !== "" && copy === null;
 }
 
+export function hasStartPosition({ meta }: SubtaskConfig): boolean {
+  return meta !== null && (meta.binlogName !== "" || meta.binlogGtid !== "");
+}
+
 export async function findStartPoint(facts: StartPointFacts, signal: AbortSignal): Promise<StartPoint> {
   const { position, safeUntil } = isAtStartTime(facts.options, facts.copy)
     ? // Rows that an earlier run has applied are met again.
@@ -109,7 +113,7 @@ function knownPoint({ config, order, flavor, copy, stored, master, server }: Sta
     return { position: withoutGtid(config, copy.lowest), safeUntil: null };
   }
   const { meta } = config;
-  if (meta !== null && (meta.binlogName !== "" || meta.binlogGtid !== "")) {
+  if (meta !== null && hasStartPosition(config)) {
     const gtidSet = meta.binlogGtid === "" ? null : parseGtidSet(meta.binlogGtid, flavor);
     return { position: { file: meta.binlogName, offset: Math.max(4, meta.binlogPos), gtidSet }, safeUntil: null };
   }

@@ -53,6 +53,7 @@ import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 import { defaultZone } from "./time-zones.ts";
+import { watchCommits } from "./watch-commits.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
@@ -387,7 +388,12 @@ class Syncer implements SyncUnit {
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
     const compare = (s: AbortSignal) => this.#definitions.watch({ target, foldName, router, tables, filterRisks, hasApplied }, s);
-    const beside = [compare, (s: AbortSignal) => logWatch.watch(s), (s: AbortSignal) => warnings.watch(world.clock, target, s)];
+    const beside = [
+      compare,
+      (s: AbortSignal) => logWatch.watch(s),
+      (s: AbortSignal) => warnings.watch(world.clock, target, s),
+      (s: AbortSignal) => watchCommits(world.clock, target, s),
+    ];
     if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;

@@ -103,6 +103,25 @@ describe.each([
     expect(await target.ddl("CREATE TABLE t2 (a INT)", { schema: "d" })).toBe(false);
   });
 
+  test.each(["transaction", "transactionWith", "ddl"] as const)("nothing is written after the target has lost a %s", async (kind) => {
+    await using target = await openTarget(world, config, { role: "sync", worker: "w3", signal: never });
+    await target.takeOver();
+    const write = {
+      transaction: (sql: string) => target.transaction([sql]),
+      transactionWith: (sql: string) => target.transactionWith((connection) => connection.execute(sql)),
+      ddl: (sql: string) => target.ddl(sql),
+    }[kind];
+    // The second slot is the one that falls behind.
+    await Promise.all([write("DO 1"), write("DO 2")]);
+    await server.sql("CREATE TABLE dm_meta.backup SELECT * FROM dm_meta.t_commit_mark WHERE slot = 1");
+    await Promise.all([write("DO 3"), write("DO 4")]);
+    await target.confirmCommits(never);
+    await server.sql("REPLACE dm_meta.t_commit_mark SELECT * FROM dm_meta.backup; DROP TABLE dm_meta.backup");
+    await expect(write("INSERT INTO d.t VALUES (20, 'x')")).rejects.toMatchObject({ code: 36180 });
+    await expect(target.confirmCommits(never)).rejects.toMatchObject({ code: 36180 });
+    expect(await server.sql("SELECT * FROM d.t WHERE a = 20")).toEqual([]);
+  });
+
   test("the checkpoint of a source of the other family is refused with what to do", async () => {
     await using target = await openTarget(world, config, { role: "sync", worker: "w4", signal: never });
     await target.takeOver();

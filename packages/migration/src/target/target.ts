@@ -5,6 +5,7 @@
  *   fence row (source id, epoch)   every transaction holds it shared and compares the epoch before COMMIT;
  *                                  a DDL holds it shared on one connection and runs on another
  *   take-over                      ends the old owner's connections by id, then raises the epoch holding the row exclusively
+ *   commit marks                   every transaction leaves one, and goes on only if those of the earlier ones are still there
  *
  * Connections are in "bytes" mode: statements and values are ByteStrings.
  */
@@ -23,10 +24,11 @@ import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { Control, ignoreServerRefusal } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
+import { type CommitMark, CommitMarks } from "./core/commit-marks.ts";
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
 import { strictMode } from "./core/strictness.ts";
 import { takeOverSource } from "./take-over.ts";
-import { StatementFailure, UnknownOutcome } from "./target-errors.ts";
+import { isMissingTable, StatementFailure, UnknownOutcome } from "./target-errors.ts";
 
 export interface TargetConfig {
   readonly endpoint: MysqlEndpoint;
@@ -92,6 +94,8 @@ export interface Target extends AsyncDisposable {
   metaTable(suffix: string): string;
   /** Fences off all previous owners of this source. Returns the new epoch. */
   takeOver(signal?: AbortSignal): Promise<number>;
+  /** Throws 36180 if the target has lost commits of this epoch. Transactions check that by themselves. Does not retry. */
+  confirmCommits(signal: AbortSignal): Promise<void>;
   /** Reads, outside of transactions. */
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
   /** All or nothing, under the fence: BEGIN, epoch, statements in one round trip, COMMIT in a second one. */
@@ -175,6 +179,7 @@ class FencedTarget implements Target {
   readonly #fence: string;
   readonly #epochQuery: string;
   #epoch = 0;
+  #marks: CommitMarks;
   #retryCount = 0;
   #lastRetry = "";
 
@@ -191,6 +196,7 @@ class FencedTarget implements Target {
     this.metaSchema = config.metaSchema;
     this.#places = new Semaphore(config.connectionsMax);
     this.#fence = this.metaTable("fence");
+    this.#marks = this.#newMarks();
     const where = `SELECT epoch, worker FROM ${this.#fence} WHERE id = ${textLiteral(config.sourceId)}`;
     // TiDB takes no shared row locks: there the ended connections are the fence, and the check at COMMIT narrows what is left.
     this.#epochQuery = control.isTiDB ? where : `${where} LOCK IN SHARE MODE`;
@@ -228,9 +234,14 @@ class FencedTarget implements Target {
       signal.throwIfAborted();
       throw codedTargetError(error, "take-over of the source");
     }
+    this.#marks = this.#newMarks();
     // Connections from before this epoch are not registered under it, so they must not be used again.
     for (const connection of this.#idle.splice(0)) this.#drop(connection);
     return this.#epoch;
+  }
+
+  async confirmCommits(signal: AbortSignal): Promise<void> {
+    await this.#control.run((control) => this.#checkMarks(control, signal), signal);
   }
 
   async query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
@@ -263,20 +274,20 @@ class FencedTarget implements Target {
 
   async transaction(statements: readonly string[], options: TransactionOptions = {}): Promise<ExecuteResult[]> {
     let current = statements;
-    const run = async (connection: Connection, signal: AbortSignal): Promise<ExecuteResult[]> => {
-      const begin = connection.execute("BEGIN", signal);
-      const epoch = connection.query(this.#epochQuery, signal);
-      const work = current.map((statement) => connection.execute(statement, signal));
-      const settled = await Promise.allSettled([begin, epoch, ...work]);
-      const failed = settled.findIndex(({ status }) => status === "rejected");
-      if (failed !== -1) {
-        const error: unknown = (settled[failed] as PromiseRejectedResult).reason;
-        throw new StatementFailure(failed < 2 ? "BEGIN" : (current[failed - 2] as string), error);
-      }
-      this.#checkEpoch((settled[1] as PromiseFulfilledResult<ResultSet>).value);
+    const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<ExecuteResult[]> => {
+      const all = [...current, mark.statement];
+      const [begun, ...settled] = await Promise.allSettled([
+        this.#begin(connection, signal),
+        ...all.map((statement) => connection.execute(statement, signal)),
+      ]);
+      if (begun.status === "rejected") throw begun.reason;
+      const results = settled.map((result, at) => {
+        if (result.status === "rejected") throw new StatementFailure(all[at] as string, result.reason);
+        return result.value;
+      });
       if (options.beforeCommit !== undefined) await options.beforeCommit();
       await this.#commit(connection, signal);
-      return settled.slice(2).map((result) => (result as PromiseFulfilledResult<ExecuteResult>).value);
+      return results.slice(0, -1);
     };
     return await this.#retried(run, options, () => {
       const repeat = options.repeat?.();
@@ -286,10 +297,10 @@ class FencedTarget implements Target {
   }
 
   async transactionWith<T>(body: (connection: Connection) => Promise<T>, options: TransactionOptions = {}): Promise<T> {
-    const run = async (connection: Connection, signal: AbortSignal): Promise<T> => {
-      const [, epoch] = await Promise.all([connection.execute("BEGIN", signal), connection.query(this.#epochQuery, signal)]);
-      this.#checkEpoch(epoch);
+    const run = async (connection: Connection, mark: CommitMark, signal: AbortSignal): Promise<T> => {
+      await this.#begin(connection, signal);
       const result = await body(connection);
+      await connection.execute(mark.statement, signal);
       await this.#commit(connection, signal);
       return result;
     };
@@ -298,16 +309,19 @@ class FencedTarget implements Target {
 
   async ddl(sql: string, options: DdlOptions = {}): Promise<boolean> {
     const isExpected = (errno: number) => options.expects?.includes(errno) ?? isIgnorableDdlErrno(errno);
-    /** The session that was running the statement when its connection was lost: it may still be at it. */
+    /** The session that was sent the statement. If a connection is lost before the mark is committed, the outcome is in doubt. */
     let unanswered: number | null = null;
-    const run = async (holder: Connection, signal: AbortSignal): Promise<boolean> => {
-      await holder.execute("BEGIN", signal);
-      this.#checkEpoch(await holder.query(this.#epochQuery, signal));
-      if (unanswered !== null) {
-        await this.#control.endSessions([unanswered], signal);
-        if (options.hasRun !== undefined && (await options.hasRun(signal))) return true;
-        unanswered = null;
-      }
+    const run = async (holder: Connection, mark: CommitMark, signal: AbortSignal): Promise<boolean> => {
+      await this.#begin(holder, signal);
+      if (unanswered !== null) await this.#control.endSessions([unanswered], signal);
+      const isDone = (unanswered !== null && (await options.hasRun?.(signal))) || (await execute(signal));
+      // A target that has this mark has the statement too.
+      await holder.execute(mark.statement, signal);
+      await holder.execute("COMMIT", signal);
+      return isDone;
+    };
+    const execute = async (signal: AbortSignal): Promise<boolean> => {
+      unanswered = null;
       const runner = await this.#connect("ddl", signal);
       try {
         // Members, defaults and comments are text, so the server needs their charset.
@@ -320,6 +334,7 @@ class FencedTarget implements Target {
         if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);
         try {
           await runner.execute(sql, signal);
+          unanswered = runner.id;
           return true;
         } catch (error) {
           if (error instanceof MysqlServerError && isExpected(error.errno)) return false;
@@ -328,7 +343,6 @@ class FencedTarget implements Target {
         }
       } finally {
         this.#drop(runner); // its session settings are those of one statement
-        if (holder.isOpen) await holder.execute("ROLLBACK").catch(ignoreServerRefusal);
       }
     };
     return await this.#retried(run, options, () => true);
@@ -343,18 +357,20 @@ class FencedTarget implements Target {
   }
 
   async #retried<T>(
-    run: (connection: Connection, signal: AbortSignal) => Promise<T>,
+    run: (connection: Connection, mark: CommitMark, signal: AbortSignal) => Promise<T>,
     options: TransactionOptions,
     repeat: () => boolean,
   ): Promise<T> {
     const signal = AbortSignal.any([options.signal ?? this.#options.signal, this.#closed.signal]);
     using _place = await this.#places.acquire(signal);
+    using mark = this.#marks.next();
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       let connection: Connection | undefined;
       try {
         connection = await this.#take(signal);
-        const result = await run(connection, signal);
+        const result = await run(connection, mark, signal);
+        mark.acknowledge();
         this.#idle.push(connection);
         return result;
       } catch (error) {
@@ -363,7 +379,10 @@ class FencedTarget implements Target {
         if (error instanceof UnknownOutcome) {
           const { wasApplied } = options;
           if (wasApplied !== undefined) {
-            if (await this.#isApplied(wasApplied, error, signal)) return undefined as T;
+            if (await this.#isApplied(wasApplied, error, signal)) {
+              mark.acknowledge();
+              return undefined as T;
+            }
           } else if (!repeat()) throw dmErrors.databaseInvalidConnection([], error.cause);
         }
         const statement = error instanceof StatementFailure ? error.statement : "BEGIN";
@@ -429,6 +448,29 @@ class FencedTarget implements Target {
       throw new UnknownOutcome(error);
     }
     await this.#world.faults.at("target:committed");
+  }
+
+  /** Sends its statements before it first waits, so that the caller's can follow in the same round trip. */
+  async #begin(connection: Connection, signal: AbortSignal): Promise<void> {
+    const [, epoch] = await Promise.all([
+      connection.execute("BEGIN", signal),
+      connection.query(this.#epochQuery, signal),
+      this.#checkMarks(connection, signal),
+    ]);
+    this.#checkEpoch(epoch);
+  }
+
+  async #checkMarks(connection: Connection, signal: AbortSignal): Promise<void> {
+    const check = this.#marks.check();
+    const { rows } = await connection.query(check.sql, signal).catch((error: unknown) => {
+      if (isMissingTable(error)) return { rows: [] };
+      throw error;
+    });
+    if (check.isLost(rows)) throw dmErrors.commitsLost([]);
+  }
+
+  #newMarks(): CommitMarks {
+    return new CommitMarks(this.metaTable("commit_mark"), this.sourceId, this.#epoch);
   }
 
   #checkEpoch({ rows }: ResultSet): void {

@@ -6,8 +6,10 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
 import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { dmErrors } from "../errors.ts";
 import { openReplication } from "../live/replication.ts";
 import { Supervisor } from "../live/supervisor.ts";
+import { hasStartPosition } from "../sync/start-point.ts";
 import { createSyncUnit } from "../sync/sync-unit.ts";
 import { codedTargetError } from "../target/target.ts";
 import type { Unit } from "../unit.ts";
@@ -32,6 +34,7 @@ export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) =
 
 async function openSync(context: UnitContext, supervisor: Supervisor): Promise<Unit & SyncControl> {
   const { world, worker, signal, subtasks } = context;
+  await refuseLostStart(context);
   const config = { ...context.config, serverId: await context.streamId() };
   const start = { ...context.start, startTime: "", safeModeDurationMs: null };
   const replication = await openReplication(
@@ -63,7 +66,14 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
   return Object.assign(supervisor.supervise(replication), control);
 }
 
-/** Where a worker continues that has not run this subtask before: with Sync when that has left a checkpoint in the target. */
+/** Without its checkpoint, such a task would start again at the source's end. */
+async function refuseLostStart(context: UnitContext): Promise<void> {
+  const { config, start, formerCheckpoint = "" } = context;
+  const hasStart = config.mode !== "incremental" || start.startTime !== "" || hasStartPosition(config);
+  if (!hasStart && formerCheckpoint !== "" && !(await hasCheckpoint(context))) throw dmErrors.startLost([formerCheckpoint]);
+}
+
+/** Where a run begins: with Sync when that has left a checkpoint in the target. */
 export const firstStep: FirstStep = async (steps, context) => {
   const sync = steps.indexOf("sync");
   return sync > 0 && (await hasCheckpoint(context)) ? sync : 0;

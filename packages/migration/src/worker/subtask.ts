@@ -55,7 +55,8 @@ export class Subtask {
   #state: SubtaskState = { stage: "New", result: null };
   #steps: readonly StepKind[] = ["sync"];
   #step = 0;
-  #isFirstRun = true;
+  /** The last checkpoint that a run of replication has reported; "" if none. */
+  #checkpoint = "";
   #unit: Unit | null = null;
   #lastStatus: UnitStatus | null = null;
   #config: SubtaskConfig | null = null;
@@ -160,10 +161,8 @@ export class Subtask {
         if (this.#steps.includes("load")) await unlessAborted(this.#options.loadFiles.leave(), signal);
         return this.#apply({ kind: "allFinished" });
       }
-      if (this.#isFirstRun) {
-        this.#step = await this.#options.units.firstStep(this.#steps, this.#context(config, start, signal));
-        this.#isFirstRun = false;
-      } else if (this.#step >= this.#steps.length) this.#step = 0;
+      // On every run, since the target may have lost the end of an earlier step.
+      this.#step = await this.#options.units.firstStep(this.#steps, this.#context(config, start, signal));
       for (;;) {
         signal.throwIfAborted();
         const step = this.#steps[this.#step] as StepKind;
@@ -202,6 +201,7 @@ export class Subtask {
       worker,
       signal,
       flagsUsed: () => unlessAborted(flagsUsed(), signal),
+      formerCheckpoint: this.#checkpoint,
       relay: this.#options.relay,
       subtasks: this.#options.subtasks,
       streamId: () => streamIds.take(config, signal),
@@ -232,6 +232,7 @@ export class Subtask {
       this.#log.info("unit ended", { unit: unit.kind });
     } finally {
       this.#lastStatus = unit.status();
+      if (this.#lastStatus.kind === "Sync") this.#checkpoint = this.#lastStatus.sync.flushedBinlog || this.#checkpoint;
       await unit[Symbol.asyncDispose]();
       this.#unit = null;
     }

@@ -11,6 +11,8 @@ export interface UnitContext {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+  /** Where replication was when it last ran on this worker; "" if it did not. */
+  readonly formerCheckpoint?: string;
   /** The source's relay log on this worker, if one is running. */
   readonly relay?: (() => Relay | null) | undefined;
   /** The task's other sources are asked about duplicate keys in merged tables. */

@@ -197,6 +197,7 @@ export class MemoryTarget implements Target {
     return this.epoch;
   }
   async ensure(): Promise<void> {}
+  async confirmCommits(): Promise<void> {}
 
   async query(sql: string): Promise<ResultSet> {
     const isOne = sql.startsWith("SELECT binlog_name");

@@ -24,6 +24,7 @@ export const metaTableSuffixes = [
   "validator_table_status",
   "fence",
   "fence_connection",
+  "commit_mark",
   "ddl_step",
   "row_warning",
   "shard_group",
@@ -72,6 +73,13 @@ export function createFenceTables(metaSchema: string, task: string): string[] {
   \`connection_id\` bigint unsigned NOT NULL,
   \`epoch\` bigint unsigned NOT NULL,
   PRIMARY KEY (\`id\`,\`connection_id\`)
+) ${metaTableOptions}`,
+    `CREATE TABLE IF NOT EXISTS ${metaTable(metaSchema, task, "commit_mark")} (
+  \`id\` varchar(64) NOT NULL,
+  \`slot\` int unsigned NOT NULL,
+  \`epoch\` bigint unsigned NOT NULL,
+  \`number\` bigint unsigned NOT NULL,
+  PRIMARY KEY (\`id\`,\`slot\`)
 ) ${metaTableOptions}`,
   ];
 }

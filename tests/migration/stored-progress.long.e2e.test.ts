@@ -1,0 +1,85 @@
+/** What the target records about a task may be behind the worker's memory, or may not fit the task's file. */
+import { cp, rename, rm } from "node:fs/promises";
+import { openSql, type SqlSession } from "@skein/servers";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type LiveFixture, patience, startLiveFixture } from "./live-fixture.ts";
+
+let live: LiveFixture;
+beforeAll(async () => {
+  live = await startLiveFixture();
+});
+afterAll(() => live[Symbol.asyncDispose]());
+
+const status = (task: string) => live.dmctl("query-status", task);
+const count = async (table: string) => Number((await live.target.sql(`SELECT COUNT(*) n FROM ${table}`).catch(() => []))[0]?.["n"]);
+const fill = (name: string) =>
+  live.source.sql(`CREATE DATABASE ${name}; USE ${name}; CREATE TABLE a (id INT PRIMARY KEY); INSERT a SELECT seq FROM seq_1_to_3000`);
+
+/** Starts a task whose copy cannot pass the last row of `a` until the result is disposed of. */
+async function startHeldCopy(name: string): Promise<SqlSession> {
+  await fill(name);
+  await live.target.sql(`CREATE DATABASE ${name}; CREATE TABLE ${name}.a (id INT PRIMARY KEY)`);
+  const locker = await openSql(live.target);
+  await locker.query(`BEGIN; INSERT ${name}.a VALUES (3000)`);
+  await live.must("start-task", await live.file(name, ["a", "b"]));
+  await expect.poll(() => count(`${name}.a`), patience).toBeGreaterThan(0);
+  return locker;
+}
+
+/** Returns a function that crashes the target so that it loses all commits from now on. */
+async function rememberTarget(): Promise<() => Promise<void>> {
+  const { target } = live;
+  const kept = `${target.dataFolder}.kept`;
+  await target.kill("SIGSTOP");
+  await cp(target.dataFolder, kept, { recursive: true, filter: (path) => !path.endsWith(".sock") });
+  await target.kill("SIGCONT");
+  return async () => {
+    await target.kill("SIGKILL");
+    await rm(target.dataFolder, { recursive: true });
+    await rename(kept, target.dataFolder);
+    await target.restart();
+  };
+}
+
+test.each(["idle", "busy"])("changes that the target loses in a crash are applied again when the source is %s", async (name) => {
+  await fill(name);
+  await live.source.sql(`CREATE TABLE ${name}.keyless (id INT)`);
+  await live.must("start-task", await live.file(name, ["a", "keyless"]));
+  await live.applied(name);
+  const crash = await rememberTarget();
+  await live.source.sql(`DELETE FROM ${name}.a WHERE id > 10; INSERT ${name}.keyless VALUES (1), (1)`);
+  await live.applied(name);
+  await crash();
+  if (name === "busy") await live.source.sql("INSERT busy.keyless VALUES (2)");
+  await expect.poll(() => count(`${name}.a`), patience).toBe(10);
+  await live.applied(name);
+  await live.expectEqual(name);
+  await live.must("stop-task", name);
+});
+
+test.each(["copying", "replicating"])("chunks that the target loses are copied again when the task is %s", async (name) => {
+  await using held = await startHeldCopy(name);
+  await live.target.sql(`CREATE TABLE ${name}.b LIKE ${name}.a`);
+  const crash = await rememberTarget();
+  await live.source.sql(`CREATE TABLE ${name}.b LIKE ${name}.a; INSERT ${name}.b VALUES (1)`);
+  await using locker = await openSql(live.target);
+  if (name === "copying") await locker.query("BEGIN; INSERT copying.b VALUES (1)");
+  await held.query("ROLLBACK");
+  if (name === "copying") await expect.poll(() => live.why(name), patience).toMatch(/row lock in `copying`.`b`/);
+  else await live.applied(name);
+  await crash();
+  await expect.poll(() => count(`${name}.a`), patience).toBe(3000);
+  await live.applied(name);
+  await live.expectEqual(name);
+  await live.must("stop-task", name);
+});
+
+test("an incremental task whose only start position is lost with its checkpoint stops", async () => {
+  const crash = await rememberTarget();
+  await live.must("start-task", await live.file("gone", ["a"], { "task-mode": "incremental" }));
+  await expect.poll(() => status("gone"), patience).toContain('"synced": true');
+  await fill("gone");
+  await live.applied("gone");
+  await crash();
+  await expect.poll(() => status("gone"), patience).toContain("36182");
+});
