@@ -2,7 +2,7 @@
 import { type DatabaseServer, sql, startMariadb } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { check, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
+import { check, dumpAndLoad, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
 import { expectEqual, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -26,6 +26,12 @@ test("tables keep the collations that the target has, and a cascade by another i
   const warnings = await warningsOf(await prepare(source, target, { copied: family("1", "latin1_swedish_ci"), logged }));
   expect(warnings).toMatchObject([{ code: 26130, detail: expect.stringContaining("`c3`.`code`") }]);
   await expectEqual(source, target, "d");
+});
+
+test("keys that the nearest collation treats as equal stop the copy and a load", async () => {
+  const copied = "CREATE TABLE t (k VARCHAR(9) COLLATE utf8mb4_swedish_ci PRIMARY KEY); INSERT t VALUES ('a'), ('ä')";
+  await check(source, target, { copied, logged: "DO 0", stopsWith: 36105 });
+  await expect(dumpAndLoad(source, target, copied)).rejects.toMatchObject({ code: 36105 });
 });
 
 test.each([

@@ -19,6 +19,7 @@ import { refusingValues } from "./refuse-values.ts";
 import { LoadWarnings, writeRows } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceReader } from "./source-link.ts";
+import { failedWrite } from "./table-place.ts";
 import { learn, protect } from "./table-reading.ts";
 
 /** Tries of a chunk whose keys other writers take meanwhile. */
@@ -130,7 +131,7 @@ export async function copyChunk(
         continue;
       }
       if (error instanceof Overtaken) continue;
-      if (!(error instanceof SourceFailure)) throw error;
+      if (!(error instanceof SourceFailure)) throw await failedWrite(run, table, reading.place, error, signal);
       if ((await source.recover(error, tries, signal)) === "broken") return move(table, { kind: "break" });
     }
   }

@@ -30,7 +30,15 @@ import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertRefusal, listedColumns } from "./refuse-values.ts";
 import { insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
-import { createSchema, finishTargetTable, linkForeignKeys, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
+import {
+  createSchema,
+  explainDuplicate,
+  finishTargetTable,
+  linkForeignKeys,
+  prepareTargetTable,
+  type TargetTablePlace,
+  targetName,
+} from "./structures.ts";
 
 const transactionBytes = 8 * 1024 * 1024;
 const statementBytesMax = 256 * 1024 * 1024;
@@ -223,7 +231,11 @@ class LoadUnit implements Unit {
       group.spawn(async (inner) => {
         for (let file = waiting.shift(); file !== undefined && !this.#stopping; file = waiting.shift()) {
           const table = tables.get(`${file.schema}\0${file.table}`) as LoadedTable;
-          await this.#loadFile(dump, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner);
+          await this.#loadFile(dump, file, table, { target, checkpoint, isProtected: () => isProtected(table) }, inner).catch(
+            (error: unknown) => {
+              throw explainDuplicate(error, table.place);
+            },
+          );
         }
       });
     }

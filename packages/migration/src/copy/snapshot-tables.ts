@@ -139,9 +139,8 @@ async function replayMayCollide(
   connection: Connection,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { row, route } = table;
-  if (row.isTargetOurs || !isUnread(table)) return false;
-  if (!(await targetHasStricterKey(run.target, definition, route, signal))) return false;
+  if (!isUnread(table)) return false;
+  if (!(await targetHasStricterKey(run.target, definition, table.route, signal))) return false;
   if (await isMerged(run, table, signal)) return false;
   if (run.flavor === "mariadb" && !ignoresSnapshots(definition)) return true;
   const grants = await sourceWork(() => readGrants(connection, signal), signal);

@@ -22,10 +22,10 @@ import { commentVersion } from "../sync/server-defaults.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
-import { hasStricterKey } from "../target/core/stricter-keys.ts";
+import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
-import { isMissingTable, refusalIn } from "../target/target-errors.ts";
+import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
 import { createText } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
@@ -41,6 +41,7 @@ export interface TargetTablePlace {
   readonly columns: CopyColumns;
   /** No REPLACE. */
   readonly takesOnlyInserts: boolean;
+  readonly hasStricterKey: boolean;
   /** Settings of the session that writes its rows. */
   readonly session: ByteString;
 }
@@ -167,7 +168,7 @@ export async function prepareTargetTable(
   const session =
     `SET SESSION sql_mode = '${isLenient ? lenientMode : strictMode}'` +
     (takesHistory ? `, SESSION system_versioning_insert_history = ${keepsRowStart ? 1 : 0}` : "");
-  return { name, isNew, definition: found.definition, columns, takesOnlyInserts: onlyInserts, session };
+  return { name, isNew, definition: found.definition, columns, takesOnlyInserts: onlyInserts, hasStricterKey: isStricter, session };
 }
 
 /** False if the statement must be translated for the target. */
@@ -276,9 +277,17 @@ function withExtracted(table: TableDefinition, route: Route): TableDefinition {
   };
 }
 
+/** A duplicate that the table's stricter key explains becomes 36105. */
+export function explainDuplicate(error: unknown, place: TargetTablePlace): unknown {
+  const refusal = place.hasStricterKey && !dmErrors.shardKeysCollide.is(error) ? duplicateIn(error) : null;
+  return refusal === null ? error : dmErrors.stricterKey([textOf(place.name), textOf(refusal.message)], refusal);
+}
+
+/** Also for a table that the copy has yet to create. */
 export async function targetHasStricterKey(target: Target, source: TableDefinition, route: Route, signal: AbortSignal): Promise<boolean> {
   const found = await readTargetTable(target, route, signal);
-  return found !== null && hasStricterKey(source, found.definition, dialectOf(target));
+  const dialect = dialectOf(target);
+  return found === null ? getsStricterKey(source, dialect, target.collations) : hasStricterKey(source, found.definition, dialect);
 }
 
 async function readTargetTable(

@@ -6,7 +6,7 @@ import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sh
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
-import { createSchema, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
+import { createSchema, explainDuplicate, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
 
 const rowsRemovedAtOnce = 50_000;
 
@@ -17,6 +17,23 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   if (definition !== null) await finishTargetTable(run.target, definition, table.route, options, signal);
   await saveRow(run, table, { state: "finished", high });
   move(table, { kind: "finish" });
+}
+
+/** The error to report for a failed write. A table whose key the user is asked to change must not be dropped when the copy resumes. */
+export async function failedWrite(
+  run: CopyRun,
+  table: CopyTable,
+  place: TargetTablePlace,
+  cause: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const error = explainDuplicate(cause, place);
+  const { isTargetOurs, definition } = table.row;
+  if (dmErrors.stricterKey.is(error) && isTargetOurs && definition !== null) {
+    await finishTargetTable(run.target, definition, table.route, { isOurs: true, nextNumber: 0n }, signal);
+    await saveRow(run, table, { isTargetOurs: false });
+  }
+  return error;
 }
 
 /** The target table, created if missing. */

@@ -8,6 +8,7 @@ import { pieces, textEncoder } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import type { SourceReader } from "./source-link.ts";
 import type { TargetTablePlace } from "./structures.ts";
+import { failedWrite } from "./table-place.ts";
 
 export async function copyWhole(
   run: CopyRun,
@@ -49,7 +50,7 @@ export async function copyWhole(
     await commit();
     move(table, { kind: "chunkDone" });
   } catch (error) {
-    if (!(error instanceof SourceFailure)) throw error;
+    if (!(error instanceof SourceFailure)) throw await failedWrite(run, table, place, error, signal);
     await source.recover(error, 1, signal); // rethrows errors not caused by a schema change or a lost connection
     move(table, { kind: "break" });
   }

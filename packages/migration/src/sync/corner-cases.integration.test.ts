@@ -435,6 +435,16 @@ test("a value of a stricter key moves to another row during the copy", async () 
   expect(await expectEqual(mariadb, other, "d")).toBe(2);
 });
 
+test("keys that only the mapped collation treats as equal stop the copy, which resumes after the key is changed", async () => {
+  const copied = "CREATE TABLE t (k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY, v INT, KEY (v)); INSERT t VALUES ('ა', 1), ('Ა', 2)";
+  await check(mysql, other, { copied, logged: "DO 0", stopsWith: 36105 });
+  await other.sql("ALTER TABLE d.t MODIFY k VARCHAR(9) COLLATE utf8mb4_nopad_bin");
+  await using copy = createCopyUnit(world, testSubtask(mysql, other, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  expect(await expectEqual(mysql, other, "d")).toBe(2);
+  expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
+});
+
 describe("values inside MySQL JSON", () => {
   const documents = [
     `JSON_OBJECT('price', 1.50, 'at', JSON_ARRAY(DATE'2024-02-29', '2024-02-29', JSON_OBJECT('t', TIME'-1:02:03.4'), JSON_ARRAY(2.10)),

@@ -1,6 +1,6 @@
 import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { hasStricterKey } from "./stricter-keys.ts";
+import { getsStricterKey, hasStricterKey } from "./stricter-keys.ts";
 
 const table = (columns: string, flavor: "mysql" | "mariadb" = "mariadb") =>
   parseCreateTable(`CREATE TABLE t (${columns}) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin`, { flavor, schema: "s" });
@@ -21,8 +21,26 @@ test.each([
   expect(hasStricterKey(table(source), table(target), "mariadb")).toBe(expected);
 });
 
-test("a collation's equal in the other family is no stricter", () => {
-  const source = table("k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY", "mysql");
-  expect(hasStricterKey(source, table("k VARCHAR(9) COLLATE utf8mb4_uca1400_nopad_ai_ci PRIMARY KEY"), "mariadb")).toBe(false);
-  expect(hasStricterKey(source, table("k VARCHAR(9) COLLATE utf8mb4_uca1400_ai_ci PRIMARY KEY"), "mariadb")).toBe(true);
+test.each([
+  ["utf8mb4_0900_ai_ci", "mariadb", true],
+  ["utf8mb4_0900_bin", "mariadb", false],
+  ["gb18030_bin", "mariadb", true],
+  ["utf8mb4_general_ci", "mariadb", false],
+  ["utf8mb4_0900_ai_ci", "mysql", false],
+  ["utf8mb4_general_nopad_ci", "mysql", true],
+  ["utf8mb4_uca1400_ai_ci", "mysql", true],
+  ["utf8mb3_uca1400_as_ci", "mysql", true],
+  ["utf8mb4_uca1400_ai_ci", "mariadb", false],
+  ["utf8mb4_swedish_ci", "tidb", true],
+  ["cp932_bin", "tidb", true],
+  ["latin1_german1_ci", "tidb", false],
+  ["utf8mb3_general_ci", "tidb", false],
+] as const)("a key with %s becomes stricter in %s: %s", (collation, dialect, expected) => {
+  expect(getsStricterKey(table(`k VARCHAR(9) COLLATE ${collation} PRIMARY KEY`), dialect)).toBe(expected);
+  expect(getsStricterKey(table(`k INT PRIMARY KEY, v VARCHAR(9) COLLATE ${collation}`), dialect)).toBe(false);
+});
+
+test("MariaDB's collation with the name of MySQL's is another one", () => {
+  const both = table("k VARCHAR(9) COLLATE utf8mb4_0900_ai_ci PRIMARY KEY", "mysql");
+  expect(hasStricterKey(both, both, "mariadb")).toBe(true);
 });

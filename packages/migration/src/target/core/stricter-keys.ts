@@ -2,7 +2,6 @@
  * Detects unique keys in the target that treat distinct source rows as equal, where REPLACE would silently lose one. Both the copy and
  * replication check this before writing.
  */
-import { isCodedError } from "@skein/base";
 import { type ColumnType, type DdlDialect, type IndexDefinition, mapCollation, type TableDefinition, typeFacts } from "@skein/mysql";
 
 type Part = IndexDefinition["parts"][number];
@@ -29,6 +28,17 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
   });
 }
 
+/** For a table that is yet to be created from the source's definition. `known`: the target's collations, if it lists them. */
+export function getsStricterKey(source: TableDefinition, dialect: DdlDialect, known?: ReadonlySet<string>): boolean {
+  const columns = source.columns.map((column) => {
+    const { collation } = column.type;
+    return collation === undefined
+      ? column
+      : { ...column, type: { ...column.type, collation: mapCollation(collation, dialect, known).name } };
+  });
+  return hasStricterKey(source, { ...source, columns }, dialect);
+}
+
 /** As written, and as a server prints it. */
 function plain({ expression }: Part): string {
   return (expression ?? "").replaceAll(/[\s`()]/g, "").toLowerCase();
@@ -42,11 +52,19 @@ function keepsDifferences(own: ColumnType, there: ColumnType, dialect: DdlDialec
   const to = collationOf(there);
   if (to === null || !/^(?:text|bytes|fixedBytes)$/.test(typeFacts[own.name].family)) return true;
   const from = collationOf(own) ?? "binary";
-  if (from === to) return true;
+  // MariaDB's 0900 collations are other names for its own, which follow a later Unicode than MySQL's.
+  if (from === to) return !(dialect === "mariadb" && /_0900_a/.test(to));
   // 'a' and 'a ' are one value where texts are padded.
   if (isPadded(to) && !isPadded(from)) return false;
-  return to === "binary" || to.endsWith("_bin") || mappedCollation(from, dialect) === to;
+  // Even the nearest collation of another family treats some texts as equal that the source's does not.
+  if (to !== "binary" && !to.endsWith("_bin")) return false;
+  return charsetOf(from) === charsetOf(to) || convertsOneToOne.test(charsetOf(from));
 }
+
+/** Others, such as cp932, have several codes for one character. */
+const convertsOneToOne = /^(?:utf.*|ucs2|latin1|ascii|binary)$/;
+
+const charsetOf = (collation: string) => collation.replace(/_.*/, "");
 
 /** The normalised collation; null for types that have none. */
 function collationOf({ name, collation }: ColumnType): string | null {
@@ -55,14 +73,4 @@ function collationOf({ name, collation }: ColumnType): string | null {
 
 function isPadded(collation: string): boolean {
   return collation !== "binary" && !/_0900_|_nopad_/.test(collation);
-}
-
-/** Empty if the target has no equivalent. */
-function mappedCollation(collation: string, dialect: DdlDialect): string {
-  try {
-    return mapCollation(collation, dialect).name.replace(/^utf8_/, "utf8mb3_");
-  } catch (error) {
-    if (isCodedError(error)) return "";
-    throw error;
-  }
 }
