@@ -32,9 +32,7 @@ export function hasStricterKey(source: TableDefinition, target: TableDefinition,
 export function getsStricterKey(source: TableDefinition, dialect: DdlDialect, known?: ReadonlySet<string>): boolean {
   const columns = source.columns.map((column) => {
     const { collation } = column.type;
-    return collation === undefined
-      ? column
-      : { ...column, type: { ...column.type, collation: mapCollation(collation, dialect, known).name } };
+    return collation == null ? column : { ...column, type: { ...column.type, collation: mapCollation(collation, dialect, known).name } };
   });
   return hasStricterKey(source, { ...source, columns }, dialect);
 }
