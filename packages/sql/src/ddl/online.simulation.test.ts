@@ -150,6 +150,22 @@ test.each([
   }),
 );
 
+test("no row is skipped or replaced for a unique index that may yet be rolled back", () =>
+  withTwoServers(async ({ a, b }) => {
+    const job = await pausedAt("ddl:batch", a, "ALTER TABLE t ADD UNIQUE (v)");
+    await b.session.execute("INSERT INTO t VALUES (0, 300), (-1, -1)");
+    for (const sql of [
+      "INSERT IGNORE INTO t VALUES (-2, -1)",
+      "INSERT IGNORE INTO t VALUES (-2, -1) ON DUPLICATE KEY UPDATE v = 7",
+      "UPDATE IGNORE t SET v = -1 WHERE id = 0",
+      "REPLACE INTO t VALUES (-2, -1)",
+    ])
+      expect(await errnoOf(b.session.execute(sql)), sql).toBe(1062);
+    await b.session.execute("INSERT IGNORE INTO t VALUES (0, -1)");
+    expect(await job.resume()).toBe(1062);
+    expect(await b.session.query("SELECT v FROM t WHERE id <= 0 ORDER BY id")).toEqual([["-1"], ["300"]]);
+  }));
+
 test("during a copy reads continue, and a write waits and lands in the new table", () =>
   withTwoServers(async ({ a, b }) => {
     const job = await pausedAt("ddl:batch", a, "ALTER TABLE t MODIFY v DECIMAL(9, 1)");

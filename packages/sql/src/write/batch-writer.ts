@@ -1,3 +1,4 @@
+import { SqlError } from "@skein/expression";
 import type { Table } from "../catalog/table.ts";
 import { writeErrors } from "./errors.ts";
 import { cascades, checkParents, type Links, linksOf, parentKeys } from "./foreign-keys.ts";
@@ -7,6 +8,9 @@ import type { StoredRow, TableCodec } from "./table-codec.ts";
 import type { WriteRun } from "./write-run.ts";
 
 const cascadeDepthMax = 15;
+
+/** An index that is still being built may yet be rolled back, so IGNORE must not drop a row for it. */
+class UnskippableDuplicate extends SqlError {}
 
 /** Applies one batch of changes in order, and enforces unique and foreign keys after each. */
 export class BatchWriter {
@@ -63,13 +67,18 @@ export class BatchWriter {
     } catch (error) {
       if (!writeErrors.duplicate.is(error) && !writeErrors.noParentRow.is(error) && !writeErrors.rowIsReferenced.is(error)) throw error;
       undo();
-      return this.#run.rejectRow(error);
+      return this.#reject(error);
     }
+  }
+
+  #reject(violation: SqlError): false {
+    if (violation instanceof UnskippableDuplicate) throw violation;
+    return this.#run.rejectRow(violation);
   }
 
   #applyLocked(change: RowChange): boolean {
     const conflict = findConflict(change, this.locked);
-    if (conflict !== undefined) return this.#run.rejectRow(duplicateError(change, conflict));
+    if (conflict !== undefined) return this.#reject(duplicateError(change, conflict));
     writeChange(change, this.locked, this.#run.context.transaction);
     return true;
   }
@@ -93,4 +102,7 @@ export class BatchWriter {
   }
 }
 
-const duplicateError = ({ codec, after }: RowChange, { index }: Conflict) => codec.duplicate(index, after?.values ?? []);
+function duplicateError({ codec, after }: RowChange, { index }: Conflict): SqlError {
+  const error = codec.duplicate(index, after?.values ?? []);
+  return index.state === "public" ? error : new UnskippableDuplicate(error.errno, error.sqlState, error.message);
+}
