@@ -85,6 +85,29 @@ test("a child is compared again when its parent is renamed out of the task", asy
   }
 });
 
+test("a foreign key must reference the table that its parent is routed to", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (p INT, FOREIGN KEY (p) REFERENCES p (id))",
+    logged: "DO 0",
+  });
+  const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "d", tablePattern: "p", targetSchema: "d", targetTable: "q", ...noExtracts }];
+  await target.sql("CREATE TABLE d.q LIKE d.p");
+  expect(details(await warningsOf({ ...config, routes }))).toEqual([
+    differs("foreign key (p) to (id) ON DELETE RESTRICT ON UPDATE RESTRICT references `d`.`p` in the target instead of `d`.`q`"),
+  ]);
+  await target.sql("DROP TABLE d.q; RENAME TABLE d.p TO d.q");
+  expect(await warningsOf({ ...config, routes })).toEqual([]);
+});
+
+test("a foreign key that follows a tool's old table is a difference", async () => {
+  const config = await prepare(source, target, {
+    copied: "CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (p INT, FOREIGN KEY (p) REFERENCES p (id))",
+    logged: "CREATE /* gh-ost */ TABLE _p_gho LIKE p; RENAME TABLE p TO _p_del, _p_gho TO p",
+  });
+  expect(details(await warningsOf(config))).toEqual([expect.stringContaining("references `d`.`p` in the target instead of `d`.`_p_del`")]);
+});
+
 test("a target that ignores letter case repeats cascades, and reports names that it takes for one", async () => {
   await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const config = await prepare(source, folding, {

@@ -22,8 +22,8 @@ import { cascadeRisks, memberRisks, valueRisks } from "../check/core/value-risks
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import type { Router } from "../filter/core/router.ts";
-import { definitionDifferences, keyOrderDifferences } from "../target/core/definition-differences.ts";
+import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
@@ -225,7 +225,7 @@ export class DefinitionGuard {
 
 async function warningsOf(
   target: Connection,
-  { router, tables, filterRisks }: Replication,
+  { router, tables, filterRisks, foldName }: Replication,
   own: Shown,
   { flavor, hasCascades }: { readonly flavor: Server["flavor"]; readonly hasCascades: boolean },
   signal: AbortSignal,
@@ -238,6 +238,7 @@ async function warningsOf(
   const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
   const there = { ...other.definition, columns: other.definition.columns.filter((column) => !added.has(column.name.toLowerCase())) };
   const differences = definitionDifferences(own.definition, there, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
+  differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
   if (differences.length === 0) differences.push(...floatDifferences(own, other));
   // Each family sorts keys by its own rules.
   if (differences.length === 0 && flavor === target.flavor && !target.isTiDB)

@@ -6,11 +6,13 @@ import {
   type ColumnDefinition,
   canonicalDefault,
   type DdlDialect,
+  type ForeignKeyDefinition,
   type IndexDefinition,
   isRowEnd,
   isRowStart,
   mapCharset,
   mapCollation,
+  quoteTable,
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
@@ -37,6 +39,21 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
   });
   return [...differences, ...expressionDifferences(source, target, families)];
+}
+
+/**
+ * Keys that agree in all but their parent. `source` has the names that the routes give its parents. `foldName` is the target's, which
+ * may print names in lower case.
+ */
+export function parentDifferences(source: TableDefinition, target: TableDefinition, foldName: (name: string) => string): string[] {
+  const parentsOf = ({ schema, foreignKeys }: TableDefinition, label: string) =>
+    foreignKeys
+      .filter((key) => keyLabel(key) === label)
+      .map(({ referencedSchema, referencedTable }) => foldName(quoteTable(referencedSchema ?? schema, referencedTable)));
+  return [...new Set(source.foreignKeys.map(keyLabel))].flatMap((label) => {
+    const [own, other] = [source, target].map((table) => [...new Set(parentsOf(table, label))].sort().join(" and "));
+    return own === other || other === "" ? [] : [`${label} references ${other} in the target instead of ${own}`];
+  });
 }
 
 /**
@@ -111,10 +128,7 @@ function factsOf(table: TableDefinition, families: Families): Facts {
   const columns = table.columns.filter((column) => isSameFamily || !(isRowStart(column) || isRowEnd(column)));
   for (const column of columns) add(`column ${column.name}`, columnFacts(column, families));
   for (const index of table.indexes) add(`index ${index.name}`, { definition: indexText(index, columns, families) });
-  for (const { columns: own, referencedColumns, onDelete, onUpdate } of table.foreignKeys) {
-    const [deletes, updates] = [onDelete, onUpdate].map((action = "RESTRICT") => action.replace("NO ACTION", "RESTRICT"));
-    add(`foreign key ${`(${own.join()}) to (${referencedColumns.join()})`.toLowerCase()} ON DELETE ${deletes} ON UPDATE ${updates}`);
-  }
+  for (const key of table.foreignKeys) add(keyLabel(key));
   add("table", {
     "number of checks": String(checksOf(table, families).length),
     collation: collationOf(table.collation, families),
@@ -125,6 +139,11 @@ function factsOf(table: TableDefinition, families: Families): Facts {
   });
   facts.set("table: column order", columns.map(({ name }) => name).join());
   return facts;
+}
+
+function keyLabel({ columns, referencedColumns, onDelete, onUpdate }: ForeignKeyDefinition): string {
+  const [deletes, updates] = [onDelete, onUpdate].map((action = "RESTRICT") => action.replace("NO ACTION", "RESTRICT"));
+  return `foreign key ${`(${columns.join()}) to (${referencedColumns.join()})`.toLowerCase()} ON DELETE ${deletes} ON UPDATE ${updates}`;
 }
 
 function columnFacts(column: ColumnDefinition, families: Families): Record<string, string | undefined> {
