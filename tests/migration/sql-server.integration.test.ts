@@ -47,3 +47,16 @@ test.each([
     ...(stopsWith === undefined ? {} : { stopsWith }),
   }),
 );
+
+test.each([
+  ["2020-02-29", []],
+  ["0000-00-00", []],
+  ["2020-00-10", [{ code: 36147 }]],
+])("a run of gh-ost over the date %s gives the warnings %j", async (date, warnings) => {
+  const config = await prepare(source, target, {
+    copied: `SET sql_mode = 'ALLOW_INVALID_DATES'; CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v DATE); INSERT t VALUES (1, '${date}')`,
+    logged: `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD n INT; INSERT IGNORE _t_gho (id, v) SELECT * FROM t;
+      RENAME TABLE t TO _t_del, _t_gho TO t`,
+  });
+  expect(await warningsOf(config)).toMatchObject(warnings);
+});

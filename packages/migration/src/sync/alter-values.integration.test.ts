@@ -120,6 +120,21 @@ describe("an online schema change", () => {
     CREATE TRIGGER pt_osc_d_t_del AFTER DELETE ON t FOR EACH ROW DELETE FROM _t_new WHERE id = OLD.id;
     INSERT INTO _t_new (id, at) SELECT * FROM t; RENAME TABLE t TO ${old}, _t_new TO t; DROP TABLE ${old}`;
 
+  const ghost = "/* gh-ost */ TABLE";
+  const ghostRun = (changes: string) => `CREATE ${ghost} _t_gho LIKE t; ALTER ${ghost} _t_gho ${changes};
+    INSERT IGNORE _t_gho (id, at) SELECT * FROM t; RENAME ${ghost} t TO _t_del, _t_gho TO t; DROP TABLE _t_del`;
+
+  test.each([
+    ["a new unique key", "ADD UNIQUE (at)", "DO 0", "could not be counted"],
+    ["a truncated table", "ADD n INT", "TRUNCATE t", "truncated or altered"],
+  ])("that spans a restart warns of %s", async (_, changes, between, problem) => {
+    const [run = "", swap] = toolRun(changes).split("RENAME");
+    const config = await prepare(source, target, { copied, logged: `${run} ${between}` });
+    expect(await warningsOf(config)).toEqual([]);
+    await source.sql(`USE d; RENAME${swap}`);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining(problem) }]);
+  });
+
   test("whose triggers were dropped before the swap is a warning, also after a restart", async () => {
     const [run = "", swap] = toolRun("ADD n INT").split("RENAME");
     const config = await prepare(source, target, { copied, logged: `${run} DROP TRIGGER IF EXISTS \`d\`.\`pt_osc_d_t_del\`` });
@@ -175,13 +190,26 @@ describe("an online schema change", () => {
       ["the target fills a column by its own clock", toolRun("ADD seen DATETIME DEFAULT NOW()")],
       ["it makes a generated column plain", `ALTER TABLE t ADD g INT AS (id) STORED; ${toolRun("MODIFY g INT").replace("*", "id, at")}`],
       ["it copies only some rows", `INSERT t VALUES (2, NULL); ${toolRun("ADD n INT").replace("* FROM t", "* FROM t WHERE id > 1")}`],
+      [
+        "it converts times in a zone of its own",
+        toolRun("MODIFY at TIMESTAMP NULL").replace("INSERT INTO", "SET time_zone = '+05:00'; $&"),
+      ],
+      ["it leaves a renamed column behind", toolRun("CHANGE at seen DATETIME").replace("(id, at) SELECT *", "(id) SELECT id")],
+      ["the table is truncated during the run", toolRun("ADD n INT").replace("RENAME", "TRUNCATE t; RENAME")],
+      ["it replaces NULL", `SET sql_mode = ''; INSERT t VALUES (2, NULL); ${toolRun("MODIFY at DATETIME NOT NULL DEFAULT '2020-01-01'")}`],
+      ...["2020-00-10", "2020-10-00", "2021-02-29"].map((date) => [
+        `gh-ost meets the date ${date}`,
+        `SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (2, '${date}'); SET sql_mode = 'TRADITIONAL'; ${ghostRun("ADD n INT")}`,
+      ]),
     ])("shows a warning if %s", async (_, logged) => {
       expect(await replicate(logged)).toMatchObject([{ code: 36147 }]);
     });
 
     const own = "CREATE TABLE _t_new LIKE t; INSERT _t_new VALUES (5, NULL)";
-    const ghost = "/* gh-ost */ TABLE";
     test.each([
+      ["no row has NULL in a column that becomes NOT NULL", toolRun("MODIFY id BIGINT UNSIGNED, MODIFY at DATETIME NOT NULL")],
+      ["it keeps all rows under a new unique key", toolRun("ADD UNIQUE (at)")],
+      ["gh-ost meets only valid dates, zeros and NULL", `INSERT t VALUES (2, 0), (3, NULL), (4, '2020-02-29'); ${ghostRun("ADD n INT")}`],
       [
         "rows change during the run",
         toolRun("ADD n INT").replace("RENAME", "DELETE FROM t; INSERT t VALUES (2, NULL); REPLACE _t_new (id) VALUES (2); RENAME"),

@@ -10,9 +10,10 @@ export async function loadOnline(target: Target, online: OnlineDdl, signal: Abor
   );
   for (const [schema, table, ddls] of rows) {
     const parsed: unknown = JSON.parse(textOf(ddls ?? "{}"));
-    const { ddls: saved = [], isGuess, isDetached } = parsed as Partial<OnlineDdlRecord>;
+    const { ddls: saved = [], isGuess, isDetached, isBypassed } = parsed as Partial<OnlineDdlRecord>;
     const place = { ghostSchema: textOf(schema ?? ""), ghostTable: textOf(table ?? "") };
-    online.restore({ ...place, ddls: saved, ...(isGuess ? { isGuess } : {}), ...(isDetached ? { isDetached } : {}) });
+    const marks = { ...(isGuess ? { isGuess } : {}), ...(isDetached ? { isDetached } : {}), ...(isBypassed ? { isBypassed } : {}) };
+    online.restore({ ...place, ddls: saved, ...marks });
   }
 }
 
@@ -27,8 +28,8 @@ export function onlineStatement(target: Target, record: OnlineDdlRecord, isForgo
   const id = textLiteral(target.sourceId);
   const schema = textLiteral(record.ghostSchema);
   const name = textLiteral(record.ghostTable);
-  const { ghostSchema, ghostTable, isGuess, isDetached } = record;
-  const ddls = textLiteral(JSON.stringify({ schema: ghostSchema, table: ghostTable, ddls: record.ddls, isGuess, isDetached }));
+  const { ghostSchema, ghostTable, ...rest } = record;
+  const ddls = textLiteral(JSON.stringify({ schema: ghostSchema, table: ghostTable, ...rest }));
   return isForgotten
     ? `DELETE FROM ${table} WHERE id = ${id} AND ghost_schema = ${schema} AND ghost_table = ${name}`
     : `REPLACE INTO ${table} (id, ghost_schema, ghost_table, ddls) VALUES (${id}, ${schema}, ${name}, ${ddls})`;

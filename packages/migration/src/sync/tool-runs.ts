@@ -64,6 +64,7 @@ export class ToolRuns {
       }
       return;
     }
+    if (/^(?:truncate|alter) table$/.test(outline.what)) for (const record of online.bypass(schema, name)) await save(record, false);
     const { kind, realTable } = online.classify(name);
     const isCreate = outline.what.startsWith("create table");
     if (isCreate && kind === "shadow") shadowRows.begin(schema, name);

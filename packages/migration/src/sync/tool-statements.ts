@@ -17,7 +17,7 @@ import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
 import { refuseSharedAlter } from "./shared-tables.ts";
-import { checkToolValues } from "./tool-values.ts";
+import { checkToolValues, type ToolValuesOptions } from "./tool-values.ts";
 
 /** Throws if a rename that involves a tool's tables is no swap that can be followed. */
 export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, event: QueryEvent): void {
@@ -36,7 +36,7 @@ export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, e
 
 /** Call before the ALTERs that a tool has run on its shadow table run on the real one. */
 export async function checkTool(
-  options: DdlHandlerOptions,
+  options: ToolValuesOptions,
   { ddls, ghostSchema, ghostTable }: OnlineDdlRecord,
   table: PlaceName,
   event: QueryEvent,

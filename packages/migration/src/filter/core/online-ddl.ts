@@ -64,6 +64,8 @@ export interface OnlineDdlRecord {
   readonly isGuess?: true;
   /** The triggers that kept the shadow up to date were dropped. */
   readonly isDetached?: true;
+  /** A statement changed the real table in a way that the tool does not carry over to the shadow. */
+  readonly isBypassed?: true;
 }
 
 /** A logged statement about one table; RENAME includes both names. */
@@ -135,7 +137,11 @@ export class OnlineDdl {
 
   /** Whether a tool is at work on this table. */
   hasShadow(schema: string, realTable: string): boolean {
-    return this.records.some(({ isGuess, ghostSchema, ghostTable }) => {
+    return this.#shadowsOf(schema, realTable).length > 0;
+  }
+
+  #shadowsOf(schema: string, realTable: string): OnlineDdlRecord[] {
+    return this.records.filter(({ isGuess, ghostSchema, ghostTable }) => {
       const ghost = this.#tables.classify(ghostTable);
       return !isGuess && ghostSchema === schema && ghost.kind === "shadow" && ghost.realTable === realTable;
     });
@@ -180,8 +186,13 @@ export class OnlineDdl {
     return this.#fedBy(schema, trigger).flatMap(({ isDetached, ...record }) => (isDetached ? this.#keep(record) : []));
   }
 
-  isDetached(schema: string, shadow: string): boolean {
-    return this.#records.get(keyOf(schema, shadow))?.isDetached === true;
+  /** The shadows of a table that is truncated or altered, now marked as having missed that. */
+  bypass(schema: string, realTable: string): OnlineDdlRecord[] {
+    return this.#shadowsOf(schema, realTable).map((record) => this.#keep({ ...record, isBypassed: true }));
+  }
+
+  recordOf(schema: string, shadow: string): OnlineDdlRecord | undefined {
+    return this.#records.get(keyOf(schema, shadow));
   }
 
   #fedBy(schema: string, trigger: string): OnlineDdlRecord[] {
