@@ -69,10 +69,13 @@ test("the error for a new host that stops answering says that the addition was r
   expect(command.output).toMatch(/code=80201.*\nThe operation was rolled back. Check that the host is up, and --ssh-port/s);
 });
 
-test("a rollback that cannot reach a node stops, and --force completes the rest", async () => {
+test("a rollback that cannot reach a node stops, and --force skips nothing but its files", async () => {
   const killed = begin(line);
   await killed.printed(/\] Start its servers/);
   await killed.kill("SIGKILL");
+  await hosts.on("203.0.113.101", "systemctl stop ssh.socket ssh || systemctl stop ssh");
+  expect(await attempt(`${line} --rollback --force`)).toMatch(/Undo: Admit.*203.0.113.101.*unfinished.*exit 1$/s);
+  await hosts.on("203.0.113.101", "systemctl start ssh");
   await hosts.on("203.0.113.102", "systemctl stop ssh.socket ssh || systemctl stop ssh");
   expect(await attempt(`${line} --rollback`)).toMatch(/Input SSH password.*\[1\/\d\] Undo.*203.0.113.102.*exit 1$/s);
   expect(await attempt(`${line} --rollback --force`)).toMatch(/Warning: .*203.0.113.102.*Rolled back.*exit 0$/s);

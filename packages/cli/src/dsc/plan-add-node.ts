@@ -98,7 +98,7 @@ function registryStage(scene: Scene): Stage {
   const [command, statement] = [extendCommand(scene), extendStatement(scene)];
   const extend = clusterStep(scene, model, `run: ${statement}`, `asmcmd ${quote(statement)}`);
   const cancel = clusterStep(scene, model, `run: ${command} cancel`, `if is_written; then asmcmd ${quote(`${command} cancel`)}; fi`);
-  return { title: "Write it to the DCR", jobs: [jobOn(model, [extend], [cancel])] };
+  return { title: "Write it to the DCR", jobs: [jobOn(model, [extend], [cancel])], isEssential: true };
 }
 
 function admissionStage(scene: Scene): Stage {
@@ -108,7 +108,7 @@ function admissionStage(scene: Scene): Stage {
   const rewrite = `is_written || asmcmd ${quote(extendStatement(scene))}`;
   const extend = clusterStep(scene, model, "run: extend node", `is_admitted || { ${rewrite}; monitor 'extend node'; }`);
   const shrink = clusterStep(scene, model, `run: ${command}`, `if is_admitted; then monitor '${command}'; fi`);
-  return { title: "Admit it to the cluster", jobs: [jobOn(model, [extend], [shrink])] };
+  return { title: "Admit it to the cluster", jobs: [jobOn(model, [extend], [shrink])], isEssential: true };
 }
 
 /** One job, so that a resumed command starts whatever has ended meanwhile. There is no undo: `shrink node` stops them in order. */

@@ -14,6 +14,8 @@ export interface Stage {
   readonly guard?: Guard;
   /** Its undo only deletes leftovers, so a failure there is a warning. */
   readonly undoIsCleanup?: boolean;
+  /** Even with `--force`, a failure ends the operation: without this stage, its report would be false. */
+  readonly isEssential?: boolean;
   /** Once this stage has begun, the operation can only be completed. */
   readonly commits?: boolean;
   /** Ctrl-C does not stop the plan between the previous stage and this one. */
@@ -120,5 +122,7 @@ export function undoOf({ title, jobs, guard, tolerates, undoIsCleanup }: Stage):
 
 /** For `--force`: no guards, and failures on hosts are warnings. */
 export function forced(plan: Plan): Plan {
-  return plan.map(({ guard: _guard, ...stage }) => (stage.jobs.some((job) => job.target) ? { ...stage, tolerates: "failures" } : stage));
+  return plan.map(({ guard: _guard, ...stage }) =>
+    stage.jobs.some((job) => job.target) && !stage.isEssential ? { ...stage, tolerates: "failures" } : stage,
+  );
 }

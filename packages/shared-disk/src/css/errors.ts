@@ -1,5 +1,5 @@
 import { defineError } from "../errors.ts";
-import { text } from "../text.ts";
+import { type Text, text } from "../text.ts";
 
 export const cssErrors = {
   tooManyMonitors: defineError(-11, () =>
@@ -70,6 +70,7 @@ export const cssErrors = {
       `节点 ${seqno} 未能按时退出并完成恢复，请执行 why 后重试`,
     ),
   ),
+  notFenced: defineError(-11817, (reason: Text, next: Text) => text(`${reason.en}; ${next.en}`, `${reason.zh}；${next.zh}`)),
   stillBeating: defineError(-11818, (name: string) =>
     text(
       `${name} wrote a heartbeat within the last 3 seconds; use ep halt for a running node`,

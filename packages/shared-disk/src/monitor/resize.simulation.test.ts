@@ -188,6 +188,15 @@ describe("shrink node", () => {
     await cluster.serves("DSC0", "DSC1", "DSC2");
   });
 
+  test("it names ep crash instead of waiting for a host that has vanished", async () => {
+    const cluster = await runningCluster({ nodes: 3 });
+    cluster.powerOff(2);
+    await cluster.pass(20);
+    expect(await cluster.monitor("shrink node 2")).toMatch(/-11817.*ep crash GRP_ASM.ASM2.*ep crash GRP_DSC.DSC2.*-11820/s);
+    expect(await cluster.monitor("ep crash GRP_ASM.ASM2", "ep crash GRP_DSC.DSC2", "shrink node 2")).toContain("logfile 2");
+    await cluster.serves("DSC0", "DSC1");
+  });
+
   test("it removes dead nodes, but never the last one that serves", async () => {
     const cluster = await runningCluster({ nodes: 3 });
     cluster.kill("CSS1", "CSS2");

@@ -21,8 +21,11 @@ import { cssErrors } from "../errors.ts";
 import { dismiss } from "./failures.ts";
 import { activeSeqnos, isActive, isCrashOver, seatedBeat } from "./picture.ts";
 import { note, type Round, union, without } from "./round.ts";
+import { unfenced } from "./why.ts";
 
 const phaseSecondsMax = { drain: 900, prepare: 60 };
+/** Proof of a victim's death that takes longer probably needs the operator, who must hear of it. */
+const fenceSecondsMax = 20;
 
 /** Returns the id under which the outcome will appear in `lastResize`. */
 export function beginExtend(round: Round, pending: Resize | null, isDryRun: boolean): number {
@@ -51,8 +54,20 @@ export function advanceResize(round: Round): void {
   if (!isLate && failures.some(({ code }) => code === cssErrors.noVote.code)) return;
   if (failures.length > 0 || resize.isDryRun) return finish(round, resize.id, checks);
   resize.phase = "drain";
+  const victims = victimChecks(round);
   if (memberTypes.every((type) => isDrained(round, type, resize.seqno))) commit(round, resize);
+  else if (victims.length > 0 && round.stopwatch.secondsOf(`resize ${resize.id} fence`) > fenceSecondsMax)
+    finish(round, resize.id, victims);
   else if (isLate) finish(round, resize.id, [{ subject: "DCR", failure: failureOf(cssErrors.notDrained(resize.seqno)) }]);
+}
+
+function victimChecks(round: Round): Check[] {
+  return memberTypes.flatMap((type) =>
+    round.state.groups[type].victims.map(({ seqno }) => {
+      const { reason, next } = unfenced(round, type, seqno);
+      return { subject: endpointName(round.state.config, type, seqno), failure: failureOf(cssErrors.notFenced(reason, next)) };
+    }),
+  );
 }
 
 function isDrained(round: Round, type: MemberType, seqno: number): boolean {

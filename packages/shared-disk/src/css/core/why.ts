@@ -72,7 +72,7 @@ function explainMember(picture: Picture, type: MemberType, seqno: number): Findi
   return isActive(picture, type, seqno) ? waiting(picture, type, seqno) : down(picture, type, seqno);
 }
 
-function unfenced(picture: Picture, type: MemberType, seqno: number): Finding {
+export function unfenced(picture: Picture, type: MemberType, seqno: number): Finding {
   const { config } = picture.state;
   const first = picture.seen.CSS[controlCss(picture) ?? -1]?.beat.hasFenceCommand
     ? text(
