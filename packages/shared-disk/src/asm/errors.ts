@@ -55,6 +55,12 @@ export const asmErrors = {
   groupInUse: defineError(-11036, (name: string) =>
     text(`disk group [${name}] has open files; stop the database first`, `磁盘组[${name}]正在使用，请先停止数据库`),
   ),
+  diskHasLeft: defineError(-11036, (path: string, group: string) =>
+    text(
+      `disk [${path}] has left group [${group}], and can be used again only while the database is stopped; add another disk`,
+      `磁盘[${path}]已退出磁盘组[${group}]，只有停止数据库后才能再次使用；请添加其他磁盘`,
+    ),
+  ),
   connectionLost: defineError(-11041, (server: string) =>
     text(`no connection to the ASM server ${server}; run why in dmcssm`, `ASM 连接异常 ${server}，请在 dmcssm 执行 why`),
   ),

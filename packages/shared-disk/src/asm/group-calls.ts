@@ -90,7 +90,7 @@ async function freeDiskAt(control: Control, path: string): Promise<LabeledDisk> 
   if ((await control.store.names()).includes(group)) {
     if ((await control.store.mount(group)).disks.some(({ key }) => key === found.key)) throw asmErrors.diskUsed(path);
     // A client with an outdated layout may still write to a disk that has left.
-    if (await isOpen(control, `+${group}`)) throw asmErrors.groupInUse(group);
+    if (await isOpen(control, `+${group}`)) throw asmErrors.diskHasLeft(path, group);
   }
   await checkShared(control, found);
   return found;

@@ -70,7 +70,9 @@ export const cssErrors = {
       `节点 ${seqno} 未能按时退出并完成恢复，请执行 why 后重试`,
     ),
   ),
-  notFenced: defineError(-11817, (reason: Text, next: Text) => text(`${reason.en}; ${next.en}`, `${reason.zh}；${next.zh}`)),
+  notFenced: defineError(-11817, (next: Text) =>
+    text(`it is expelled but may still write to the shared disks; ${next.en}`, `已被踢出，但仍可能写共享存储；${next.zh}`),
+  ),
   stillBeating: defineError(-11818, (name: string) =>
     text(
       `${name} wrote a heartbeat within the last 3 seconds; use ep halt for a running node`,

@@ -19,9 +19,9 @@ import { type Failure, failureOf } from "../../errors.ts";
 import type { Vote } from "../../voting/core/heartbeat.ts";
 import { cssErrors } from "../errors.ts";
 import { dismiss } from "./failures.ts";
+import { fenceAdvice } from "./fence-advice.ts";
 import { activeSeqnos, isActive, isCrashOver, seatedBeat } from "./picture.ts";
 import { note, type Round, union, without } from "./round.ts";
-import { unfenced } from "./why.ts";
 
 const phaseSecondsMax = { drain: 900, prepare: 60 };
 /** Proof of a victim's death that takes longer probably needs the operator, who must hear of it. */
@@ -63,10 +63,10 @@ export function advanceResize(round: Round): void {
 
 function victimChecks(round: Round): Check[] {
   return memberTypes.flatMap((type) =>
-    round.state.groups[type].victims.map(({ seqno }) => {
-      const { reason, next } = unfenced(round, type, seqno);
-      return { subject: endpointName(round.state.config, type, seqno), failure: failureOf(cssErrors.notFenced(reason, next)) };
-    }),
+    round.state.groups[type].victims.map(({ seqno }) => ({
+      subject: endpointName(round.state.config, type, seqno),
+      failure: failureOf(cssErrors.notFenced(fenceAdvice(round, type, seqno))),
+    })),
   );
 }
 

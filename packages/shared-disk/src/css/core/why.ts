@@ -3,8 +3,8 @@ import { causes } from "../../dcr/core/causes.ts";
 import { endpointName, type GroupType, groupOf, hostOf, type MemberType } from "../../dcr/core/cluster-config.ts";
 import { isOpen, seatOf } from "../../dcr/core/cluster-state.ts";
 import { type Text, text } from "../../text.ts";
-import { controlCss } from "./election.ts";
-import { absentees, isActive, isCrashOver, isPunctual, lastBeat, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
+import { fenceAdvice } from "./fence-advice.ts";
+import { absentees, isActive, isCrashOver, lastBeat, lateSeconds, type Picture, seatedBeat } from "./picture.ts";
 import { unreadyMember } from "./supervise.ts";
 
 export interface Explanation {
@@ -72,31 +72,13 @@ function explainMember(picture: Picture, type: MemberType, seqno: number): Findi
   return isActive(picture, type, seqno) ? waiting(picture, type, seqno) : down(picture, type, seqno);
 }
 
-export function unfenced(picture: Picture, type: MemberType, seqno: number): Finding {
-  const { config } = picture.state;
-  const first = picture.seen.CSS[controlCss(picture) ?? -1]?.beat.hasFenceCommand
-    ? text(
-        "wait for DMDCR_FENCE_CMD, whose failures are in the control CSS's log; or ",
-        "请等待 DMDCR_FENCE_CMD(其失败记录在 CSS 控制节点的日志中)；或",
-      )
-    : text("");
-  const host = hostOf(config, "ASM", seqno);
-  const command = `ep crash ${groupOf(config, type).name}.${endpointName(config, type, seqno)}`;
-  const proof = isPunctual(picture, "CSS", seqno)
-    ? text(
-        `wait for dmcss on ${host} to stop it; if that dmcss runs in a new container, it cannot see the old process: make sure that the old container is gone, or power that host off, then run: ${command}`,
-        `请等待 ${host} 上的 dmcss 将其停止；若该 dmcss 运行在新的容器中，则看不到旧进程：请确认旧容器已不存在，或关闭该主机电源，然后执行: ${command}`,
-      )
-    : text(
-        `start dmcss on ${host}; or power that host off, then run: ${command}`,
-        `在 ${host} 上启动 dmcss；或关闭该主机电源后执行: ${command}`,
-      );
+function unfenced(picture: Picture, type: MemberType, seqno: number): Finding {
   return {
     reason: text(
       "expelled, but it may still write to the shared disks, so recovery waits",
       "已被踢出，但仍可能写共享存储，故障处理因此等待",
     ),
-    next: text(first.en + proof.en, first.zh + proof.zh),
+    next: fenceAdvice(picture, type, seqno),
   };
 }
 
