@@ -45,6 +45,7 @@ describe.each([
     );
     return { ...(made as SubtaskConfig), blockAllowList: only("shop"), ...change };
   };
+  const unfiltered = { ignoreCheckingItems: ["binlog_db"] };
   const only = (...schemas: string[]) => ({ doDbs: schemas, ignoreDbs: [], doTables: [], ignoreTables: [] });
   const route = (table: string, schema = "shop*") => ({
     schemaPattern: schema,
@@ -66,7 +67,13 @@ describe.each([
     const outcome = await checkTask(world, [subtask()]);
     expect(outcome.passed).toBe(true);
     expect(outcome.report.summary).toMatchObject({ passed: true, total: 13, failed: 0 });
-    expect(outcome.report.results.map((result) => result.name)).toEqual(["table structure compatibility check"]);
+    expect(outcome.report.results.map((result) => result.name)).toEqual([
+      "binlog_do_db/binlog_ignore_db check",
+      "table structure compatibility check",
+    ]);
+    expect(outcome.report.results[0]?.errors).toEqual([
+      { severity: "warn", short_error: expect.stringMatching(/omits TRUNCATE.*default database is one of lost$/) },
+    ]);
     expect(outcome.report.results.at(-1)?.errors).toEqual([
       { severity: "warn", short_error: "table `shop`.`nopk` primary/unique key does not exist" },
     ]);
@@ -75,9 +82,9 @@ describe.each([
 
   test("`all` ignored checks nothing; single items are left out", async () => {
     expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["all"] })])).toMatchObject({ passed: true, text: "" });
-    expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["version", "table_schema"] })])).toMatchObject({
+    expect(await checkTask(world, [subtask({ ignoreCheckingItems: ["version", "table_schema", "binlog_db"] })])).toMatchObject({
       text: "pre-check is passed. ",
-      report: { summary: { total: 11 } },
+      report: { summary: { total: 10 } },
     });
   });
 
@@ -96,7 +103,7 @@ describe.each([
   });
 
   test("a misspelt database gets a warning", async () => {
-    expect(await problemsOf(subtask({ blockAllowList: only("shpo", "SHOP_*", "target_db") }))).toEqual([
+    expect(await problemsOf(subtask({ ...unfiltered, blockAllowList: only("shpo", "SHOP_*", "target_db") }))).toEqual([
       expect.stringMatching(/^warn [^;]*do-dbs: "shpo" matches no database[^"]*$/),
     ]);
   });
@@ -148,7 +155,7 @@ describe.each([
 
   test("a misspelt table gets a warning", async () => {
     const doTables = ["ORD", "nopkk"].map((table) => ({ schema: "shop", table }));
-    expect(await problemsOf(subtask({ blockAllowList: { ...only("shop"), doTables } }))).toEqual([
+    expect(await problemsOf(subtask({ ...unfiltered, blockAllowList: { ...only("shop"), doTables } }))).toEqual([
       expect.stringMatching(/^warn [^;]*do-tables: "shop.nopkk" matches no table[^"]*$/),
     ]);
   });
@@ -164,7 +171,7 @@ describe.each([
         updateNewValueExpr: "",
         deleteValueExpr: "",
       };
-      return problemsOf(subtask({ blockAllowList: only("shop_2"), expressionFilters: [rule] }));
+      return problemsOf(subtask({ ...unfiltered, blockAllowList: only("shop_2"), expressionFilters: [rule] }));
     };
     expect(await filtered("ord", "W > 1")).toEqual([]);
     expect(await filtered("ord", "x > 1")).toEqual([expect.stringMatching(/^fail .*code=20041.*unknown column `x`/)]);

@@ -338,7 +338,7 @@ function sourceItems(world: World, source: Source, target: Connection, startTime
       "binlog_db",
       "binlog_do_db/binlog_ignore_db check",
       "check that the binlog includes all schemas of the task",
-      "On the source, remove the schemas from `binlog-ignore-db` or add them to `binlog-do-db`.",
+      "Remove `binlog-ignore-db` and `binlog-do-db` on the source. Or let them include the task's schemas, and change its tables only after `USE` of their schema.",
       () => binlogSchemaProblems(source, signal),
     );
   }
@@ -423,7 +423,12 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
   const without = new Set(list("Binlog_Ignore_DB").map(fold));
   const schemas = [...new Set(tables.map(({ schema }) => schema))];
   const lost = schemas.filter((schema) => (only.size > 0 ? !only.has(fold(schema)) : without.has(fold(schema))));
-  return lost.length === 0 ? [] : fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
+  if (lost.length > 0) return fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
+  if (only.size === 0 && without.size === 0) return [];
+  const sessions = only.size > 0 ? `is not one of ${list("Binlog_Do_DB").join(", ")}` : `is one of ${list("Binlog_Ignore_DB").join(", ")}`;
+  return warn(
+    `the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`,
+  );
 }
 
 function structureItems(sources: readonly Source[], target: Connection, removesMeta: boolean, signal: AbortSignal): Item[] {
