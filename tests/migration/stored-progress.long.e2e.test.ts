@@ -26,6 +26,48 @@ async function startHeldCopy(name: string): Promise<SqlSession> {
   return locker;
 }
 
+async function stopHalfWay(name: string): Promise<void> {
+  await using _ = await startHeldCopy(name);
+  await live.must("stop-task", name);
+}
+
+test("an incremental task does not start on half a copy, which the first mode still finishes", async () => {
+  await stopHalfWay("half");
+  await live.dmctl("start-task", await live.file("half", ["a", "b"], { "task-mode": "incremental" }));
+  await expect.poll(() => status("half"), patience).toMatch(/36181|"synced": true/);
+  expect(await status("half")).toMatch(/36181.*the copy of `half`.`a` is not finished/s);
+  await live.must("stop-task", "half");
+  await live.must("start-task", await live.file("half", ["a", "b"]));
+  await live.applied("half");
+  await live.expectEqual("half");
+  await live.must("stop-task", "half");
+});
+
+test("a copy does not continue in another target table", async () => {
+  await stopHalfWay("moved");
+  const routes = { r: { "schema-pattern": "moved", "table-pattern": "a", "target-schema": "moved", "target-table": "b" } };
+  await live.dmctl("start-task", await live.file("moved", ["a", "b"], { routes }));
+  await expect.poll(() => status("moved"), patience).toMatch(/36181|"synced": true/);
+  expect(await status("moved")).toMatch(/36181.*`moved`.`a` was copied to `moved`.`a`.*`moved`.`b`/s);
+  await live.must("stop-task", "moved");
+});
+
+test("an incremental task after a finished copy warns of the changes in between, and one that becomes `all` of the missing copy", async () => {
+  await fill("gap");
+  await live.must("start-task", await live.file("gap", ["a"], { "task-mode": "full" }));
+  await expect.poll(() => status("gap"), patience).toContain("Finished");
+  await live.must("stop-task", "gap");
+  await live.source.sql("DELETE FROM gap.a WHERE id = 1");
+  const incremental = await live.file("gap", ["a"], { "task-mode": "incremental" });
+  await live.must("start-task", incremental);
+  await expect.poll(() => status("gap"), patience).toContain("36183");
+  await live.must("stop-task", "gap");
+  await live.must("start-task", "--remove-meta", incremental);
+  await live.applied("gap");
+  await live.must("stop-task", "gap");
+  expect(await live.dmctl("check-task", await live.file("gap", ["a"]))).toContain("26119");
+});
+
 /** Returns a function that crashes the target so that it loses all commits from now on. */
 async function rememberTarget(): Promise<() => Promise<void>> {
   const { target } = live;

@@ -44,6 +44,9 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   const { metaSchema, name, sourceId, mode } = subtask;
   const meta = (suffix: string) => quoteTable(metaSchema, `${name}_${suffix}`);
   const own = `id = ${quoteText(sourceId)}`;
+  const hasRecord = async (suffix: string) => (await hasRowsIfTold(target, `${meta(suffix)} WHERE ${own}`, signal)) === true;
+  if ((mode === "all" || mode === "load&sync") && (await hasRecord("syncer_checkpoint")) && !(await hasRecord("copy_table")))
+    return [dmErrors.copySkipped([sourceId])];
   const states = await rowsOrNone(target, `SELECT DISTINCT state FROM ${meta("copy_table")} WHERE ${own} AND cp_table <> ''`, signal);
   if (states.length === 0 || states.some(([state]) => state !== "finished" && state !== "gone")) return [];
   if (mode === "full") return [dmErrors.copyFinished([sourceId])];

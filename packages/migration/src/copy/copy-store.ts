@@ -45,8 +45,8 @@ export interface DoneChunk extends Chunk {
 
 /** Where replication begins, and from where on each table's rows are in the target. */
 export interface CopyState {
-  /** All tables are finished. */
-  readonly isComplete: boolean;
+  /** Also those that the task has left out since. */
+  readonly unfinished: readonly Pick<CopyTableRow, "schema" | "table">[];
   readonly lowest: Position;
   /** Every table that was there at this position is known. */
   readonly end: Position;
@@ -256,7 +256,7 @@ export async function loadCopyState(
   }
   const byName = new Map(tables.map((one) => [`${one.schema}\u0000${one.table}`, one]));
   return {
-    isComplete: rows.every(({ schema, state }) => schema === "" || state === "finished" || state === "gone"),
+    unfinished: rows.filter(({ state }) => state === "waiting" || state === "copying"),
     lowest: lowest ?? begin,
     end: whole?.high ?? begin,
     tables,

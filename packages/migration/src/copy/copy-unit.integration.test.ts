@@ -161,7 +161,7 @@ describe.each([
     ]);
     await using connection = await openConnection(world, endpoint(target), { mode: "bytes" });
     const state = await loadCopyState(connection, config, source.family);
-    expect(state).toMatchObject({ isComplete: true, lowest: { file: expect.stringContaining("bin.0") } });
+    expect(state).toMatchObject({ unfinished: [], lowest: { file: expect.stringContaining("bin.0") } });
     expect(state?.table("d", "s_1")?.definition?.columns.map(({ name }) => name)).toEqual(["id", "v"]);
     expect(state?.table("d", "other")).toBeNull();
   });
@@ -253,7 +253,7 @@ describe.each([
     const state = await loadCopyState(connection, config, source.family);
     // Replication must skip everything up to here, because the target has no such table.
     expect(state?.table("d", "keyless")?.low.offset).toBeGreaterThanOrEqual(end);
-    expect(state?.isComplete).toBe(true);
+    expect(state?.unfinished).toEqual([]);
   });
 
   test("a table without a key whose engine knows no snapshots is locked while it is read", async () => {

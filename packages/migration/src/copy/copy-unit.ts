@@ -20,10 +20,11 @@ import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
+import { claimPlans } from "./copy-plans.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
@@ -35,7 +36,7 @@ import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tabl
 import { listTables, lowWatermark } from "./source.ts";
 import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys, targetName } from "./structures.ts";
-import { createEmptySchemas } from "./table-place.ts";
+import { createEmptySchemas, forgetTable } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 
 export interface CopyUnitOptions {
@@ -338,6 +339,7 @@ class CopyUnit implements Unit {
       target,
       [...routes.values()].map((to) => store.registerTarget(to.schema, to.table)),
     );
+    const formerCount = this.#tables.length;
     for (const row of known) {
       if (this.#tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
       const facts = listed.find(({ schema, table }) => schema === row.schema && table === row.table);
@@ -357,6 +359,8 @@ class CopyUnit implements Unit {
         snapshot: null,
       });
     }
+    const planned = this.#tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
+    await claimPlans(target, planned, { where: textOf(run.where), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
   }
 
   /**

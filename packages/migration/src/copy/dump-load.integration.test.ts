@@ -66,7 +66,7 @@ describe.each([
     }
     await using connection = await openConnection(world, endpoint(target), { mode: "bytes" });
     const state = await loadCopyState(connection, config({}), source.family);
-    expect(state).toMatchObject({ isComplete: true });
+    expect(state).toMatchObject({ unfinished: [] });
     expect(state?.table("d", "keyless")?.low).toEqual(state?.table("d", "keyless")?.high);
   });
 

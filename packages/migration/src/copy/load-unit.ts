@@ -17,6 +17,7 @@ import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tab
 import { strictMode } from "../target/core/strictness.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
+import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump-files.ts";
@@ -204,6 +205,14 @@ class LoadUnit implements Unit {
     const done = await claimOffsets(target, checkpoint, dump, signal);
 
     const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
+    const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (parseDumpFileName(name) ?? []) : []));
+    const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
+    await claimPlans(
+      target,
+      [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) })),
+      {},
+      signal,
+    );
     const store = createCopyStore(target, config, flavor);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const targets = [...byTarget.values()].flatMap((shards) =>

@@ -4,6 +4,7 @@ import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import { saveAll } from "./copy-store.ts";
 import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
 
@@ -96,6 +97,14 @@ export async function saveDump(target: Target, checkpoint: string, dump: LoadedD
 /** Whether an earlier run has loaded its whole dump, and may have removed it. */
 export function wasLoaded(target: Target, checkpoint: string, signal: AbortSignal): Promise<boolean> {
   return hasRows(target, `${checkpoint} WHERE id = ${textLiteral(target.sourceId)} AND filename = 'metadata' AND \`offset\` = 1`, signal);
+}
+
+export function isHalfLoaded(target: Target, signal: AbortSignal): Promise<boolean> {
+  const own = `id = ${textLiteral(target.sourceId)} AND filename = 'metadata' AND \`offset\` = 0`;
+  return hasRows(target, `${target.metaTable("loader_checkpoint")} WHERE ${own}`, signal).catch((error: unknown) => {
+    if (isMissingTable(error)) return false;
+    throw error;
+  });
 }
 
 const hashOf = ({ metadata }: LoadedDump): string => createHash("sha256").update(metadata).digest("hex");

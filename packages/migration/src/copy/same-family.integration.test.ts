@@ -124,7 +124,7 @@ describe("MariaDB to MariaDB", () => {
     );
     await target.sql(`CREATE DATABASE d CHARACTER SET utf8mb4; CREATE TABLE d.t (${there})`);
     await expect(copy(subtask(source, target))).rejects.toMatchObject({
-      code: 10006,
+      code: 36105,
       rawCause: expect.stringContaining("Duplicate entry"),
     });
     expect(await rows(target, "d.t")).toEqual([]);

@@ -91,6 +91,14 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   table.bytes = 0;
 }
 
+/** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */
+export async function forgetTable(run: CopyRun, table: CopyTable, hasMoved: boolean): Promise<void> {
+  const isTargetOurs = table.row.isTargetOurs && !hasMoved;
+  const removal = run.store.removeChunks(table.schema, table.table);
+  await saveRow(run, table, { state: "waiting", low: null, high: null, definition: null, isTargetOurs }, [removal]);
+  move(table, { kind: "park" });
+}
+
 /** The source has no such table at `low`. */
 export async function markGone(run: CopyRun, table: CopyTable, low: Position, signal: AbortSignal): Promise<void> {
   if (table.rows > 0 || table.row.isTargetOurs) await clearTable(run, table, signal);

@@ -177,6 +177,11 @@ export const commonErrors = {
     (source: string) => `an earlier run of the task has finished the copy of ${source}, so changes since then are not copied`,
     "To copy again, empty the task's tables in the target, and use `start-task --remove-meta`.",
   ),
+  copySkipped: check(
+    26119,
+    (source: string) => `an earlier run of the task has replicated ${source} without a copy, so it continues from there and copies nothing`,
+    "To copy, empty the task's tables in the target, and use `start-task --remove-meta`.",
+  ),
   memoryTable: check(
     26118,
     (table: string) => `${table} uses the MEMORY engine in the target, so a restart there removes its rows, and they are not copied again`,

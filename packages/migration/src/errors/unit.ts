@@ -225,6 +225,19 @@ export const unitErrors = {
     "The task continues from the checkpoint that the target has. To avoid this, set `innodb_flush_log_at_trx_commit = 1` there.",
     { scope: "downstream" },
   ),
+  progressUnfit: syncUnit(
+    36181,
+    (problem: string) => `the progress of an earlier run does not fit the task's present settings: ${problem}`,
+    "Please `stop-task`, and start it with its former `task-mode`, routes and `where`. Or empty its tables in the target, and use `start-task --remove-meta`.",
+    { mayHeal: false, needsResume: false },
+  ),
+  gapAfterCopy: syncUnit(
+    36183,
+    (copied: string, start: string) =>
+      `the task's copy was made at ${copied}, but replication began at ${start}, so changes in between are missing`,
+    "Please run `validation repair --all-rows`. To replicate after a `full` task, start it again with `task-mode: all`.",
+    { level: "medium" },
+  ),
   startLost: syncUnit(
     36182,
     (position: string) => `the target has lost the task's checkpoint, which was at ${position}, and the task file has no start position`,

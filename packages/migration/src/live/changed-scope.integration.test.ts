@@ -14,13 +14,27 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   await server.sql(`CREATE DATABASE d; CREATE DATABASE e; CREATE DATABASE dm_meta; CREATE TABLE d.b (id INT); CREATE TABLE e.b SELECT 1 id;
     CREATE TABLE dm_meta.edit_syncer_checkpoint SELECT '${task.sourceId}' id, '' cp_schema, '' cp_table, 1 is_global`);
   await using connection = await connect(world, task.to, signal);
+  let { mode } = task;
   const startWith = async (...tables: string[]) => {
     const blockAllowList = { ...task.blockAllowList, doDbs: ["d"], doTables: tables.map((table) => ({ schema: "d", table })) };
-    const { former, warnings } = await settleScope({ source: connection, target: connection, config: { ...task, blockAllowList }, signal });
+    const { former, warnings } = await settleScope({
+      source: connection,
+      target: connection,
+      config: { ...task, mode, blockAllowList },
+      signal,
+    });
     return { isAdding: former.length > 0, codes: warnings.map(({ code }) => code) };
   };
+  expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [] });
+  mode = "incremental";
+  expect(await startWith("a")).toEqual({ isAdding: false, codes: [] });
+  mode = "all";
+  expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
+  await server.sql("TRUNCATE dm_meta.edit_used_scope");
   for (const tables of [["a", "b"], ["a"]]) expect(await startWith(...tables)).toEqual({ isAdding: false, codes: [] });
   for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
   await server.sql("TRUNCATE e.b");
   for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: true, codes: [] });
+  mode = "incremental";
+  await expect(startWith("a", "b")).rejects.toMatchObject({ code: 36181 });
 });

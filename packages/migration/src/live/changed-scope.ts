@@ -20,6 +20,12 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const former = await loadFormer();
   const used = await loadScopes(target, config, "used_scope", signal);
   const others = used.filter((scope) => scopeText(scope) !== scopeText(config));
+  if (config.mode === "incremental") {
+    if (former.length > 0) throw dmErrors.progressUnfit(["tables that were added to the task do not have their history yet"]);
+    // It never copies, but a later run in the former mode must know which tables were left out meanwhile.
+    if (used.length > 0 && others.length === used.length) await saveScope(target, config, "used_scope", signal);
+    return { former, warnings: [] };
+  }
   if (used.length > 0 && others.length === 0) return { former, warnings: [] };
 
   const split = splitTables(others, config);

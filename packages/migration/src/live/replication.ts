@@ -63,7 +63,6 @@ export async function openReplication(given: ReplicationOptions, opening: AbortS
 }
 
 async function scopeChanges({ world, config }: ReplicationOptions, signal: AbortSignal): Promise<ScopeChanges> {
-  if (config.mode === "incremental") return { former: [], warnings: [] };
   await using source = await connect(world, config.from, signal).catch((error: unknown) => {
     signal.throwIfAborted();
     throw dmErrors.databaseDriver([], error).with({ scope: "upstream" });

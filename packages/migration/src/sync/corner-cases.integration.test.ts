@@ -445,6 +445,43 @@ test("keys that only the mapped collation treats as equal stop the copy, which r
   expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
 });
 
+describe("a task that is started again with other settings", () => {
+  const copyWith = async (config: SubtaskConfig) => {
+    await using copy = createCopyUnit(world, config, { worker: "w1" });
+    await copy.run(never);
+  };
+
+  test.each([
+    ["copy", "UPDATE dm_meta.task_copy_table SET state = 'copying' WHERE cp_table = 't'"],
+    ["load", "UPDATE dm_meta.task_loader_checkpoint SET `offset` = 0"],
+  ])("does not replicate after half a %s", async (_name, unfinish) => {
+    await dumpAndLoad(mariadb, other, twoRows);
+    await other.sql(unfinish);
+    await expect(catchUp(testSubtask(mariadb, other))).rejects.toMatchObject({ code: 36181 });
+  });
+
+  test("becomes incremental only after it has passed the copy", async () => {
+    const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
+    const config = { ...incremental, mode: "all" as const };
+    await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+    await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
+    await other.sql("UPDATE dm_meta.task_copy_table SET high_pos = high_pos + 1000000");
+    await expect(catchUp(incremental)).rejects.toMatchObject({ code: 36181 });
+    await other.sql("UPDATE dm_meta.task_copy_table SET high_pos = high_pos - 1000000");
+    await catchUp(incremental);
+  });
+
+  test("copies a table by another plan only if it has no rows yet", async () => {
+    await prepare(mariadb, other, { copied: "", logged: twoRows });
+    const config = testSubtask(mariadb, other, { mode: "full" });
+    const where = (condition: string) => copyWith({ ...config, dumper: { ...config.dumper, where: condition } });
+    await where("1 = 0");
+    await where("");
+    expect(await expectEqual(mariadb, other, "d")).toBe(2);
+    await expect(where("k = 1")).rejects.toMatchObject({ code: 36181 });
+  });
+});
+
 describe("values inside MySQL JSON", () => {
   const documents = [
     `JSON_OBJECT('price', 1.50, 'at', JSON_ARRAY(DATE'2024-02-29', '2024-02-29', JSON_OBJECT('t', TIME'-1:02:03.4'), JSON_ARRAY(2.10)),

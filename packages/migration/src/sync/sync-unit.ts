@@ -36,6 +36,7 @@ import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
+import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
@@ -241,13 +242,18 @@ class Syncer implements SyncUnit {
       { world, log, config, order, flavor, source, options: startOptions, copy, stored: stored.global, master, server },
       signal,
     );
+    const { filter, router } = this.#selection();
+    await checkEarlierCopy(
+      { config, order, flavor, options: startOptions, copy, stored: stored.global, target, filter, start, warnings },
+      signal,
+    );
     const former = isAnew ? stored.global?.position : undefined;
     if (former !== undefined && comparePositions(start, former) < 0)
       warnings.raise("replay", () => dmErrors.replayedChanges([formatPosition(former)]));
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
-    store.keep({ overlapEnd, setback: order.setback, temporaryTables });
+    store.keep({ overlapEnd, setback: order.setback, temporaryTables, followsCopy: copy !== null });
     const watermarks = watermarksOf(copy);
     const logWatch = new LogWatch({
       world,
@@ -267,7 +273,6 @@ class Syncer implements SyncUnit {
       safeUntil,
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
-    const { filter, router } = this.#selection();
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
     const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal), this.#options.relay);
     const position = () => this.#reader?.position ?? start;

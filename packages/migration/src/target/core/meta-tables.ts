@@ -14,6 +14,7 @@ export const metaTableSuffixes = [
   "copy_table",
   "copy_chunk",
   "copy_target",
+  "copy_plan",
   "former_scope",
   "used_scope",
   "copy_state",

@@ -1,0 +1,35 @@
+/** A task that is started again in another `task-mode` keeps its records in the target, and must not replicate as if it had none. */
+import { formatPosition, type Position, quoteTable } from "@skein/mysql";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { isHalfLoaded } from "../copy/loaded-dump.ts";
+import { dmErrors } from "../errors.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
+import type { Target } from "../target/target.ts";
+import type { RowWarnings } from "./row-warnings.ts";
+import { hasStartPosition, isAtStartTime, type StartPointFacts, watermarksOf } from "./start-point.ts";
+
+export interface EarlierCopyFacts extends Pick<StartPointFacts, "config" | "order" | "flavor" | "options" | "copy" | "stored"> {
+  readonly target: Target;
+  readonly filter: TableFilter;
+  readonly start: Position;
+  readonly warnings: RowWarnings;
+}
+
+/** Throws 36181. */
+export async function checkEarlierCopy(facts: EarlierCopyFacts, signal: AbortSignal): Promise<void> {
+  const { config, order, flavor, options, copy, stored, target, filter, start, warnings } = facts;
+  const isAnew = isAtStartTime(options, copy);
+  const dropsWatermarks = copy === null && stored?.followsCopy === true && !isAnew;
+  if (stored !== null && !dropsWatermarks) return;
+  const state = await loadCopyState(target, config, flavor, signal);
+  if (dropsWatermarks) {
+    if (watermarksOf(state).every((mark) => order.reaches(start, mark))) return;
+    throw dmErrors.progressUnfit(["replication has not yet passed the changes that came with the copy"]);
+  }
+  const open = state?.unfinished.find(({ schema, table }) => filter.tableAllowed(schema, table));
+  if (open !== undefined) throw dmErrors.progressUnfit([`the copy of ${quoteTable(open.schema, open.table)} is not finished`]);
+  if (copy !== null) return;
+  if (await isHalfLoaded(target, signal)) throw dmErrors.progressUnfit(["the load of a dump is not finished"]);
+  if (state !== null && !isAnew && !hasStartPosition(config) && !order.reaches(state.lowest, start))
+    warnings.raise("gap", () => dmErrors.gapAfterCopy([formatPosition(state.lowest), formatPosition(start)]));
+}
