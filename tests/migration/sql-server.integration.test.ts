@@ -35,6 +35,19 @@ test("keys that the nearest collation treats as equal stop the copy and a load",
 });
 
 test.each([
+  ["DATE", "'2021-02-29'", "'2020-02-29'"],
+  ["DATETIME", "'2021-04-31 01:02:03'", "'2021-00-31 01:02:03'"],
+  ["TEXT CHARSET utf8mb4", "X'61EDA0BDEDB88062'", "X'ED959C'"],
+])("%s %s is refused, since the target would change it", async (type, refused, held) => {
+  const create = `CREATE TABLE t (id INT PRIMARY KEY, v ${type});`;
+  const insert = (id: number, value: string) => `SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (${id}, ${value})`;
+  await check(source, target, { copied: create + insert(1, held), logged: insert(2, held) });
+  await check(source, target, { copied: create + insert(1, refused), logged: "DO 0", stopsWith: 36159 });
+  await check(source, target, { copied: create, logged: insert(1, refused), stopsWith: 36159 });
+  await expect(dumpAndLoad(source, target, create + insert(1, refused))).rejects.toMatchObject({ code: 36159 });
+});
+
+test.each([
   ["DATETIME(6)", "'2020-01-01 01:01:01.1234'", "DATETIME(3)", undefined],
   ["DATETIME(6)", "'2020-01-01 01:01:01.1239'", "DATETIME(3)", 36061],
   ["VARCHAR(30)", "'01:01:01.9'", "TIME", 36061],

@@ -2,7 +2,7 @@
 import { type ColumnDefinition, parseTextRow, quoteTable, type RowPacketBatch, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { changesValue, onlyInMariadb, replacesNull } from "../target/core/strictness.ts";
+import { changesValue, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { insertedColumns, insertedRows } from "./core/split-sql.ts";
 import type { TargetTablePlace } from "./structures.ts";
@@ -75,8 +75,9 @@ function valueCheck(trace: RegExp, isRefused: (value: string | null) => boolean,
 }
 
 function familyChecks({ flavor, target }: Servers, table: string): ChecksOf {
+  const dialect = target.isTiDB ? "tidb" : target.flavor;
   return (column, there) => {
-    const values = flavor === "mariadb" && target.flavor === "mysql" && !target.isTiDB ? onlyInMariadb(column, there) : null;
+    const values = dialect === flavor ? null : valuesNotHeld(column, there, dialect);
     if (values === null) return [];
     return [
       valueCheck(

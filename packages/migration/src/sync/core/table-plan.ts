@@ -20,7 +20,7 @@ import { ignoresSnapshots, tableKind } from "../../copy/core/row-rules.ts";
 import { dmErrors } from "../../errors.ts";
 import { nameLiteral, textLiteral } from "../../target/core/meta-tables.ts";
 import { hasStricterKey } from "../../target/core/stricter-keys.ts";
-import { onlyInMariadb, shortTimestampMax, strictMode, takesSameValues } from "../../target/core/strictness.ts";
+import { shortTimestampMax, strictMode, takesSameValues, valuesNotHeld } from "../../target/core/strictness.ts";
 import { defaultValue } from "./column-defaults.ts";
 import type { ForeignKeyRole } from "./foreign-key-roles.ts";
 import { type PlanColumn, planColumn, withExactJson, withRefusal } from "./plan-column.ts";
@@ -152,7 +152,7 @@ export function planTable(
     const { name } = planned;
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
       planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));
-    const foreign = dialect === "mysql" ? onlyInMariadb(column, there) : null;
+    const foreign = valuesNotHeld(column, there, dialect);
     if (foreign !== null)
       planned = withRefusal(planned, (value) =>
         foreign.has(value) ? dmErrors.valueNotInMysql([quoteTable(source.schema, source.name), name]) : null,

@@ -3,7 +3,15 @@
  * before a check was added. Where the target's columns take the same values, nothing can be changed on the way, so the target must not be
  * strict either. Where one is narrower, a value that does not fit must stop the task and not be cut.
  */
-import { type ColumnDefinition, type ColumnType, type TableDefinition, type TypeName, typeFacts, type Value } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type ColumnType,
+  type DdlDialect,
+  type TableDefinition,
+  type TypeName,
+  typeFacts,
+  type Value,
+} from "@skein/mysql";
 
 /** Zero dates, 31 February and id 0 are data in both. */
 export const lenientMode = "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES";
@@ -25,8 +33,24 @@ const utf32Surrogates: ValueSet = {
   has: (value) => value.matchAll(/[\xd8-\xdf]/g).some(({ index }) => index % 4 === 2 && value[index - 1] === "\0"),
 };
 
+const lateDay = /-(?:02-(?:29|3)|(?:0[469]|11)-31)/;
+const isLeapYear = (year: number) => year > 0 && year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
+const impossibleDates: ValueSet = {
+  trace: lateDay,
+  has: (value) => lateDay.test(value) && !(value.includes("-02-29") && isLeapYear(Number.parseInt(value, 10))),
+};
+
+/** The values of a column that a target of this dialect would cut or zero in lenient mode; null if there are none. */
+export function valuesNotHeld(column: ColumnDefinition, target: ColumnDefinition | undefined, dialect: DdlDialect): ValueSet | null {
+  if (dialect === "mariadb") return null;
+  // Skein's SQL server ignores ALLOW_INVALID_DATES.
+  if (dialect === "tidb" && [column, target].every((each) => each?.type.name === "date" || each?.type.name === "datetime"))
+    return impossibleDates;
+  return onlyInMariadb(column, target);
+}
+
 /** The values of a column that MariaDB holds and that MySQL, in lenient mode, would cut or zero; null if there are none. */
-export function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | undefined): ValueSet | null {
+function onlyInMariadb({ type }: ColumnDefinition, target: ColumnDefinition | undefined): ValueSet | null {
   if (target === undefined) return null;
   if (typeFacts[type.name].family === "text" && typeFacts[target.type.name].family === "text") {
     if (type.charset === "ascii") return matching(/[\x80-\xff]/);
