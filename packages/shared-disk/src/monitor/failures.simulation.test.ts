@@ -324,6 +324,17 @@ describe("failures", () => {
     await cluster.serves("DSC1");
   });
 
+  test("a replaced DCRV disk that comes back is listed as unused", async () => {
+    const cluster = await runningCluster({ isMirrored: true });
+    const restore = cluster.loseDisk("/dev/raw/raw1");
+    const disk = "'/dev/raw/new.asm'";
+    await cluster.asmcmd(`create emptyfile ${disk} size 64`, `create dcrvdisk ${disk} 'new'`, "recover dcrvdisk '/dev/raw'");
+    restore();
+    const listing = await cluster.asmcmd("listdisks '/dev/raw'");
+    expect(listing).toContain("raw1]: UNUSED");
+    for (const name of ["raw2", "raw5", "new.asm"]) expect(listing).toContain(`${name}]: USED`);
+  });
+
   test("why names a data disk that hangs", async () => {
     const cluster = await runningCluster({ isMirrored: true });
     cluster.hangDisk("/dev/raw/raw3");

@@ -295,6 +295,15 @@ test("why names a failed disk until it is replaced", async () => {
   await database.expectServing(0, 1);
 });
 
+test("a disk that has left its group is refused while servers may still write to it", async () => {
+  await using database = await simulatedDatabase();
+  const disk = "'/dev/raw/new.asm'";
+  await database.cluster.asmcmd(`create emptyfile ${disk} size 64`, `create asmdisk ${disk} 'DATA2'`);
+  const alter = (verb: string) => `alter diskgroup DMDATA ${verb} asmdisk ${disk}`;
+  const input = [alter("add"), alter("drop"), "wait diskgroup DMDATA", alter("add")];
+  expect(await database.cluster.run(runDmasmtool, { argv: [example.dcrIni], input })).toMatch(/-11036.*has left group.*add another disk/);
+});
+
 test("dm.ctl cannot be removed while it is in use, is read from a mirror, and keeps the logs that hold commits", async () => {
   await using database = await simulatedDatabase({ isMirrored: true });
   const { cluster } = database;
