@@ -15,9 +15,10 @@ export async function refuseWhileRunning(
   disk: string,
   where: Pick<ClusterConfig, "votingPath" | "diskLoadPath">,
 ): Promise<void> {
-  await using voting = await VotingFile.open(tool, where).catch((error: unknown) => {
+  // A running cluster writes to every disk that it reaches, so those that are left show it too.
+  await using voting = await VotingFile.open(tool, where, "any").catch((error: unknown) => {
     // No cluster runs without its voting file.
-    if (!votingErrors.noVotingDisk.is(error) && !dcrErrors.noMajority.is(error)) throw error;
+    if (!votingErrors.noVotingDisk.is(error)) throw error;
     return null;
   });
   if (voting === null) return;

@@ -23,8 +23,15 @@ export async function readConfigFile(tool: Tool, path: string): Promise<ConfigFi
 }
 
 export async function exportRegistry(tool: Tool, disks: readonly string[], path: string): Promise<void> {
-  await using registry = await Registry.open(tool, disks);
+  await using registry = await Registry.open(tool, disks, "any");
   const state = await registry.latestState();
+  if (registry.disks.present.length <= registry.disks.count / 2)
+    tool.say(
+      text(
+        "[WARNING]most DCRV disks are missing, so the export may lack the last changes; check its list of nodes",
+        "[WARNING]多数 DCRV 磁盘已丢失，导出的配置可能缺少最近的修改，请核对其中的节点列表",
+      ),
+    );
   const target = await tool.world.disk.stat(path);
   // With the two paths swapped or mistyped, the export would replace a disk.
   if (target && (target.kind !== "file" || target.sizeBytes > 1024 * 1024)) throw dcrErrors.notTextFile(path);

@@ -1,4 +1,4 @@
-import { causeText } from "@skein/base";
+import { assert, causeText } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { type DscError, errors } from "../errors.ts";
 import type { Place } from "./core/layout.ts";
@@ -13,6 +13,9 @@ interface Copy {
   overdue: number;
 }
 
+/** With `any`, the set can only be read, and may give outdated records. It is for rescuing a cluster that has lost its majority. */
+export type Quorum = "majority" | "any";
+
 const stragglerMs = 250;
 const idleMs = 3000;
 const rescanMs = { healthy: 10_000, degraded: 1000 };
@@ -24,6 +27,7 @@ export class DiskSet implements AsyncDisposable {
   readonly name: string;
   readonly header: Header;
   readonly #tool: Tool;
+  readonly #quorum: Quorum;
   readonly #copies = new Map<number, Copy>();
   readonly #sequences = new Map<number, number>();
   #scannedMs = 0;
@@ -32,19 +36,20 @@ export class DiskSet implements AsyncDisposable {
   #scanning: Promise<void> | undefined;
   #isDegraded = false;
 
-  private constructor(tool: Tool, name: string, header: Header) {
+  private constructor(tool: Tool, name: string, header: Header, quorum: Quorum) {
+    this.#quorum = quorum;
     this.#tool = tool;
     this.name = name;
     this.header = header;
   }
 
-  static async open(tool: Tool, paths: readonly string[], kind: "DCR" | "VOTE"): Promise<DiskSet> {
+  static async open(tool: Tool, paths: readonly string[], kind: "DCR" | "VOTE", quorum: Quorum = "majority"): Promise<DiskSet> {
     const found = (await Promise.all(paths.map((path) => disksAt(tool, path, kind)))).flat();
     const [first] = found;
     if (first === undefined) throw dcrErrors.notInitialized(paths.join());
     const foreign = found.find(({ header }) => header.setId !== first.header.setId);
     if (foreign) throw dcrErrors.twoClusters(first.path, foreign.path);
-    const set = new DiskSet(tool, paths.join(), first.header);
+    const set = new DiskSet(tool, paths.join(), first.header, quorum);
     if (set.count === 1) await set.#adopt(first.path, first.header);
     else await set.#rescan();
     return set;
@@ -83,6 +88,7 @@ export class DiskSet implements AsyncDisposable {
   }
 
   async write(place: Place, value: unknown): Promise<void> {
+    assert(this.#quorum === "majority", "only a majority is written");
     const stored = this.count === 1 ? 0 : ((await this.newest(place))?.sequence ?? 0);
     const sequence = Math.max(stored, this.#sequences.get(place.offset) ?? stored + sequenceGap) + 1;
     this.#sequences.set(place.offset, sequence);
@@ -134,11 +140,11 @@ export class DiskSet implements AsyncDisposable {
     return late.length > 0 ? `${late.join(", ")}: no answer` : "missing";
   }
 
-  /** Throws without a majority. */
+  /** Throws without a quorum. */
   #degrade(usableCount: number, reason: string): void {
     if (!this.#isDegraded) this.#tool.world.log.warn("a DCR or voting disk cannot be used", { reason });
     this.#isDegraded = true;
-    if (usableCount <= this.count / 2) throw dcrErrors.noMajority(usableCount, this.count, reason);
+    if (usableCount <= (this.#quorum === "any" ? 0 : this.count / 2)) throw dcrErrors.noMajority(usableCount, this.count, reason);
   }
 
   /** An idle set has not followed replacements, and a lost disk may read as empty rather than fail. */

@@ -2,7 +2,7 @@ import type { Tool } from "../config/tool.ts";
 import { type ClusterState, latestState } from "./core/cluster-state.ts";
 import { places, stateWriters } from "./core/layout.ts";
 import type { Resize } from "./core/view.ts";
-import { DiskSet } from "./disk-set.ts";
+import { DiskSet, type Quorum } from "./disk-set.ts";
 import { dcrErrors } from "./errors.ts";
 import type { PasswordHash } from "./password.ts";
 
@@ -23,8 +23,8 @@ export class Registry implements AsyncDisposable {
   }
 
   /** `paths` names the DCR disk, DCRV disks, or the folders that hold them. */
-  static async open(tool: Tool, paths: readonly string[]): Promise<Registry> {
-    return new Registry(await DiskSet.open(tool, paths, "DCR"));
+  static async open(tool: Tool, paths: readonly string[], quorum?: Quorum): Promise<Registry> {
+    return new Registry(await DiskSet.open(tool, paths, "DCR", quorum));
   }
 
   /** The newest stored state. Its writer may have lost control before it took effect. */

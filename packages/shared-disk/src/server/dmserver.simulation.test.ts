@@ -445,6 +445,28 @@ test("a new ASM control node reads from the current DCRV disks, although the old
   await database.expectServing(0, 1);
 });
 
+test("after most DCRV disks are lost, the one that is left gives the configuration for new ones", async () => {
+  await using database = await simulatedDatabase({ isMirrored: true });
+  const { cluster } = database;
+  const relabel = "create dcrvdisk '/dev/raw/raw5' 'dcrv2'";
+  cluster.freeze(...cluster.running());
+  for (const lost of ["raw1", "raw2"]) cluster.loseDisk(`/dev/raw/${lost}`);
+  expect(await cluster.asmcmd(relabel)).toContain("code:-11034");
+  cluster.kill(...cluster.running());
+  const disks = ["'/dev/raw/a.asm'", "'/dev/raw/b.asm'"];
+  const output = await cluster.asmcmd(
+    "export dcrdisk '/dev/raw' to '/home/data/saved.ini'",
+    ...disks.flatMap((disk, at) => [`create emptyfile ${disk} size 64`, `create dcrvdisk ${disk} 'dcrv${at}'`]),
+    relabel,
+    `create system diskgroup asmdisk ${disks.join()},'/dev/raw/raw5' attribute config='/home/data/saved.ini', passwd='new'`,
+  );
+  expect(output).toContain("[WARNING]most DCRV disks are missing");
+  expect(output).not.toContain("failed");
+  cluster.forgetViews();
+  await bringUp(cluster, [0, 1]);
+  await database.expectServing(0, 1);
+});
+
 test("a DCRV disk that hangs stops nobody, gets no more calls, and is replaced while it hangs", async () => {
   await using database = await simulatedDatabase({ isMirrored: true });
   const { cluster } = database;

@@ -1,7 +1,7 @@
 import type { Tool } from "../config/tool.ts";
 import type { ClusterConfig, GroupType } from "../dcr/core/cluster-config.ts";
 import { places } from "../dcr/core/layout.ts";
-import { DiskSet } from "../dcr/disk-set.ts";
+import { DiskSet, type Quorum } from "../dcr/disk-set.ts";
 import { dcrErrors } from "../dcr/errors.ts";
 import { probeProcess } from "../dcr/process-identity.ts";
 import { type DscError, errors } from "../errors.ts";
@@ -20,9 +20,13 @@ export class VotingFile implements AsyncDisposable {
     this.#disks = disks;
   }
 
-  static async open(tool: Tool, { votingPath, diskLoadPath }: Pick<ClusterConfig, "votingPath" | "diskLoadPath">): Promise<VotingFile> {
+  static async open(
+    tool: Tool,
+    { votingPath, diskLoadPath }: Pick<ClusterConfig, "votingPath" | "diskLoadPath">,
+    quorum?: Quorum,
+  ): Promise<VotingFile> {
     try {
-      return new VotingFile(tool, await DiskSet.open(tool, votingPath ? [votingPath] : diskLoadPath.split(","), "VOTE"));
+      return new VotingFile(tool, await DiskSet.open(tool, votingPath ? [votingPath] : diskLoadPath.split(","), "VOTE", quorum));
     } catch (error) {
       const isMissing = [errors.notFound, dcrErrors.wrongDisk, dcrErrors.notInitialized].some((kind) => kind.is(error));
       throw isMissing ? votingErrors.noVotingDisk(votingPath || diskLoadPath) : error;
