@@ -108,6 +108,17 @@ test("a foreign key that follows a tool's old table is a difference", async () =
   expect(details(await warningsOf(config))).toEqual([expect.stringContaining("references `d`.`p` in the target instead of `d`.`_p_del`")]);
 });
 
+test("the index of a copied foreign key keeps its name when the key is added under another, which is a difference", async () => {
+  const key = "FOREIGN KEY (p) REFERENCES p (id)";
+  const config = await prepare(source, target, {
+    copied: `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE t (p INT, CONSTRAINT f ${key})`,
+    logged: `ALTER TABLE t DROP FOREIGN KEY f; ALTER TABLE t ADD CONSTRAINT g ${key}`,
+  });
+  expect(details(await warningsOf(config))).toEqual([
+    expect.stringMatching(/index g is only in the source.*index f is only in the target/),
+  ]);
+});
+
 test("a target that ignores letter case repeats cascades, and reports names that it takes for one", async () => {
   await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const config = await prepare(source, folding, {

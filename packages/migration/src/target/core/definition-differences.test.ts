@@ -66,8 +66,12 @@ test.each([
   expect(found).toEqual([expect.stringContaining("table: partitioning is")]);
 });
 
-test("the index of a foreign key may have another name, but no other definition", () => {
+test("the index of a foreign key may have other leading underscores, but no other name or definition", () => {
   const table = (index: string) => ["mysql", `(a int, ${index}, CONSTRAINT f FOREIGN KEY (a) REFERENCES p (id))`] as const;
   expect(differences(table("KEY _f (a)"), table("KEY f (a)"))).toEqual([]);
+  expect(differences(table("KEY f (a)"), table("KEY old (a)"))).toEqual([
+    "index f is only in the source",
+    "index old is only in the target",
+  ]);
   expect(differences(table("KEY _f (a)"), table("UNIQUE KEY f (a)"))).toHaveLength(2);
 });

@@ -66,9 +66,10 @@ export function keyOrderDifferences(source: string, target: string): string[] {
   return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
 }
 
-/** The index that a server makes for a foreign key gets its name from the way in which the key came about. */
+/** pt-online-schema-change adds or removes leading underscores in the name of a foreign key, and the index that it brought follows. */
 function withKeyIndexNames(target: TableDefinition, source: TableDefinition): TableDefinition {
   const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => column).join();
+  const stemOf = ({ name }: IndexDefinition) => name.replace(/^_+/, "");
   const keys = new Set(source.foreignKeys.map(({ columns }) => columns.join()));
   const unmatched = (own: TableDefinition, other: TableDefinition) =>
     own.indexes.filter(
@@ -76,7 +77,7 @@ function withKeyIndexNames(target: TableDefinition, source: TableDefinition): Ta
     );
   const names = new Map<IndexDefinition, string>();
   for (const own of unmatched(source, target)) {
-    const twin = unmatched(target, source).find((index) => !names.has(index) && columnsOf(index) === columnsOf(own));
+    const twin = unmatched(target, source).find((index) => !names.has(index) && stemOf(index) === stemOf(own));
     if (twin !== undefined) names.set(twin, own.name);
   }
   return { ...target, indexes: target.indexes.map((index) => ({ ...index, name: names.get(index) ?? index.name })) };
