@@ -5,7 +5,7 @@ import { groupTypes, hostOf, memberTypes } from "../dcr/core/cluster-config.ts";
 import type { Seat } from "../dcr/core/cluster-state.ts";
 import { killProcess, type ProcessIdentity, probeProcess } from "../dcr/process-identity.ts";
 import { isSeenAlive, lateSeconds, type Picture } from "./core/picture.ts";
-import type { Stopwatch } from "./core/round.ts";
+import { type Stopwatch, victimSeconds } from "./core/round.ts";
 
 /** A victim that still reads its orders gets this long to log the reason and exit. */
 const graceMs = 3000;
@@ -49,7 +49,7 @@ export class Fencer implements AsyncDisposable {
   async enforce(picture: Picture, stopwatch: Stopwatch, isControl: boolean): Promise<void> {
     for (const type of memberTypes)
       for (const victim of picture.state.groups[type].victims.filter(({ guid }) => !picture.dead.includes(guid))) {
-        const seconds = stopwatch.secondsOf(`victim ${victim.guid}`);
+        const seconds = victimSeconds(stopwatch, victim.guid);
         const isSilent = (picture.seen[type][victim.seqno]?.stillSeconds ?? 0) >= lateSeconds;
         if (isSilent || seconds * this.#tool.secondMs >= graceMs) await killProcess(this.#tool, victim.process);
         if (isControl && seconds >= escalationSeconds && !isSeenAlive(picture, victim.guid)) this.#fenceHost(picture, victim);

@@ -192,7 +192,8 @@ describe("shrink node", () => {
     const cluster = await runningCluster({ nodes: 3 });
     cluster.powerOff(2);
     await cluster.pass(20);
-    expect(await cluster.monitor("shrink node 2")).toMatch(/-11817.*ep crash GRP_ASM.ASM2.*ep crash GRP_DSC.DSC2.*-11820/s);
+    for (const command of ["shrink node 2", "shrink node 2 check"])
+      expect(await cluster.monitor(command)).toMatch(/-11817.*ep crash GRP_ASM.ASM2.*ep crash GRP_DSC.DSC2.*-11820/s);
     expect(await cluster.monitor("ep crash GRP_ASM.ASM2", "ep crash GRP_DSC.DSC2", "shrink node 2")).toContain("logfile 2");
     await cluster.serves("DSC0", "DSC1");
   });

@@ -21,7 +21,7 @@ import { cssErrors } from "../errors.ts";
 import { dismiss } from "./failures.ts";
 import { fenceAdvice } from "./fence-advice.ts";
 import { activeSeqnos, isActive, isCrashOver, seatedBeat } from "./picture.ts";
-import { note, type Round, union, without } from "./round.ts";
+import { note, type Round, union, victimSeconds, without } from "./round.ts";
 
 const phaseSecondsMax = { drain: 900, prepare: 60 };
 /** Proof of a victim's death that takes longer probably needs the operator, who must hear of it. */
@@ -48,17 +48,19 @@ export function advanceResize(round: Round): void {
   const { resize } = round.state;
   if (resize === null) return;
   if (resize.phase === "commit") return awaitLoading(round, resize);
+  if (isFenceOverdue(round)) return finish(round, resize.id, victimChecks(round));
   const isLate = round.stopwatch.secondsOf(`resize ${resize.id} ${resize.phase}`) > phaseSecondsMax[resize.phase];
   const checks = checksOf(round, resize);
   const failures = checks.flatMap(({ failure }) => (failure ? [failure] : []));
   if (!isLate && failures.some(({ code }) => code === cssErrors.noVote.code)) return;
   if (failures.length > 0 || resize.isDryRun) return finish(round, resize.id, checks);
   resize.phase = "drain";
-  const victims = victimChecks(round);
   if (memberTypes.every((type) => isDrained(round, type, resize.seqno))) commit(round, resize);
-  else if (victims.length > 0 && round.stopwatch.secondsOf(`resize ${resize.id} fence`) > fenceSecondsMax)
-    finish(round, resize.id, victims);
   else if (isLate) finish(round, resize.id, [{ subject: "DCR", failure: failureOf(cssErrors.notDrained(resize.seqno)) }]);
+}
+
+function isFenceOverdue({ state, stopwatch }: Round): boolean {
+  return memberTypes.some((type) => state.groups[type].victims.some(({ guid }) => victimSeconds(stopwatch, guid) > fenceSecondsMax));
 }
 
 function victimChecks(round: Round): Check[] {

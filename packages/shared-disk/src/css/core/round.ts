@@ -31,6 +31,11 @@ export class Stopwatch {
   }
 }
 
+/** How long an expelled process has been without proof of its death. */
+export function victimSeconds(stopwatch: Stopwatch, guid: number): number {
+  return stopwatch.secondsOf(`victim ${guid}`);
+}
+
 export function note(round: Round, type: GroupType, en: string, zh: string = en): void {
   round.notes.push(text(`[${type}]: ${en}`, `[${type}]: ${zh}`));
 }
