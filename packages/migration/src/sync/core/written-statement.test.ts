@@ -121,6 +121,7 @@ describe("choosing how to apply a statement", () => {
 test("values that each server makes up for itself", () => {
   expect(valueOfItsOwn(outlined("alter table t add token char(36) default uuid()"))).toBe("UUID()");
   expect(valueOfItsOwn(outlined("alter table t add n int default (next value for s)"))).toBe("a sequence");
+  expect(valueOfItsOwn(outlined("alter table t alter id set default nextval(s)"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add b int default (1 + rand() * 3)"))).toBe("RAND()");
   expect(valueOfItsOwn(outlined("alter table t add unique key uuid (uuid), add foreign key (user_id) references user (id)"))).toBeNull();
   expect(valueOfItsOwn(outlined("alter table t add who varchar(99) default current_user"))).toBe("CURRENT_USER()");

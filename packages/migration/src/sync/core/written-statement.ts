@@ -146,7 +146,7 @@ export function valueOfItsOwn(outline: StatementOutline, isSchemaRenamed = false
     if (name.startsWith("@")) return name;
     if (ownValues.has(name) || (isSchemaRenamed && (name === "DATABASE" || name === "SCHEMA"))) return `${name}()`;
   }
-  return outline.names.some(({ role }) => role === "sequence") ? "a sequence" : null;
+  return outline.addsDefault && outline.names.some(({ role }) => role === "sequence") ? "a sequence" : null;
 }
 
 /** Whether a chain of renames ends with the same names as before, so that only the contents are swapped. */

@@ -62,6 +62,8 @@ export interface StatementOutline {
   readonly saysCharset: boolean;
   /** The functions (upper case) and variables that the defaults of added columns use. */
   readonly defaultCalls: ReadonlySet<string>;
+  /** Whether an added column has a default. */
+  readonly addsDefault: boolean;
   /** Whether a column is declared AUTO_INCREMENT. */
   readonly saysAutoIncrement: boolean;
   /** CREATE TABLE with a query that fills it. */
@@ -161,7 +163,7 @@ class Outliner {
       end: this.#tokens.at(-1)?.end ?? 0,
       optionsStart,
       saysCharset: optionsStart !== null && this.#saysCharset(optionsStart),
-      defaultCalls: this.#defaultCalls(),
+      ...this.#addedDefaults(),
       hasQuery: what === "create table" && this.#hasQuery(head?.next ?? first),
       saysAutoIncrement: this.#tokens.some(
         ({ kind, keyword }, at) =>
@@ -294,8 +296,8 @@ class Outliner {
   }
 
   /** `ADD u … DEFAULT uuid()`, `ADD n … DEFAULT (1 + rand())`: of columns that a statement adds. */
-  #defaultCalls(): Set<string> {
-    const calls = new Set<string>();
+  #addedDefaults(): Pick<StatementOutline, "defaultCalls" | "addsDefault"> {
+    const starts: number[] = [];
     let depth = 0;
     let isAdded = false;
     for (let at = 0; at < this.#tokens.length; at++) {
@@ -304,9 +306,11 @@ class Outliner {
       else if (keyword === ")") depth--;
       else if (keyword === "ADD") isAdded = true;
       else if (depth === 0 && keyword === "," && this.#keyword(at + 1) !== "ADD") isAdded = false;
-      else if (keyword === "DEFAULT" && isAdded) this.#callsFrom(at + 1, calls);
+      else if (keyword === "DEFAULT" && isAdded) starts.push(at + 1);
     }
-    return calls;
+    const defaultCalls = new Set<string>();
+    for (const start of starts) this.#callsFrom(start, defaultCalls);
+    return { defaultCalls, addsDefault: starts.length > 0 };
   }
 
   #callsFrom(from: number, calls: Set<string>): void {
