@@ -24,7 +24,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
-import { qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
+import { dottedNames, qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
@@ -35,7 +35,7 @@ import { warnOfFilteredRows } from "./filtered-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
-import { ReadBack } from "./read-back.ts";
+import { nullWhenClosed, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
@@ -182,7 +182,8 @@ export class DdlHandler {
         return nothingDone;
       case "refuse": {
         const named = qualifiedTables(event.sql);
-        if (isSystemSchema(event.schema) && !named.some(({ schema, name }) => tables.isWanted(schema, name))) return nothingDone;
+        const namesWanted = named.some(({ schema, name }) => tables.isWanted(schema, name));
+        if (isSystemSchema(event.schema) && !namesWanted && !(await this.#mentionsMigrated(logged, signal))) return nothingDone;
         const { schema, name } = named[0] ?? { schema: event.schema, name: "" };
         if (this.#options.eventFilter.ignoresText(schema, name, event.sql)) return nothingDone;
         throw dmErrors.statementInBinlog([sql]);
@@ -194,6 +195,18 @@ export class DdlHandler {
       default:
         return treatment satisfies never;
     }
+  }
+
+  /** The target tells the name of a table from that of a column. */
+  async #mentionsMigrated({ event, sqlMode }: LoggedDdl, signal: AbortSignal): Promise<boolean> {
+    const { tables, router, flavor, sourceVersion, lowerCaseTableNames } = this.#options;
+    const text = lowerCaseTableNames === 1 ? event.sql.toLowerCase() : event.sql;
+    for (const { schema, name } of dottedNames(text, { flavor, version: sourceVersion, sqlMode })) {
+      if (!tables.isWanted(schema, name)) continue;
+      const to = router.route(schema, name);
+      if ((await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)) !== null) return true;
+    }
+    return false;
   }
 
   async #watchTools(outline: StatementOutline, logged: LoggedDdl, sharded: ShardDdl | null, signal: AbortSignal): Promise<DdlOutcome> {

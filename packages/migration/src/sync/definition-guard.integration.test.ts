@@ -1,6 +1,6 @@
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { catchUp, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, check, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
 
 let source: DatabaseServer;
@@ -209,6 +209,45 @@ test("a new column that the target has already is a warning, unless both fill it
     { detail: expect.stringContaining("already had `at`, `n`, and") },
   ]);
 });
+
+test.each([
+  ["drop column", "ALTER TABLE t DROP v; ALTER TABLE t ADD v INT", ["`t`"]],
+  ["drop column", "ALTER TABLE t DROP v, ADD v INT", ["`t`"]],
+  ["drop column", "UPDATE t SET v = NULL; ALTER TABLE t DROP v; ALTER TABLE t ADD v INT", []],
+  [
+    "drop column",
+    "CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho DROP v; INSERT _t_gho VALUES (1); RENAME TABLE t TO _t_del, _t_gho TO t;" +
+      "DROP TABLE _t_del; CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD v INT; INSERT _t_gho VALUES (1, NULL);" +
+      "RENAME TABLE t TO _t_del, _t_gho TO t",
+    ["`t`"],
+  ],
+  ["rename table", "RENAME TABLE t TO x, u TO t, x TO u", ["`t`", "`u`"]],
+])("with a filter for %s, %s leaves in doubt: %j", async (event, logged, tables) => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1); CREATE TABLE u LIKE t";
+  const warnings = await warningsOf({ ...(await prepare(source, target, { copied, logged })), filters: [filter("*", event)] });
+  expect(warnings).toMatchObject(tables.map((table) => ({ code: 36173, detail: expect.stringContaining(table) })));
+});
+
+test("a new table whose name a route has given to another is a warning", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "CREATE TABLE u LIKE t" });
+  const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+  const routes = [{ schemaPattern: "d", tablePattern: "t", targetSchema: "d", targetTable: "u", ...noExtracts }];
+  await target.sql("RENAME TABLE d.t TO d.u");
+  expect(await warningsOf({ ...config, routes })).toMatchObject([{ code: 36173, detail: expect.stringContaining("with `d`.`t`") }]);
+});
+
+test.each([
+  ["UPDATE LOW_PRIORITY d.t SET a = 5", 36014],
+  ["UPDATE /* fix */ `d` . t SET a = 5", 36014],
+  ["UPDATE time_zone z, d.t SET a = 5", 36014],
+  ["UPDATE time_zone z SET z.Use_leap_seconds = 'N'", undefined],
+])("in a system schema, the statement %s stops with %s", (sql, stopsWith) =>
+  check(source, target, {
+    copied: "CREATE TABLE t (a INT); INSERT t VALUES (1)",
+    logged: `USE mysql; SET binlog_format = STATEMENT; ${sql}`,
+    ...(stopsWith === undefined ? {} : { stopsWith }),
+  }),
+);
 
 test("leftover and unknown options are copied, and another order of unique keys is a warning", async () => {
   const copied = `CREATE TABLE k (id SERIAL, v INT, KEY (v)) ENGINE=Aria; ALTER TABLE k ENGINE=InnoDB;

@@ -45,6 +45,10 @@ const betweenFamilies: Record<string, History> = {
     logged: `SET explicit_defaults_for_timestamp = 0, sql_mode = 'PAD_CHAR_TO_FULL_LENGTH';
       ALTER TABLE t ADD first TIMESTAMP, ADD second TIMESTAMP, MODIFY s VARCHAR(9)`,
   },
+  "a second foreign key without a name comes with its column": {
+    copied: `${withParent}; ALTER TABLE t ADD FOREIGN KEY (a) ${cascade}`,
+    logged: `ALTER TABLE t ADD b INT DEFAULT 2, ADD FOREIGN KEY (b) ${cascade}; DELETE FROM p WHERE id = 2`,
+  },
   "CREATE INDEX with hints": { copied: oneRow, logged: "CREATE INDEX k ON t (a) ALGORITHM=INPLACE LOCK=NONE" },
   "a charset without a collation": {
     copied: oneRow,

@@ -29,7 +29,7 @@ import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { tableName } from "../shard/core/group.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { alterForMariadb } from "./core/alter-for-mariadb.ts";
+import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
@@ -39,6 +39,7 @@ import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
+import { warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
@@ -202,6 +203,7 @@ export class RebuiltDdl {
     // The tracker follows a rename within a route, and the target needs none.
     const isRenamedInPlace =
       rename !== undefined && new Set(names.map(({ schema, name }) => tableName(router.route(schema, name)))).size === 1;
+    if (decision === "ignore" && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
     if (decision === "ignore" || isRenamedInPlace) return this.#trackOnly(statement, event);
 
     const routed = mapTables(statement, (schema, table) => {
@@ -317,7 +319,8 @@ export class RebuiltDdl {
     const target = await tables.targetDefinition(to.schema, to.table, signal);
     if (target === null) return routed;
     const table = { before, after: tracker.table(before.schema, before.name) ?? before, target };
-    const explicit = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
+    const spelled = explicitAlter(routed.kind === "alterTable" ? routed : asAlter(routed), table);
+    const explicit = this.#dialect === "mariadb" ? withFreeKeyNames(spelled, target) : spelled;
     if (flavor === this.#dialect && sourceVersion === commentVersion(this.#options.target.serverVersion)) return explicit;
     const quoted = withQuotedMembers(explicit, table.after);
     if (flavor === this.#dialect || this.#dialect === "tidb") return quoted;

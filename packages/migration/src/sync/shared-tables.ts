@@ -2,7 +2,15 @@
  * Routes and further sources can bring several schemas or tables together in the target. Without `shard-mode` nothing records that, so
  * the sources are asked before a statement removes rows or values wholesale.
  */
-import { type DdlStatement, type QueryEvent, quoteIdentifier, quoteTable, type StatementOutline, splitStatement } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type DdlStatement,
+  type QueryEvent,
+  quoteIdentifier,
+  quoteTable,
+  type StatementOutline,
+  splitStatement,
+} from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
@@ -94,9 +102,29 @@ export async function warnOfLeftovers(
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);
+  await warnOfTakenName(options, table, route, signal);
   const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
   if (isFilled === true && !(await isMerged(options, table, event, signal)))
     definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
+}
+
+/** A route that renames one table is not meant as a merge with a table that has the new name in the source too. */
+async function warnOfTakenName(options: DdlHandlerOptions, table: PlaceName, route: Route, signal: AbortSignal): Promise<void> {
+  const { shards, router, taskTables, definitions } = options;
+  const { names, isComplete } = router.sourcesOf(table.schema, route);
+  if (shards !== null || !isComplete || names.length < 2) return;
+  const other = (await taskTables(signal)).find(
+    (each) =>
+      each.isOwnSource &&
+      each.schema === table.schema &&
+      each.table !== table.name &&
+      tableName(each.route) === tableName(route) &&
+      [each.table, table.name].includes(route.table),
+  );
+  if (other === undefined) return;
+  const name = quoteTable(table.schema, table.name);
+  const reason = `a route makes it share ${tableName(route)} with ${quoteTable(other.schema, other.table)}`;
+  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** Adding a column that the target has already is skipped, so its rows keep values that the source's need not get. */
@@ -116,13 +144,24 @@ export async function warnOfPresentColumns(
   if (there === null) return;
   const isConditional = changes.some((change) => change.kind === "addColumn" && change.ifNotExists === true);
   const before = isConditional ? await tables.track(table.schema, table.name, signal) : null;
-  const columns = refilledColumns(changes, before ?? there, there, flavor, sessionFacts(event, collationNames));
-  if (columns.length === 0 || (await isMerged(options, table, event, signal))) return;
+  const refilled = refilledColumns(changes, before ?? there, there, flavor, sessionFacts(event, collationNames));
+  if (refilled.length === 0 || (await isMerged(options, table, event, signal))) return;
   await beforeExecute();
-  if (!(await hasRows(target, bytesOf(tableName(route)), signal))) return;
+  const columns: string[] = [];
+  for (const { there: column, isAlike } of refilled) {
+    // The column may be an earlier one of that name, whose DROP a filter kept from the target.
+    const condition = isAlike ? ` WHERE ${lacksDefault(column)}` : "";
+    if (await hasRows(target, bytesOf(tableName(route) + condition), signal)) columns.push(column.name);
+  }
+  if (columns.length === 0) return;
   const name = quoteTable(table.schema, table.name);
   const reason = `the target already had ${columns.map((column) => quoteIdentifier(column)).join(", ")}, and kept its own values when the source added the same`;
   definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+}
+
+function lacksDefault({ name, nullable, defaultSql }: ColumnDefinition): string {
+  const column = quoteIdentifier(name);
+  return defaultSql === undefined && !nullable ? `CONCAT(${column}) NOT IN ('', '0')` : `NOT (${column} <=> ${defaultSql ?? "NULL"})`;
 }
 
 /** Whether the sources have another table with the same target now. */

@@ -16,7 +16,7 @@ import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions } from "./ddl-options.ts";
 import { parseOwn } from "./logged-ddl.ts";
 import { refuseOwnValues } from "./refused-alters.ts";
-import { refuseSharedAlter } from "./shared-tables.ts";
+import { refuseSharedAlter, warnOfPresentColumns } from "./shared-tables.ts";
 import { checkToolValues, type ToolValuesOptions } from "./tool-values.ts";
 
 /** Throws if a rename that involves a tool's tables is no swap that can be followed. */
@@ -43,12 +43,14 @@ export async function checkTool(
   signal: AbortSignal,
 ) {
   const { flavor, tables } = options;
-  for (const sql of tables.isWanted(table.schema, table.name) && !tables.isCopied(table.schema, table.name, event.end) ? ddls : []) {
+  const isDue = tables.isWanted(table.schema, table.name) && !tables.isCopied(table.schema, table.name, event.end);
+  for (const sql of isDue ? ddls : []) {
     const outline = outlineStatement(sql, { flavor });
     if (outline !== null) await refuseOwnValues(options, outline, table, signal);
     await refuseSharedAlter(options, table, parseOwn(options, sql), { ...event, sql }, signal);
   }
   const statements = ddls.flatMap((sql) => parseOwn(options, sql));
+  if (isDue && !options.steps.isRepeat) await warnOfPresentColumns(options, table, statements, event, signal);
   await checkToolValues(options, { table, shadow: { schema: ghostSchema, name: ghostTable }, statements }, event, signal);
 }
 

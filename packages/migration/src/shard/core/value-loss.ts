@@ -62,14 +62,14 @@ export function unevenColumns(
   });
 }
 
-/** The added columns that the target has already, and may have filled with other values. `before` is the source's table. */
+/** The added columns that the target has already. `isAlike`: both fill it with one constant. `before` is the source's table. */
 export function refilledColumns(
   changes: readonly AlterChange[],
   before: TableDefinition,
   target: TableDefinition,
   flavor: "mysql" | "mariadb",
   session: SessionFacts,
-): string[] {
+): { readonly there: ColumnDefinition; readonly isAlike: boolean }[] {
   const retired = new Set(changes.flatMap(retiredBy));
   return changes.flatMap((change) => {
     if (change.kind !== "addColumn" || change.column.generated !== undefined) return [];
@@ -78,7 +78,7 @@ export function refilledColumns(
     if (there === undefined || retired.has(name) || (change.ifNotExists === true && columnOf(before, name) !== undefined)) return [];
     const added = spelled(change.column, target, flavor, session) ?? there;
     const isConstant = added.autoIncrement !== true && /^(?:NULL$|[bx]?'|[-\d.]|$)/i.test(added.defaultSql ?? "");
-    return isConstant && there.onUpdateSql === undefined && fillsAlike(added, there) ? [] : [change.column.name];
+    return [{ there, isAlike: isConstant && there.onUpdateSql === undefined && fillsAlike(added, there) }];
   });
 }
 

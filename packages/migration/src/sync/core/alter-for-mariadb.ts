@@ -1,11 +1,22 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
-import { type AlterTable, definitionToStatement } from "@skein/mysql";
+import { type AlterTable, definitionToStatement, type TableDefinition } from "@skein/mysql";
 import type { AlteredTable } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
 
 export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
   return withoutConvertedJson({ ...statement, changes: statement.changes.flatMap(withChecksApart) }, table);
+}
+
+/**
+ * Without foreign key checks, MariaDB changes columns in place, and then numbers new keys from 1 although the table has such names. It
+ * counts right when it copies the table.
+ */
+export function withFreeKeyNames(statement: AlterTable, target: TableDefinition): AlterTable {
+  const { lock: _lock, online: _online, ...plain } = statement;
+  const addsUnnamed = statement.changes.some((change) => change.kind === "addForeignKey" && change.foreignKey.name === undefined);
+  const changesColumns = statement.changes.some(({ kind }) => kind.endsWith("Column"));
+  return addsUnnamed && changesColumns && target.foreignKeys.length > 0 ? { ...plain, algorithm: "COPY" } : statement;
 }
 
 /** A check that is written with a column belongs to the table in MySQL. In MariaDB it would end with the column's next definition. */

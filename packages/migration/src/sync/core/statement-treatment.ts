@@ -2,7 +2,8 @@
  * How replication treats each logged statement. Only those listed here are skipped, each with a reason. Any other unsupported statement
  * stops the task (36067).
  */
-import type { StatementOutline } from "@skein/mysql";
+import { createLexer, type StatementOutline } from "@skein/mysql";
+import { keyOf } from "./table-key.ts";
 
 export type Treatment =
   /** It changes tables, schemas or sequences, and does the same in the target. */
@@ -101,4 +102,17 @@ export function qualifiedTables(sql: string): { readonly schema: string; readonl
     schema: schema.replaceAll("`", ""),
     name: name.replaceAll("`", ""),
   }));
+}
+
+/** Every `a.b` in the text, wherever it stands. It may be a table with its schema, or a column with its table. */
+export function dottedNames(sql: string, dialect: Parameters<typeof createLexer>[1]): { readonly schema: string; readonly name: string }[] {
+  const lexer = createLexer(sql, dialect);
+  const found = new Map<string, { readonly schema: string; readonly name: string }>();
+  for (
+    let [first, dot, last] = [lexer.next(), lexer.next(), lexer.next()];
+    last.kind !== "end";
+    [first, dot, last] = [dot, last, lexer.next()]
+  )
+    if (dot.keyword === ".") found.set(keyOf(first.text, last.text), { schema: first.text, name: last.text });
+  return [...found.values()];
 }
