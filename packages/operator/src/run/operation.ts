@@ -21,11 +21,12 @@ export async function runOperation(runner: Runner, disk: Disk, folder: string, j
     });
     await endJournal(disk, folder);
   };
-  const unfinished = (error: unknown) => {
+  const unfinished = (error: unknown, remedy = asCoded(error).workaround) => {
     const undo = isCommitted(current) ? "" : ` or undo it with \`${course.commandFor("rollback")}\``;
     const advice = `The operation is unfinished. Complete it with \`${course.commandFor("resume")}\`${undo}.`;
     if (operationErrors.interrupted.is(error)) return error.with({ workaround: advice });
-    return asCoded(error).with({ workaround: `${asCoded(error).workaround}\n${advice} Add --force to skip what stays down.` });
+    const force = current.plan[current.position.stage]?.isEssential ? "" : " Add --force to skip what stays down.";
+    return asCoded(error).with({ workaround: `${remedy}\n${advice}${force}` });
   };
   try {
     await walk(course.direction);
@@ -33,8 +34,8 @@ export async function runOperation(runner: Runner, disk: Disk, folder: string, j
     if (!course.rollsBackOnFailure || runner.signal.aborted || isCommitted(current)) throw unfinished(error);
     runner.progress.warn(`Rolling back, because: ${reasonOf(error).split("\n", 1)[0]}`);
     await walk("back").catch((second: unknown) => {
-      runner.progress.warn(`The rollback stopped: ${reasonOf(second)}`);
-      throw unfinished(error);
+      if (operationErrors.interrupted.is(second)) throw unfinished(error);
+      throw unfinished(error, `The rollback stopped: ${reasonOf(second)}`);
     });
     throw asCoded(error).with({ workaround: `The operation was rolled back. ${asCoded(error).workaround}` });
   }

@@ -71,7 +71,10 @@ export const cssErrors = {
     ),
   ),
   notFenced: defineError(-11817, (next: Text) =>
-    text(`it is expelled but may still write to the shared disks; ${next.en}`, `已被踢出，但仍可能写共享存储；${next.zh}`),
+    text(
+      `it is expelled but may still write to the shared disks, so the database may not answer; ${next.en}`,
+      `已被踢出，但仍可能写共享存储，数据库可能因此没有响应；${next.zh}`,
+    ),
   ),
   stillBeating: defineError(-11818, (name: string) =>
     text(
