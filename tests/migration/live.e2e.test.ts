@@ -14,6 +14,10 @@ test("added tables get their history while the others replicate, even if the wor
     INSERT INTO b SELECT seq FROM seq_1_to_500; INSERT INTO keyless VALUES (1), (1)`);
   await must("start-task", await file("shop", ["a"]));
   await live.applied("shop");
+  expect(await live.dmctl("check-task", await file("shop", ["a"]))).not.toContain("26120");
+  expect(await live.dmctl("check-task", await file("shop", ["a"], { name: "twin" }))).toMatch(
+    /26120.*task shop already replicates `shop`.`a`/,
+  );
   const wider = await file("shop", ["a", "b", "keyless"]);
   await to.query("CREATE TABLE shop.b (id INT PRIMARY KEY); INSERT INTO shop.b VALUES (-1)");
   await expect(must("update-task", wider)).rejects.toThrow(/code=38151.*`shop`.`b`/);

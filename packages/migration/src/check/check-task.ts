@@ -30,6 +30,7 @@ import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
 import { open, readGrants, readSource, type Source, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
+import { overlapRisks } from "./target-contents.ts";
 
 export interface CheckOutcome {
   readonly passed: boolean;
@@ -46,6 +47,8 @@ export interface CheckOptions {
   readonly startTime?: string;
   /** The task starts anew, whatever checkpoints the target has. */
   readonly removesMeta?: boolean;
+  /** Those that the cluster has started. */
+  readonly started?: readonly SubtaskConfig[];
   readonly signal?: AbortSignal;
 }
 
@@ -96,7 +99,7 @@ const warn = (text: string): CheckProblem[] => [{ severity: "warn", short_error:
 async function runChecks(
   world: World,
   subtasks: readonly SubtaskConfig[],
-  { startTime = "", removesMeta = false }: CheckOptions,
+  { startTime = "", removesMeta = false, started = [] }: CheckOptions,
   signal: AbortSignal,
 ): Promise<CheckResult[]> {
   const [first] = subtasks;
@@ -112,7 +115,7 @@ async function runChecks(
     ...sources.flatMap((source) => countItems(source, signal)),
     ...targetItems(sources, target, signal),
     ...sources.flatMap((source) => sourceItems(world, source, target, startTime, signal)),
-    ...structureItems(sources, target, removesMeta, signal),
+    ...structureItems(sources, target, { removesMeta, started }, signal),
     ...importModeItems(subtasks),
   ].filter(({ item }) => !first.ignoreCheckingItems.includes(item));
   const results: CheckResult[] = [];
@@ -431,7 +434,12 @@ async function binlogSchemaProblems({ subtask, connection, tables }: Source, sig
   );
 }
 
-function structureItems(sources: readonly Source[], target: Connection, removesMeta: boolean, signal: AbortSignal): Item[] {
+function structureItems(
+  sources: readonly Source[],
+  target: Connection,
+  { removesMeta, started }: Required<Pick<CheckOptions, "removesMeta" | "started">>,
+  signal: AbortSignal,
+): Item[] {
   const [first] = sources;
   if (first === undefined) return [];
   const { shardMode } = first.subtask;
@@ -455,7 +463,8 @@ function structureItems(sources: readonly Source[], target: Connection, removesM
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
-        return problems;
+        const overlaps = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
+        return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];
       },
     },
   ];

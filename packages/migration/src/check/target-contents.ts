@@ -1,8 +1,9 @@
 /** What the target's existing tables bring with them that would make their rows differ from the source's. */
 import type { CodedError } from "@skein/base";
 import { type Connection, MysqlServerError, quoteTable, quoteText } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
-import { routedTables } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { hasRows } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import type { Source } from "./source-facts.ts";
@@ -64,6 +65,20 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
       risks.push(dmErrors.emptiedTable([to]));
   }
   return risks;
+}
+
+/** Tables that one of the other tasks already replicates from the same source to the same place. */
+export function overlapRisks(origin: Source, others: readonly SubtaskConfig[]): CodedError[] {
+  const { name, sourceId, to } = origin.subtask;
+  return others.flatMap((other) => {
+    if (other.name === name || other.sourceId !== sourceId || other.to.host !== to.host || other.to.port !== to.port) return [];
+    const { filter, router } = selectionOf(other);
+    return routedTables(origin).flatMap(({ schema, table, route }) => {
+      const there = router.route(schema, table);
+      const isSame = filter.tableAllowed(schema, table) && there.schema === route.schema && there.table === route.table;
+      return isSame ? dmErrors.sharedWithTask([quoteTable(schema, table), other.name]) : [];
+    });
+  });
 }
 
 /** A locked table must not hold up the prechecks. */

@@ -1,7 +1,7 @@
 /** Copies one chunk: finds its end, reads its rows, and commits them to the target together with the progress row. */
-import type { MysqlServerError, RowPacketBatch } from "@skein/mysql";
+import { MysqlServerError, type RowPacketBatch } from "@skein/mysql";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { duplicateIn } from "../target/target-errors.ts";
+import { duplicateIn, StatementFailure } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, move, type TableReading } from "./copy-run.ts";
 import {
   boundaryByCount,
@@ -106,6 +106,8 @@ export async function copyChunk(
             return refusal === undefined
               ? writeRows(run, statements, connection, reading, rows, onRows, signal)
               : writeAmongOthers(run, connection, { table, reading, refusal }, rows, onRows, signal);
+          }).catch((error: unknown) => {
+            throw error instanceof MysqlServerError ? new StatementFailure(`INSERT INTO ${reading.place.name}`, error) : error;
           });
           if (!wasProtected && (await checkProtection())) throw new Overtaken();
           await connection.execute(store.saveChunk(table.schema, table.table, { ...chunk, ...counted }), signal);

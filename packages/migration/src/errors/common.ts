@@ -182,6 +182,11 @@ export const commonErrors = {
     (source: string) => `an earlier run of the task has replicated ${source} without a copy, so it continues from there and copies nothing`,
     "To copy, empty the task's tables in the target, and use `start-task --remove-meta`.",
   ),
+  sharedWithTask: check(
+    26120,
+    (table: string, task: string) => `task ${task} already replicates ${table} to the same place, so its changes would be applied twice`,
+    "Please stop one of the tasks, or leave the table out of one.",
+  ),
   memoryTable: check(
     26118,
     (table: string) => `${table} uses the MEMORY engine in the target, so a restart there removes its rows, and they are not copied again`,

@@ -7,8 +7,8 @@ import type { MasterParts } from "./service-context.ts";
 
 export function masterParts(world: World): MasterParts {
   return {
-    checkTask: (subtasks, { errorCount, warnCount, startTime, removesMeta = false, signal }) =>
-      checkTask(world, subtasks, { errorsMax: errorCount, warningsMax: warnCount, startTime, removesMeta, signal }),
+    checkTask: (subtasks, { errorCount, warnCount, startTime, removesMeta = false, started, signal }) =>
+      checkTask(world, subtasks, { errorsMax: errorCount, warningsMax: warnCount, startTime, removesMeta, started, signal }),
     removeMeta: (subtask, signal) => removeMeta(world, endpointOf(subtask.to), subtask, signal),
   };
 }

@@ -62,6 +62,7 @@ export interface MasterParts {
       readonly warnCount: number;
       readonly startTime: string;
       readonly removesMeta?: boolean;
+      readonly started: readonly SubtaskConfig[];
       readonly signal: AbortSignal;
     },
   ) => Promise<CheckOutcome>;

@@ -23,6 +23,15 @@ export function subtasksOf(
   });
 }
 
+/** All that are not stopped. Their passwords stay as they are stored. */
+export function startedSubtasks(state: SchedulerState): SubtaskConfig[] {
+  return [...state.subtasks].flatMap(([source, tasks]) =>
+    [...tasks.keys()].flatMap((task) =>
+      state.stages.get(source)?.get(task) === "Stopped" ? [] : subtasksOf(state, task, [source], (text) => text),
+    ),
+  );
+}
+
 /** Selects the instances named in a request. The second list holds sources that are not in the task. */
 export function chosen(all: readonly SubtaskConfig[], sources: readonly string[]) {
   return {

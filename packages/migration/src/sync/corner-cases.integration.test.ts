@@ -445,6 +445,11 @@ test("keys that only the mapped collation treats as equal stop the copy, which r
   expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
 });
 
+test("a row that the target refuses in the copy is reported with its table", async () => {
+  const history = { copied: twoRows, prepared: "CREATE TABLE t (k INT PRIMARY KEY, a DECIMAL(5,2), CHECK (k > 99))", logged: "DO 0" };
+  await expect(prepare(mariadb, mysql, history)).rejects.toMatchObject({ code: 10006, detail: expect.stringContaining("`d`.`t`") });
+});
+
 describe("a task that is started again with other settings", () => {
   const copyWith = async (config: SubtaskConfig) => {
     await using copy = createCopyUnit(world, config, { worker: "w1" });
@@ -469,6 +474,12 @@ describe("a task that is started again with other settings", () => {
     await expect(catchUp(incremental)).rejects.toMatchObject({ code: 36181 });
     await other.sql("UPDATE dm_meta.task_copy_table SET high_pos = high_pos - 1000000");
     await catchUp(incremental);
+  });
+
+  test("warns if it was incremental, and now asks for a copy that it does not make", async () => {
+    const config = await prepare(mariadb, other, { copied: twoRows, logged: "DO 0" });
+    await catchUp(config);
+    expect(await warningsOf({ ...config, mode: "all" })).toMatchObject([{ code: 26119 }]);
   });
 
   test("copies a table by another plan only if it has no rows yet", async () => {

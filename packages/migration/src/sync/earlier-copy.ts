@@ -19,7 +19,9 @@ export interface EarlierCopyFacts extends Pick<StartPointFacts, "config" | "orde
 export async function checkEarlierCopy(facts: EarlierCopyFacts, signal: AbortSignal): Promise<void> {
   const { config, order, flavor, options, copy, stored, target, filter, start, warnings } = facts;
   const isAnew = isAtStartTime(options, copy);
-  const dropsWatermarks = copy === null && stored?.followsCopy === true && !isAnew;
+  const hasOtherMode = copy === null && (stored?.mode ?? config.mode) !== config.mode;
+  if (hasOtherMode && stored?.mode === "incremental") return warnings.raise("no copy", () => dmErrors.copySkipped([config.sourceId]));
+  const dropsWatermarks = hasOtherMode && !isAnew;
   if (stored !== null && !dropsWatermarks) return;
   const state = await loadCopyState(target, config, flavor, signal);
   if (dropsWatermarks) {

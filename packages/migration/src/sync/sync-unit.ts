@@ -253,7 +253,7 @@ class Syncer implements SyncUnit {
     const durationMs = startOptions.safeModeDurationMs;
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
-    store.keep({ overlapEnd, setback: order.setback, temporaryTables, followsCopy: copy !== null });
+    store.keep({ overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
     const watermarks = watermarksOf(copy);
     const logWatch = new LogWatch({
       world,

@@ -30,8 +30,8 @@ export interface KeptFacts {
   readonly landmark?: Landmark;
   /** See `TemporaryTables`. */
   readonly temporaryTables?: readonly string[];
-  /** The run knew the watermarks of a copy, and skipped the changes that came with it. */
-  readonly followsCopy?: boolean;
+  /** The `task-mode` of the run that wrote it. */
+  readonly mode?: string;
 }
 
 export interface GlobalCheckpoint extends KeptFacts {
@@ -84,7 +84,7 @@ interface StoredFacts {
   readonly setback?: StoredPosition | undefined;
   readonly landmark?: Landmark | undefined;
   readonly temporaryTables?: readonly string[] | undefined;
-  readonly followsCopy?: true | undefined;
+  readonly mode?: string | undefined;
 }
 
 function storedPosition(position: Position | null = null): StoredPosition | undefined {
@@ -148,7 +148,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.setback && { setback: positionOf(...facts.setback) }),
             ...(facts?.landmark && { landmark: facts.landmark }),
             ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
-            ...(facts?.followsCopy && { followsCopy: true }),
+            ...(facts?.mode && { mode: facts.mode }),
           };
         } else {
           const text = info === null || info === undefined || info === "null" ? null : textOf(info);
@@ -174,7 +174,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         setback: storedPosition(kept.setback),
         landmark: kept.landmark,
         temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
-        followsCopy: kept.followsCopy === true || undefined,
+        mode: kept.mode,
       };
       return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);
     },

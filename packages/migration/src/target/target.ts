@@ -160,6 +160,12 @@ export function codedTargetError(error: unknown, statement: string): unknown {
   return error;
 }
 
+/**
+ * A key that MySQL adds on its own would collide with the source's later ones, and the source's foreign keys may refer to keys that are
+ * not unique. Older servers lack these settings.
+ */
+const offForDdl = ["sql_generate_invisible_primary_key", "restrict_fk_on_non_standard_key"];
+
 class FencedTarget implements Target {
   readonly serverVersion: string;
   readonly flavor: "mysql" | "mariadb";
@@ -326,9 +332,8 @@ class FencedTarget implements Target {
       try {
         // Members, defaults and comments are text, so the server needs their charset.
         await runner.execute("SET NAMES utf8mb4", signal);
-        // A key that MySQL adds on its own would collide with the source's later ones. Older servers lack the setting.
         if (this.flavor === "mysql")
-          await runner.execute("SET SESSION sql_generate_invisible_primary_key = 0", signal).catch(ignoreServerRefusal);
+          await Promise.all(offForDdl.map((name) => runner.execute(`SET SESSION ${name} = 0`, signal).catch(ignoreServerRefusal)));
         if (options.schema !== undefined && options.schema !== "") await runner.execute(`USE ${nameLiteral(options.schema)}`, signal);
         const { assignments = [] } = options;
         if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);

@@ -76,3 +76,7 @@ test("the columns and quoted values of an INSERT are read back", () => {
   ]);
   expect(insertedColumns("INSERT INTO t VALUES (1)")).toBeNull();
 });
+
+test("hexadecimal literals of a dump are read as their bytes", () => {
+  expect([...insertedRows("INSERT INTO t VALUES (x'61', 0x6162, '0x61')")]).toEqual([["a", "ab", "0x61"]]);
+});

@@ -112,7 +112,7 @@ export function insertedColumns(statement: string): string[] | null {
 
 const escapes: Readonly<Record<string, string>> = { "0": "\0", b: "\b", n: "\n", r: "\r", t: "\t", Z: "\x1a" };
 
-/** The rows of an INSERT. A value is the bytes between its quotes, or its text if it has none. */
+/** The rows of an INSERT. A value is the bytes of its string or hexadecimal literal, or else its text. */
 export function* insertedRows(statement: string): Generator<(string | null)[]> {
   let row: (string | null)[] = [];
   let quoted: string | null = null;
@@ -129,6 +129,8 @@ export function* insertedRows(statement: string): Generator<(string | null)[]> {
     } else if (character === "(" && ++depth === 1) valueStart = at + 1;
     else if (depth === 1 && (character === "," || character === ")")) {
       const text = statement.slice(valueStart, at).trim();
+      const digits = /^(?:0x|x')([\da-f]*)'?$/i.exec(text)?.[1];
+      if (digits !== undefined) quoted = Buffer.from(digits, "hex").toString("latin1");
       row.push(quoted ?? (/^NULL$/i.test(text) ? null : text));
       quoted = null;
       valueStart = at + 1;

@@ -14,7 +14,7 @@ import { sourcesOfTask, workerOf } from "../core/scheduler.ts";
 import type { Leader } from "../leader.ts";
 import { answering, checkedDuration, checkedStartTime, latched, list, taskError, text } from "../request.ts";
 import type { MasterService, ServiceContext } from "../service-context.ts";
-import { chosen, sourcesOf } from "../stored-configs.ts";
+import { chosen, sourcesOf, startedSubtasks } from "../stored-configs.ts";
 import type { WorkerQuestions } from "../worker-questions.ts";
 
 export function taskFileCommands(
@@ -53,7 +53,14 @@ export function taskFileCommands(
           );
           if (subtasks.length === 0) return { result: true, msg: "", sources: failures, checkResult: "" };
           const removesMeta = request["removeMeta"] === true || task.shape["remove-meta"];
-          const check = await parts.checkTask(clear, { errorCount: 10, warnCount: 10, startTime, removesMeta, signal });
+          const check = await parts.checkTask(clear, {
+            errorCount: 10,
+            warnCount: 10,
+            startTime,
+            removesMeta,
+            started: startedSubtasks(leader.state),
+            signal,
+          });
           if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
           for (const each of withUntil(clear, text(request, "until"))) await checkUntil(context.world, each, signal);
           const isNew = sourcesOfTask(leader.state, task.name).length === 0;
@@ -100,6 +107,7 @@ export function taskFileCommands(
           errorCount: 10,
           warnCount: 10,
           startTime: "",
+          started: startedSubtasks(leader.state),
           signal,
         });
         if (!check.passed) return { result: false, msg: "", sources: [], checkResult: check.text };
@@ -144,6 +152,7 @@ export function taskFileCommands(
           errorCount: count("errCnt"),
           warnCount: count("warnCnt"),
           startTime: checkedStartTime(request),
+          started: startedSubtasks(leader.state),
           signal,
         });
         return { result: outcome.passed, msg: outcome.text };

@@ -164,6 +164,11 @@ export const toMysql: Record<string, History> = {
       CREATE TABLE k (k INT PRIMARY KEY) ENGINE=MyISAM`,
     logged: "UPDATE t SET a = 2; UPDATE n SET a = a + 1; INSERT INTO k VALUES (1); UPDATE m SET a = a + 1; DELETE FROM k;".repeat(9),
   },
+  "a foreign key to a key that is not unique": {
+    copied: `CREATE TABLE p (id INT PRIMARY KEY, g INT, KEY (g)); INSERT p VALUES (1, 1);
+      CREATE TABLE c (id INT PRIMARY KEY, g INT, FOREIGN KEY (g) REFERENCES p (g))`,
+    logged: "CREATE TABLE e (id INT PRIMARY KEY, g INT, FOREIGN KEY (g) REFERENCES p (g)); INSERT c VALUES (1, 1)",
+  },
   "UUID and INET values": {
     copied: "CREATE TABLE t (u UUID PRIMARY KEY, a INET6, b INET4); INSERT INTO t (u) VALUES (UUID())",
     logged: "DELETE FROM t; INSERT INTO t VALUES (UUID(), '2001:db8::', '10.0.0.0')",

@@ -1,6 +1,6 @@
 import { type ColumnDefinition, parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { changesValue, takesSameValues } from "./strictness.ts";
+import { changesValue, takesSameValues, valuesNotHeld } from "./strictness.ts";
 
 const table = (columns: string) =>
   parseCreateTable(`CREATE TABLE t (${columns}) DEFAULT CHARSET=utf8mb4`, { flavor: "mariadb", schema: "s" });
@@ -53,4 +53,10 @@ test.each([
   const changes = changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${target}`).columns[0] as ColumnDefinition);
   expect([null, kept, changed].map((value) => changes?.(value))).toEqual([false, false, true]);
   expect(changesValue(table(`a ${source}`).columns[0] as ColumnDefinition, table(`a ${source}`).columns[0] as ColumnDefinition)).toBeNull();
+});
+
+test("MariaDB holds only vectors with all the dimensions of their column", () => {
+  const column = table("v VECTOR(3)").columns[0] as ColumnDefinition;
+  const values = valuesNotHeld(column, column, "mariadb");
+  expect([8, 12].map((bytes) => values?.has("x".repeat(bytes)))).toEqual([true, false]);
 });

@@ -40,9 +40,14 @@ const impossibleDates: ValueSet = {
   has: (value) => lateDay.test(value) && !(value.includes("-02-29") && isLeapYear(Number.parseInt(value, 10))),
 };
 
+/** For MySQL a column's dimensions are a maximum. MariaDB stores zeros for a vector that does not have exactly as many. */
+function otherDimensions({ length = 0 }: ColumnType): ValueSet {
+  return { trace: /^/, has: (value) => value !== "" && value.length !== length * Float32Array.BYTES_PER_ELEMENT };
+}
+
 /** The values of a column that a target of this dialect would cut or zero in lenient mode; null if there are none. */
 export function valuesNotHeld(column: ColumnDefinition, target: ColumnDefinition | undefined, dialect: DdlDialect): ValueSet | null {
-  if (dialect === "mariadb") return null;
+  if (dialect === "mariadb") return column.type.name === "vector" && target?.type.name === "vector" ? otherDimensions(target.type) : null;
   // Skein's SQL server ignores ALLOW_INVALID_DATES.
   if (dialect === "tidb" && [column, target].every((each) => each?.type.name === "date" || each?.type.name === "datetime"))
     return impossibleDates;
