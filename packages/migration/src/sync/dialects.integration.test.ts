@@ -103,6 +103,7 @@ test("a cascade over a key that loses its padding is reported", async () => {
 });
 
 const fromMariadb: Record<string, History> = {
+  "a schema gets only a comment": { copied: oneRow, logged: "ALTER DATABASE d COMMENT 'x'" },
   "rows are numbered in the order of a UUID key": {
     copied: `CREATE TABLE t (u UUID PRIMARY KEY);
       INSERT INTO t VALUES ('00000002-0000-1000-8000-000000000001'), ('00000001-0000-1000-8000-000000000002')`,
@@ -201,6 +202,9 @@ const fromMysql: Record<string, History> = {
     logged: `ALTER TABLE t ADD FOREIGN KEY fk (a) ${cascade}; ALTER TABLE t DROP FOREIGN KEY t_ibfk_1; DELETE FROM p`,
   },
   "text becomes JSON": { copied: oneRow, logged: "UPDATE t SET s = '[1,2]'; ALTER TABLE t MODIFY s JSON", stopsWith: 36061 },
+  "a JSON default is written as MySQL prints it": { copied: oneRow, logged: `ALTER TABLE t ADD j JSON DEFAULT ('{"a": [0, -12, "b,c"]}')` },
+  "a number in a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1.50]')", stopsWith: 36061 },
+  "a JSON default has spaces of its own": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[ ]')", stopsWith: 36061 },
   "a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1,2]')", stopsWith: 36061 },
 };
 

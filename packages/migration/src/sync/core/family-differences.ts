@@ -127,6 +127,9 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   return null;
 }
 
+/** JSON that MySQL prints as it was written: its own spacing, and no fractions or escapes. */
+const printedJson = /^(?:[[\]{}]|[,:] |"[^"\\]*"|(?:0|-?[1-9]\d{0,14})(?!\d)|true|false|null)*$/;
+
 function newColumnDifference(
   { name, type, nullable, defaultSql, generated }: ColumnSpec,
   targetFlavor: ServerFlavor,
@@ -138,7 +141,8 @@ function newColumnDifference(
   if (dependsOnFamily(defaultSql)) return everyRow(`MySQL and MariaDB may compute the default of ${name} differently`);
   if (type.name !== "json") return null;
   if (isImplicit) return everyRow(`MySQL fills the new column ${name} with JSON null, and MariaDB with an empty string`);
-  // MySQL adds spaces after separators and sorts the keys.
-  const isReformatted = targetFlavor === "mariadb" && /^\(\w*'.*(?:[,:]\S|:.*:)/s.test(defaultSql ?? "");
+  const [, text] = /^\(\w*'(.*)'\)$/s.exec(defaultSql ?? "") ?? [];
+  // MySQL also sorts the keys.
+  const isReformatted = targetFlavor === "mariadb" && text !== undefined && (!printedJson.test(text) || /:.*:/s.test(text));
   return isReformatted ? everyRow(`MySQL reformats the JSON default of ${name}, and MariaDB does not`) : null;
 }

@@ -150,8 +150,10 @@ class Printer {
         return `DROP INDEX ${this.#if(statement.ifExists, "IF EXISTS")}${quote(statement.name)} ON ${tableSql(statement.table)}${this.#algorithm(statement, " ")}`;
       case "createDatabase":
         return `${this.#create(statement.orReplace)}DATABASE ${statement.ifNotExists ? "IF NOT EXISTS " : ""}${quote(statement.name)}${this.#databaseOptions(statement.options)}`;
-      case "alterDatabase":
-        return `ALTER DATABASE${statement.name === undefined ? "" : ` ${quote(statement.name)}`}${this.#databaseOptions(statement.options)}`;
+      case "alterDatabase": {
+        const options = this.#databaseOptions(statement.options);
+        return options === "" ? "" : `ALTER DATABASE${statement.name === undefined ? "" : ` ${quote(statement.name)}`}${options}`;
+      }
       case "dropDatabase":
         return `DROP DATABASE ${statement.ifExists ? "IF EXISTS " : ""}${quote(statement.name)}`;
       case "other":
