@@ -49,6 +49,21 @@ const betweenFamilies: Record<string, History> = {
     copied: `${withParent}; ALTER TABLE t ADD FOREIGN KEY (a) ${cascade}`,
     logged: `ALTER TABLE t ADD b INT DEFAULT 2, ADD FOREIGN KEY (b) ${cascade}; DELETE FROM p WHERE id = 2`,
   },
+  "an ordinary FLOAT and valid bytes become text": {
+    copied:
+      "CREATE TABLE t (id INT PRIMARY KEY, f FLOAT, b BINARY(1)); INSERT t VALUES (1, -0.000123456, 'a'), (2, -9.87654e9, 'b'), (3, 0, 'c')",
+    logged: "ALTER TABLE t MODIFY f VARCHAR(99), MODIFY b VARCHAR(9) CHARSET utf8mb4",
+  },
+  "a tiny FLOAT becomes text": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, f FLOAT); INSERT t VALUES (1, 1e-10)",
+    logged: "ALTER TABLE t MODIFY f VARCHAR(99)",
+    stopsWith: 36061,
+  },
+  "a BINARY that is no UTF-8 becomes text": {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, b BINARY(4)); INSERT t VALUES (1, x'ff')",
+    logged: "SET sql_mode = ''; ALTER TABLE t MODIFY b VARCHAR(9) CHARSET utf8mb4",
+    stopsWith: 36061,
+  },
   "CREATE INDEX with hints": { copied: oneRow, logged: "CREATE INDEX k ON t (a) ALGORITHM=INPLACE LOCK=NONE" },
   "a charset without a collation": {
     copied: oneRow,
@@ -205,6 +220,11 @@ const fromMysql: Record<string, History> = {
   "a JSON default is written as MySQL prints it": { copied: oneRow, logged: `ALTER TABLE t ADD j JSON DEFAULT ('{"a": [0, -12, "b,c"]}')` },
   "a number in a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1.50]')", stopsWith: 36061 },
   "a JSON default has spaces of its own": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[ ]')", stopsWith: 36061 },
+  "a JSON string becomes a number": {
+    copied: oneRow,
+    logged: `CREATE TABLE u (j JSON); INSERT u VALUES ('"12.5"'); SET sql_mode = ''; ALTER TABLE u MODIFY j DECIMAL(9, 2)`,
+    stopsWith: 36061,
+  },
   "a JSON default is reformatted": { copied: oneRow, logged: "ALTER TABLE t ADD j JSON DEFAULT ('[1,2]')", stopsWith: 36061 },
 };
 

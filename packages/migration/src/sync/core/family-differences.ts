@@ -122,7 +122,11 @@ function unportableValues({ name, type: from }: ColumnDefinition, { type: to }: 
   if (newFamily === "text" && family === "text" && bytesMax < (typeFacts[from.name].bytesMax ?? 0)) return `LENGTH(${value}) > ${bytesMax}`;
   if (isFractional && (newFamily === "bit" || to.name === "year")) return `${value} <> FLOOR(${value})`;
   if (family === "float" && newFamily === "integer") return `ABS(${value}) > 9e18`;
-  if (newFamily === "text" && family === "bytes" && (to.charset ?? tableCharset).startsWith("utf8"))
+  // MySQL turns to an exponent sooner than MariaDB.
+  if (from.name === "float" && from.decimals === undefined && /^(?:text|bytes|fixedBytes)$/.test(newFamily))
+    return `${value} <> 0 AND ABS(${value}) NOT BETWEEN 1e-4 AND 1e10`;
+  if (family === "json" && /^(?:decimal|float|bit)$/.test(newFamily)) return `NOT ${matches("^-?[0-9]")}`;
+  if (newFamily === "text" && (family === "bytes" || from.name === "binary") && (to.charset ?? tableCharset).startsWith("utf8"))
     return `NOT CAST(CONVERT(${value} USING utf8mb4) AS BINARY) <=> CAST(${value} AS BINARY)`;
   return null;
 }
