@@ -231,6 +231,15 @@ const fromMysql: Record<string, History> = {
 test.each(Object.entries({ ...betweenFamilies, ...fromMariadb }))("to MySQL: %s", (_name, history) => check(mariadb10, mysql9, history));
 test.each(Object.entries({ ...betweenFamilies, ...fromMysql }))("to MariaDB: %s", (_name, history) => check(mysql8, mariadb10, history));
 
+test.each([
+  "SET auto_increment_increment = 2; ALTER TABLE t ADD n INT AUTO_INCREMENT, ADD KEY (n), ALGORITHM=COPY",
+  "ALTER TABLE t ALGORITHM=COPY, DROP PARTITION p",
+])("between families, rows that depend on the algorithm are a warning: %s", async (logged) => {
+  const copied = `CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY RANGE (id)
+    (PARTITION p VALUES LESS THAN (10), PARTITION q VALUES LESS THAN MAXVALUE); INSERT t VALUES (1), (11)`;
+  expect(await warningsOf(await prepare(mysql8, mariadb10, { copied, logged }))).toMatchObject([{ code: 36173 }]);
+});
+
 test("a translated foreign key follows its parent's route", async () => {
   const logged = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT ${cascade});
     INSERT INTO p VALUES (1), (2); INSERT INTO c VALUES (1), (2); DELETE FROM p WHERE id = 1`;

@@ -43,6 +43,8 @@ export async function warnOfLastingDoubts(
     const divided = addedColumns(before, table).find(({ defaultSql = "" }) => /^[^']*\//.test(defaultSql));
     if (divided !== undefined && flavor === "mysql" && sourceVersion !== commentVersion(target.serverVersion))
       reasons.push(`versions of MySQL keep different digits of the division in the default of ${quoteIdentifier(divided.name)}`);
+    if (before !== null && (target.isTiDB || target.flavor !== flavor))
+      reasons.push(...(await algorithmRisks(options, before, table, event, signal)));
     // Statements that restore the definition do not make the copy start again, and are replayed on rows that may already have them.
     if (before !== null && tables.mayBeCopied(table.schema, table.name, event.end) && rewritesRows(before, table, event.sql))
       reasons.push("it was altered during the copy, which may have brought rows that already had the change");
@@ -71,6 +73,23 @@ export async function warnOfMisreadDefaults(
     const reason = `the servers may read the default of the new column ${quoteIdentifier(change.column.name)} differently`;
     definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
   }
+}
+
+/** Each family decides by itself whether an ALTER copies the table, and these rows depend on that. */
+async function algorithmRisks(
+  { router, target, flavor }: DdlHandlerOptions,
+  before: TableDefinition,
+  after: TableDefinition,
+  { sql, autoIncrement: steps }: QueryEvent,
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (flavor === "mysql" && /\bDROP\s+PARTITION\b/i.test(sql) && /\bALGORITHM\W+COPY\b/i.test(sql))
+    return ["with ALGORITHM=COPY, MySQL moves the rows of a dropped partition to the next one"];
+  const numbered = addedColumns(before, after).find(({ autoIncrement }) => autoIncrement);
+  if (numbered === undefined || (steps?.increment ?? 1) === 1) return [];
+  const to = router.route(after.schema, after.name);
+  if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return [];
+  return [`with auto_increment_increment above 1, the servers may start ${quoteIdentifier(numbered.name)} at different numbers`];
 }
 
 /** Of generated columns that became plain or filled a new column, and of foreign keys that were dropped. */
