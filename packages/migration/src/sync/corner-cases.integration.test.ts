@@ -450,6 +450,19 @@ test("a row that the target refuses in the copy is reported with its table", asy
   await expect(prepare(mariadb, mysql, history)).rejects.toMatchObject({ code: 10006, detail: expect.stringContaining("`d`.`t`") });
 });
 
+test("a dropped partition loses its rows, whatever the target's old_alter_table is", async () => {
+  await mysql.sql("SET GLOBAL old_alter_table = 1");
+  try {
+    await check(mariadb, mysql, {
+      copied: `CREATE TABLE t (k INT PRIMARY KEY) PARTITION BY RANGE (k) (PARTITION a VALUES LESS THAN (9), PARTITION b VALUES LESS THAN (99));
+        INSERT t VALUES (1), (11)`,
+      logged: "ALTER TABLE t DROP PARTITION a",
+    });
+  } finally {
+    await mysql.sql("SET GLOBAL old_alter_table = 0");
+  }
+});
+
 describe("a task that is started again with other settings", () => {
   const copyWith = async (config: SubtaskConfig) => {
     await using copy = createCopyUnit(world, config, { worker: "w1" });
