@@ -24,7 +24,7 @@ import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
-import { dottedNames, qualifiedTables, treatmentOf } from "./core/statement-treatment.ts";
+import { type DottedName, dottedNames, treatmentOf } from "./core/statement-treatment.ts";
 import { keyOf } from "./core/table-key.ts";
 import { dependsOnVersion } from "./core/version-differences.ts";
 import { concernedNames, type PlaceName, writtenStatement } from "./core/written-statement.ts";
@@ -107,7 +107,7 @@ export class DdlHandler {
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal).run());
-    if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, event, signal);
+    if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     return outcome;
@@ -172,7 +172,7 @@ export class DdlHandler {
   }
 
   async #treat(outline: StatementOutline, logged: LoggedDdl, signal: AbortSignal): Promise<DdlOutcome> {
-    const { log, tables } = this.#options;
+    const { log } = this.#options;
     const { event } = logged;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const treatment = treatmentOf(outline);
@@ -181,10 +181,12 @@ export class DdlHandler {
         log.debug("skipping a statement", { why: treatment.why, sql });
         return nothingDone;
       case "refuse": {
-        const named = qualifiedTables(event.sql);
-        const namesWanted = named.some(({ schema, name }) => tables.isWanted(schema, name));
-        if (isSystemSchema(event.schema) && !namesWanted && !(await this.#mentionsMigrated(logged, signal))) return nothingDone;
-        const { schema, name } = named[0] ?? { schema: event.schema, name: "" };
+        const { flavor, sourceVersion, lowerCaseTableNames } = this.#options;
+        const body = event.sql.slice(outline.variables.length === 0 ? 0 : outline.bodyStart);
+        const dialect = { flavor, version: sourceVersion, sqlMode: logged.sqlMode };
+        const named = dottedNames(lowerCaseTableNames === 1 ? body.toLowerCase() : body, dialect);
+        if (isSystemSchema(event.schema) && !(await this.#mentionsMigrated(named, signal))) return nothingDone;
+        const { schema, name } = named.find(({ isSubject }) => isSubject) ?? { schema: event.schema, name: "" };
         if (this.#options.eventFilter.ignoresText(schema, name, event.sql)) return nothingDone;
         throw dmErrors.statementInBinlog([sql]);
       }
@@ -198,11 +200,11 @@ export class DdlHandler {
   }
 
   /** The target tells the name of a table from that of a column. */
-  async #mentionsMigrated({ event, sqlMode }: LoggedDdl, signal: AbortSignal): Promise<boolean> {
-    const { tables, router, flavor, sourceVersion, lowerCaseTableNames } = this.#options;
-    const text = lowerCaseTableNames === 1 ? event.sql.toLowerCase() : event.sql;
-    for (const { schema, name } of dottedNames(text, { flavor, version: sourceVersion, sqlMode })) {
+  async #mentionsMigrated(named: readonly DottedName[], signal: AbortSignal): Promise<boolean> {
+    const { tables, router } = this.#options;
+    for (const { schema, name, isSubject } of named) {
       if (!tables.isWanted(schema, name)) continue;
+      if (isSubject) return true;
       const to = router.route(schema, name);
       if ((await tables.targetDefinition(to.schema, to.table, signal).catch(nullWhenClosed)) !== null) return true;
     }

@@ -18,6 +18,7 @@ import { isCascading } from "./core/foreign-key-roles.ts";
 import { mayBeMisread } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
+import type { LoggedDdl } from "./logged-ddl.ts";
 import { commentVersion } from "./server-defaults.ts";
 import type { TimeZones } from "./time-zones.ts";
 
@@ -27,9 +28,10 @@ const yearSeconds = 365 * 86_400;
 export async function warnOfLastingDoubts(
   options: DdlHandlerOptions & { readonly zones: TimeZones },
   changes: readonly TrackedChange[],
-  event: QueryEvent,
+  logged: LoggedDdl,
   signal: AbortSignal,
 ): Promise<void> {
+  const { event } = logged;
   const { definitions, tables, zones, flavor, sourceVersion, target } = options;
   for (const change of changes) {
     if (change.kind !== "tableAltered" && change.kind !== "tableCreated") continue;
@@ -44,7 +46,7 @@ export async function warnOfLastingDoubts(
     if (divided !== undefined && flavor === "mysql" && sourceVersion !== commentVersion(target.serverVersion))
       reasons.push(`versions of MySQL keep different digits of the division in the default of ${quoteIdentifier(divided.name)}`);
     if (before !== null && (target.isTiDB || target.flavor !== flavor))
-      reasons.push(...(await algorithmRisks(options, before, table, event, signal)));
+      reasons.push(...(await algorithmRisks(options, before, table, logged, signal)));
     // Statements that restore the definition do not make the copy start again, and are replayed on rows that may already have them.
     if (before !== null && tables.mayBeCopied(table.schema, table.name, event.end) && rewritesRows(before, table, event.sql))
       reasons.push("it was altered during the copy, which may have brought rows that already had the change");
@@ -80,13 +82,15 @@ async function algorithmRisks(
   { router, target, flavor }: DdlHandlerOptions,
   before: TableDefinition,
   after: TableDefinition,
-  { sql, autoIncrement: steps }: QueryEvent,
+  logged: LoggedDdl,
   signal: AbortSignal,
 ): Promise<string[]> {
-  if (flavor === "mysql" && /\bDROP\s+PARTITION\b/i.test(sql) && /\bALGORITHM\W+COPY\b/i.test(sql))
+  const [alter] = logged.tryStatements() ?? [];
+  const isCopying = alter?.kind === "alterTable" && alter.algorithm === "COPY";
+  if (flavor === "mysql" && isCopying && alter.changes.some(({ kind }) => kind === "dropPartition"))
     return ["with ALGORITHM=COPY, MySQL moves the rows of a dropped partition to the next one"];
   const numbered = addedColumns(before, after).find(({ autoIncrement }) => autoIncrement);
-  if (numbered === undefined || (steps?.increment ?? 1) === 1) return [];
+  if (numbered === undefined || (logged.event.autoIncrement?.increment ?? 1) === 1) return [];
   const to = router.route(after.schema, after.name);
   if (!(await hasRows(target, bytesOf(quoteTable(to.schema, to.table)), signal))) return [];
   return [`with auto_increment_increment above 1, the servers may start ${quoteIdentifier(numbered.name)} at different numbers`];

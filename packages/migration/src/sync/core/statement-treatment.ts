@@ -94,25 +94,35 @@ export function treatmentOf({ what, isTemporary }: Pick<StatementOutline, "what"
   return why === undefined ? { kind: "unknown" } : { kind: "ignore", why };
 }
 
-const qualifiedTable = /\b(?:INSERT|REPLACE|UPDATE|IGNORE|INTO|FROM|JOIN|TABLE|SELECT)\s+(`[^`]+`|[^\s.`'(]+)\.(`[^`]+`|[^\s(,]+)/gi;
-
-/** Tables that a refused statement names together with their schema. */
-export function qualifiedTables(sql: string): { readonly schema: string; readonly name: string }[] {
-  return [...sql.matchAll(qualifiedTable)].map(([, schema = "", name = ""]) => ({
-    schema: schema.replaceAll("`", ""),
-    name: name.replaceAll("`", ""),
-  }));
+export interface DottedName {
+  readonly schema: string;
+  readonly name: string;
+  /** It is the statement's first name: the table that it writes to, or the function that it calls. */
+  readonly isSubject: boolean;
 }
 
+/** What may precede the first name of a statement that changes rows, besides the file name of LOAD DATA. */
+const openingWords = new Set(
+  "INSERT REPLACE UPDATE DELETE SELECT DO LOAD DATA XML LOCAL INFILE CONCURRENT LOW_PRIORITY HIGH_PRIORITY DELAYED QUICK IGNORE HISTORY INTO FROM TABLE".split(
+    " ",
+  ),
+);
+
 /** Every `a.b` in the text, wherever it stands. It may be a table with its schema, or a column with its table. */
-export function dottedNames(sql: string, dialect: Parameters<typeof createLexer>[1]): { readonly schema: string; readonly name: string }[] {
+export function dottedNames(sql: string, dialect: Parameters<typeof createLexer>[1]): DottedName[] {
   const lexer = createLexer(sql, dialect);
-  const found = new Map<string, { readonly schema: string; readonly name: string }>();
+  const found = new Map<string, DottedName>();
+  let isSubject = true;
   for (
     let [first, dot, last] = [lexer.next(), lexer.next(), lexer.next()];
     last.kind !== "end";
     [first, dot, last] = [dot, last, lexer.next()]
-  )
-    if (dot.keyword === ".") found.set(keyOf(first.text, last.text), { schema: first.text, name: last.text });
+  ) {
+    if (dot.keyword === ".") {
+      const key = keyOf(first.text, last.text);
+      if (!found.has(key)) found.set(key, { schema: first.text, name: last.text, isSubject });
+    }
+    isSubject &&= first.kind === "string" || openingWords.has(first.keyword);
+  }
   return [...found.values()];
 }
