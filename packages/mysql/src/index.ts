@@ -98,7 +98,7 @@ export type {
   TableOption,
   TypeSpec,
 } from "./ddl/core/ast.ts";
-export { canonicalCharset, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
+export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
 export { canonicalDefault } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";

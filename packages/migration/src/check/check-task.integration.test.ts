@@ -102,6 +102,17 @@ describe.each([
     expect(await warnings()).toEqual([]);
   });
 
+  test("a database with another default collation in the target gets a warning, unless it is merged", async () => {
+    await server.sql("CREATE DATABASE own_1 CHARSET latin1; CREATE DATABASE own_2 CHARSET latin1; CREATE DATABASE made CHARSET ascii");
+    const routes = [{ ...route("", "own_*"), targetSchema: "made", targetTable: "" }];
+    const problems = (schemas: string) => problemsOf(subtask({ ...unfiltered, blockAllowList: only(schemas), routes }));
+    const alter = "ALTER DATABASE `made` CHARACTER SET latin1 COLLATE latin1_swedish_ci";
+    expect(await problems("own_1")).toEqual([expect.stringMatching(`^warn .*code=26121.*${alter}`)]);
+    expect(await problems("own_*")).toEqual([]);
+    await server.sql(alter);
+    expect(await problems("own_1")).toEqual([]);
+  });
+
   test("a misspelt database gets a warning", async () => {
     expect(await problemsOf(subtask({ ...unfiltered, blockAllowList: only("shpo", "SHOP_*", "target_db") }))).toEqual([
       expect.stringMatching(/^warn [^;]*do-dbs: "shpo" matches no database[^"]*$/),

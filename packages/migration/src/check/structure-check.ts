@@ -9,6 +9,7 @@ import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
+import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
 import { earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
@@ -24,6 +25,7 @@ export async function structureProblems(
   const problems: CheckProblem[] = [];
   const written = new Set<string>();
   const prepared = new Set<string>();
+  const schemas: RoutedSchema[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
@@ -43,8 +45,9 @@ export async function structureProblems(
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = replicates && (await logsCascades(connection, signal));
-    const { filter } = selectionOf(subtask);
-    const isMigrated = (schema: string, table: string) => filter.tableAllowed(schema, table);
+    const selection = selectionOf(subtask);
+    if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
+    const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
     const filterRisks = createFilterRisks(subtask, isMigrated);
     for (const [index, own] of routed.entries()) {
       const { schema, table, extracted } = own.route;
@@ -79,6 +82,7 @@ export async function structureProblems(
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, prepared, signal)));
+  contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];
 }

@@ -187,6 +187,12 @@ export const commonErrors = {
     (table: string, task: string) => `task ${task} already replicates ${table} to the same place, so its changes would be applied twice`,
     "Please stop one of the tasks, or leave the table out of one.",
   ),
+  schemaDefaults: check(
+    26121,
+    (schema: string, own: string, other: string, alter: string) =>
+      `database ${schema} has the default collation ${own} in the source and ${other} in the target, which tables get that you create after switching over; to use the source's, run ${alter}`,
+    "Unless you intend the difference, please run that statement in the target. It changes no existing table.",
+  ),
   memoryTable: check(
     26118,
     (table: string) => `${table} uses the MEMORY engine in the target, so a restart there removes its rows, and they are not copied again`,

@@ -27,7 +27,7 @@ export interface DdlHandlerOptions {
   readonly tracker: SchemaTracker;
   readonly tables: Tables;
   readonly temporary: TemporaryTables;
-  readonly definitions: Pick<DefinitionGuard, "mark" | "warnOfRows">;
+  readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warnOfRows">;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly router: Router;

@@ -19,12 +19,14 @@ import {
 } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { cascadeRisks, memberRisks, valueRisks } from "../check/core/value-risks.ts";
+import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { exactFloatDefaults } from "../copy/float-defaults.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
 import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { refusalIn } from "../target/target-errors.ts";
@@ -40,6 +42,9 @@ export interface Replication {
   readonly target: Target;
   readonly foldName: NameFolding;
   readonly router: Router;
+  readonly filter: TableFilter;
+  /** Other sources may write to the same schemas. */
+  readonly isSharded: boolean;
   readonly tables: Pick<Tables, "isWanted">;
   readonly filterRisks: FilterRisks;
   readonly hasApplied: (position: Position) => boolean;
@@ -75,6 +80,9 @@ export class DefinitionGuard {
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
   #targetWarnings: readonly CodedError[] = [];
+  /** One mark for all schemas, since one query reads them. */
+  #schemasMark: object | null = {};
+  #schemaWarnings: readonly CodedError[] = [];
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
@@ -95,6 +103,11 @@ export class DefinitionGuard {
     }
   }
 
+  /** Call before a statement creates, alters or drops a schema. */
+  markSchemas(): void {
+    this.#schemasMark = {};
+  }
+
   /** Call whenever the applied position has moved. */
   noteApplied(): void {
     this.#onApplied?.();
@@ -108,11 +121,11 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. */
   status(): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings];
+    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#schemaWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     return {
       warnings: [...all.filter(isCertain), ...possible, ...all.filter((warning) => !isCertain(warning))],
-      uncomparedTables: Math.max(this.#marked.size, this.#isListed ? 0 : 1),
+      uncomparedTables: Math.max(this.#marked.size, this.#isListed && this.#schemasMark === null ? 0 : 1),
     };
   }
 
@@ -142,9 +155,10 @@ export class DefinitionGuard {
     const { clock } = this.#world;
     let recheckedMs = clock.monotonicMs();
     for (;;) {
-      const isDue = this.#warned.size > 0 && clock.monotonicMs() > recheckedMs + recheckMs + recheckMsPerTable * this.#warned.size;
+      const warnedCount = this.#warned.size + this.#schemaWarnings.length;
+      const isDue = warnedCount > 0 && clock.monotonicMs() > recheckedMs + recheckMs + recheckMsPerTable * warnedCount;
       try {
-        if (!this.#isListed || this.#marked.size > 0 || isDue) await this.#round(replication, isDue, signal);
+        if (!this.#isListed || this.#marked.size > 0 || this.#schemasMark !== null || isDue) await this.#round(replication, isDue, signal);
         if (isDue) recheckedMs = clock.monotonicMs();
       } catch (error) {
         signal.throwIfAborted();
@@ -158,7 +172,8 @@ export class DefinitionGuard {
   }
 
   async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
-    const { read, end, ...source } = await this.#readSource(replication, withWarned, signal);
+    const schemasMark = this.#schemasMark;
+    const { read, schemas, end, ...source } = await this.#readSource(replication, withWarned, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     for (const { place, mark, shown } of read) {
@@ -174,6 +189,12 @@ export class DefinitionGuard {
       }
       this.#note(place, warnings);
     }
+    if (schemas === null) return;
+    const warnings = await schemaRisks(target, schemas, replication.foldName, signal, textOf);
+    if (this.#schemasMark !== schemasMark) return;
+    this.#schemasMark = null;
+    this.#logNew(this.#schemaWarnings, warnings);
+    this.#schemaWarnings = warnings;
   }
 
   async #untilApplied({ hasApplied }: Replication, end: Position, signal: AbortSignal): Promise<void> {
@@ -190,7 +211,8 @@ export class DefinitionGuard {
   }
 
   /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
-  async #readSource({ tables }: Replication, withWarned: boolean, signal: AbortSignal) {
+  async #readSource(replication: Replication, withWarned: boolean, signal: AbortSignal) {
+    const { tables, target, isSharded } = replication;
     await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
       if (kind !== "sequence" && tables.isWanted(schema, table)) this.mark([{ schema, name: table }]);
@@ -202,7 +224,10 @@ export class DefinitionGuard {
       const mark = this.#marked.get(key);
       read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await show(source, place, signal) : null });
     }
-    return { read, hasCascades: await logsCascades(source, signal), end: await currentPosition(source, signal), flavor: source.flavor };
+    const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
+    const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
+    const hasCascades = await logsCascades(source, signal);
+    return { read, schemas, hasCascades, end: await currentPosition(source, signal), flavor: source.flavor };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */

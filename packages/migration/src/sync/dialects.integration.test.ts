@@ -468,6 +468,16 @@ test("MySQL's CREATE TABLE … SELECT arrives with table options and partitions"
       CREATE TABLE v PARTITION BY HASH (id) PARTITIONS 2 SELECT * FROM t; CREATE TABLE w ROW_FORMAT=COMPACT SELECT * FROM t WHERE 0`,
   }));
 
+test("a database that keeps the target's collation is reported, and one that got the nearest is not", async () => {
+  const config = await prepare(mysql8, mariadb10, { copied: oneRow, logged: "DO 0" });
+  await mariadb10.sql("CREATE DATABASE é CHARSET latin1");
+  await mysql8.sql("CREATE DATABASE IF NOT EXISTS é COLLATE utf8mb4_0900_as_cs");
+  const warnings = await warningsOf(config);
+  for (const server of [mysql8, mariadb10]) await server.sql("DROP DATABASE é");
+  const alter = "ALTER DATABASE `é` CHARACTER SET utf8mb4 COLLATE utf8mb4_uca1400_nopad_as_cs";
+  expect(warnings).toMatchObject([{ code: 26121, detail: expect.stringContaining(alter) }]);
+});
+
 test("between versions of MySQL, a default with a division is reported", async () => {
   const config = await prepare(mysql8, mysql9, { copied: oneRow, logged: "ALTER TABLE t ADD q DOUBLE DEFAULT (a / 3)" });
   expect(await warningsOf(config)).toMatchObject([{ code: 36173 }]);

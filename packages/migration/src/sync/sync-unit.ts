@@ -392,7 +392,8 @@ class Syncer implements SyncUnit {
     const reader = this.#reader;
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
-    const compare = (s: AbortSignal) => this.#definitions.watch({ target, foldName, router, tables, filterRisks, hasApplied }, s);
+    const replication = { target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
+    const compare = (s: AbortSignal) => this.#definitions.watch(replication, s);
     const beside = [
       compare,
       (s: AbortSignal) => logWatch.watch(s),
