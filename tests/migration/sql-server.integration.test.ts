@@ -2,7 +2,7 @@
 import { type DatabaseServer, sql, startMariadb } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { check, dumpAndLoad, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
+import { check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
 import { expectEqual, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -71,5 +71,5 @@ test.each([
     logged: `CREATE /* gh-ost */ TABLE _t_gho LIKE t; ALTER TABLE _t_gho ADD n INT; INSERT IGNORE _t_gho (id, v) SELECT * FROM t;
       RENAME TABLE t TO _t_del, _t_gho TO t`,
   });
-  expect(await warningsOf(config)).toMatchObject(warnings);
+  expect(await doubtsOf(config)).toMatchObject(warnings);
 });

@@ -25,6 +25,8 @@ export interface LiveOptions extends CatalogOptions {
   readonly sharesTarget: boolean;
   /** After a scan, a table rests for this multiple of the time that it took. */
   readonly scanRestFactor: number;
+  /** Awaited between the ranges of a scan, with the time that the last one took. */
+  readonly rest?: (workedMs: number, signal: AbortSignal) => Promise<void>;
 }
 
 export interface WatchedTable {
@@ -174,7 +176,15 @@ export class LiveComparison {
   }
 
   async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
-    const { differences, isComplete } = await this.#comparer.scan(table, signal, (each) => this.#counts(table, ledger, each));
+    const { world, rest } = this.#options;
+    let startedMs = world.clock.monotonicMs();
+    const { differences, isComplete } = await this.#comparer.scan(table, signal, {
+      counts: (each) => this.#counts(table, ledger, each),
+      betweenRanges: async () => {
+        await rest?.(world.clock.monotonicMs() - startedMs, signal);
+        startedMs = world.clock.monotonicMs();
+      },
+    });
     ledger.needsScan = !isComplete;
     if (isComplete) return ledger.record(ledger.rows.keys(), differences, null, look);
     // An incomplete scan may have kept only one side of a difference.

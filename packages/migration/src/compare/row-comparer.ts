@@ -19,6 +19,12 @@ export interface CompareLimits {
   readonly heldBytesMax: number;
 }
 
+export interface ScanOptions {
+  /** Other differences are not kept. */
+  readonly counts?: (difference: Difference) => boolean;
+  readonly betweenRanges?: () => Promise<void>;
+}
+
 const usualLimits: CompareLimits = { rangeRowsMax: 20_000, heldBytesMax: 16 * 1024 * 1024 };
 const firstRangeRows = 500;
 
@@ -36,13 +42,14 @@ export class RowComparer {
   }
 
   /** Every row, in ranges where the key allows, so that no statement runs for long. */
-  async scan(table: ComparedTable, signal: AbortSignal, counts: (difference: Difference) => boolean = () => true): Promise<Findings> {
+  async scan(table: ComparedTable, signal: AbortSignal, { counts = () => true, betweenRanges }: ScanOptions = {}): Promise<Findings> {
     const { rangeRowsMax, heldBytesMax } = this.#limits;
     const differences: Difference[] = [];
     let heldBytes = 0;
     let rangeRows = Math.min(firstRangeRows, rangeRowsMax);
     let after: TextRow | null = null;
     do {
+      if (after !== null) await betweenRanges?.();
       const upTo = await this.#nextBound(table, after, rangeRows, signal);
       let rangeBytes = 1;
       const found = await this.#compare(table, inRange(table, after, upTo), signal, (packet) => {

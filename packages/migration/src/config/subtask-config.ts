@@ -103,6 +103,8 @@ export interface SyncerConfig {
   readonly multipleRows: boolean;
   readonly safeMode: boolean;
   readonly safeModeDurationMs: number;
+  /** True if absent. */
+  readonly compareAfterDdl?: boolean;
 }
 
 export interface ValidatorConfig {

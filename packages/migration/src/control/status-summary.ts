@@ -152,7 +152,7 @@ function warningLines({ warnings = { total: 0, first: [] }, detail }: SubTaskSta
   ]);
   const [hidden, uncompared] = [warnings.total - warnings.first.length, detail?.uncomparedTables ?? 0];
   if (hidden > 0) lines.push(`    further warnings, in the worker's log: ${hidden}`);
-  if (uncompared > 0) lines.push(`    tables whose definitions are not compared yet: ${uncompared}`);
+  if (uncompared > 0) lines.push(`    tables that are not compared yet: ${uncompared}`);
   return lines;
 }
 

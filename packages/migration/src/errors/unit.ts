@@ -328,6 +328,13 @@ export const unitErrors = {
     "Please run `validation repair --all-rows` for the table.",
     { level: "medium" },
   ),
+  alteredRowsDiffer: syncUnit(
+    36174,
+    (table: string, count: number, first: string) =>
+      `rows of ${table} differ in the target after a schema change (${count} found), such as ${first}`,
+    "Please run `validation repair --all-rows`, and read its plan: the value that the statement changed may be the source's.",
+    { level: "medium" },
+  ),
   leftoverRows: syncUnit(
     36156,
     (table: string) => `${table} already had rows in the target when the source created it, and they stay there`,

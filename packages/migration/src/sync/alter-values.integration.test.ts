@@ -1,8 +1,11 @@
 /** Schema changes whose effect depends on a time zone, or on the way an online schema change copies rows. */
+import { unlessAborted } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { catchUp, check, prepare, warningsOf } from "./testing/history.ts";
-import { expectEqual, world } from "./testing/running-unit.ts";
+import { plainStart } from "../testing/subtask.ts";
+import { createSyncUnit } from "./sync-unit.ts";
+import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let source: DatabaseServer;
@@ -38,14 +41,14 @@ describe("a zone that the target does not know", () => {
   test("a new table's default in another season is reported after it is gone", async () => {
     const logged = `${inWinter}, binlog_row_image = MINIMAL; CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL DEFAULT '2020-07-01');
       INSERT INTO t (id) VALUES (1); ALTER TABLE t MODIFY at TIMESTAMP NULL`;
-    expect(await warningsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 36173 }]);
+    expect(await doubtsOf(await prepare(source, target, { copied: "DO 0", logged }))).toMatchObject([{ code: 36173 }]);
   });
 
   test.each([
     ["ADD n DATETIME DEFAULT NOW(), ADD m TIMESTAMP DEFAULT NOW(), ADD k INT DEFAULT (id + 1)", []],
     ["ADD m TIMESTAMP NULL, ADD n DATETIME DEFAULT (UTC_TIMESTAMP())", []],
     ["ADD n DATETIME DEFAULT (FROM_UNIXTIME(id))", [{ code: 36173 }]],
-    ["ADD n TIMESTAMP NULL DEFAULT '2020-07-01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", [{ code: 36173 }]],
+    ["ADD n TIMESTAMP NULL DEFAULT '2020-07-01'; ALTER TABLE t MODIFY n TIMESTAMP NULL", [{ code: 36173 }, { code: 36174 }]],
   ])("%s gives the warnings %j", async (changes, warnings) => {
     const config = await prepare(source, target, { copied: dated("2020-07-01"), logged: `${inWinter}; ALTER TABLE t ${changes}` });
     expect(await warningsOf(config)).toMatchObject(warnings);
@@ -67,9 +70,9 @@ test.each([
 ])("a warning about rows outlasts %s", async (_, logged) => {
   const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT); INSERT t VALUES (1), (2)", logged });
   const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "p" }] };
-  const warnings = await warningsOf({ ...config, blockAllowList });
+  const warnings = await doubtsOf({ ...config, blockAllowList });
   expect(warnings).toMatchObject([{ code: 36173 }]);
-  expect((await warningsOf({ ...config, blockAllowList })).map(String), "in the next run").toEqual(warnings.map(String));
+  expect((await doubtsOf({ ...config, blockAllowList })).map(String), "in the next run").toEqual(warnings.map(String));
 });
 
 describe("a column that takes over the table's counter", () => {
@@ -132,7 +135,7 @@ describe("an online schema change", () => {
     const config = await prepare(source, target, { copied, logged: `${run} ${between}` });
     expect(await warningsOf(config)).toEqual([]);
     await source.sql(`USE d; RENAME${swap}`);
-    expect(await warningsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining(problem) }]);
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining(problem) }]);
   });
 
   test("whose triggers were dropped before the swap is a warning, also after a restart", async () => {
@@ -140,7 +143,7 @@ describe("an online schema change", () => {
     const config = await prepare(source, target, { copied, logged: `${run} DROP TRIGGER IF EXISTS \`d\`.\`pt_osc_d_t_del\`` });
     expect(await warningsOf(config)).toEqual([]);
     await source.sql(`USE d; UPDATE t SET at = NULL; RENAME${swap}`);
-    expect(await warningsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining("triggers were dropped") }]);
+    expect(await doubtsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining("triggers were dropped") }]);
   });
 
   test("converts times in the source's default zone", async () => {
@@ -202,7 +205,7 @@ describe("an online schema change", () => {
         `SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (2, '${date}'); SET sql_mode = 'TRADITIONAL'; ${ghostRun("ADD n INT")}`,
       ]),
     ])("shows a warning if %s", async (_, logged) => {
-      expect(await replicate(logged)).toMatchObject([{ code: 36147 }]);
+      expect(await doubtsOf({ ...(await prepare(source, target, { copied, logged })), shardMode })).toMatchObject([{ code: 36147 }]);
     });
 
     const own = "CREATE TABLE _t_new LIKE t; INSERT _t_new VALUES (5, NULL)";
@@ -246,4 +249,75 @@ describe("a dropped database with a table that is routed to another name and pro
   });
 
   test("stops the task if the route does not tell the table's name", () => expect(drop("t*")).rejects.toMatchObject({ code: 36061 }));
+});
+
+describe("the rows of an altered table", () => {
+  const numbered = (rows: number) => `CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t SELECT seq, seq FROM seq_1_to_${rows}`;
+  const differing = [{ code: 36174, detail: expect.stringContaining('id="7": different: v is "7" in the source and "0" in the target') }];
+  async function spoilt(rows: number, logged: string) {
+    const config = await prepare(source, target, { copied: numbered(rows), logged });
+    await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
+    return config;
+  }
+
+  test("show a setting that the binlog does not record", async () => {
+    const logged = `SET auto_increment_increment = 3, auto_increment_offset = 2, alter_algorithm = COPY;
+      ALTER TABLE t ADD n INT AUTO_INCREMENT UNIQUE`;
+    const config = await prepare(source, target, { copied: numbered(3), logged });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(3 found)") }]);
+  });
+
+  test.each(["ALTER TABLE t ADD n INT", "ALTER TABLE t ADD n INT; RENAME TABLE t TO u", "REPAIR TABLE t"])(
+    "are compared after %s",
+    async (logged) => expect(await warningsOf(await spoilt(10, logged))).toMatchObject(differing),
+  );
+
+  test("keep their warning over a restart, until a later comparison finds them equal", async () => {
+    const config = await spoilt(10, "ALTER TABLE t ADD n INT");
+    await warningsOf(config);
+    expect(await warningsOf(config)).toMatchObject(differing);
+    await target.sql("UPDATE d.t SET v = 7 WHERE id = 7");
+    await source.sql("ALTER TABLE d.t DROP n");
+    expect(await warningsOf(config)).toEqual([]);
+  });
+
+  test("of a large table are compared only if it was rebuilt, also by the next worker", async () => {
+    const config = await spoilt(100_001, "ALTER TABLE t ADD n INT");
+    expect(await warningsOf(config)).toEqual([]);
+    await source.sql("ALTER TABLE d.t MODIFY id BIGINT");
+    const held = Promise.withResolvers<void>();
+    const killer = new AbortController();
+    const pace = (signal: AbortSignal) => {
+      held.resolve();
+      return unlessAborted(new Promise<void>(() => {}), signal);
+    };
+    await using unit = createSyncUnit({ world, config, start: plainStart, worker: "w0", signal: never, copy: null, pace });
+    const ended = unit.run(killer.signal).catch(() => {});
+    await held.promise;
+    expect(unit.status()).toMatchObject({ sync: { warnings: [], uncomparedTables: 1 } });
+    killer.abort();
+    await ended;
+    expect(await warningsOf(config)).toMatchObject(differing);
+  });
+
+  test("give no warning for changes that are on their way", async () => {
+    const config = await prepare(source, target, { copied: numbered(3000), logged: "ALTER TABLE t MODIFY v BIGINT" });
+    const running = start(config);
+    const writer = new AbortController();
+    const writing = (async () => {
+      for (let round = 0; !writer.signal.aborted; round++) await source.sql(`UPDATE d.t SET v = v + 1 WHERE id % 50 = ${round % 50}`);
+    })();
+    try {
+      await synced(running, config);
+      expect(await comparedWarnings(running)).toEqual([]);
+    } finally {
+      writer.abort();
+      await Promise.all([writing, running.kill()]);
+    }
+  });
+
+  test("are left alone with compare-after-ddl: false", async () => {
+    const config = await spoilt(10, "ALTER TABLE t MODIFY id BIGINT");
+    expect(await doubtsOf(config)).toEqual([]);
+  });
 });

@@ -35,6 +35,7 @@ import { warnOfFilteredRows } from "./filtered-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
+import { noteAlteredTables } from "./note-altered.ts";
 import { nullWhenClosed, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
@@ -108,6 +109,7 @@ export class DdlHandler {
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal).run());
+    await noteAlteredTables(this.#options, logged, outcome.changes, signal);
     if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);

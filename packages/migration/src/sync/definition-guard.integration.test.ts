@@ -1,6 +1,6 @@
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { catchUp, check, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
 
 let source: DatabaseServer;
@@ -224,7 +224,7 @@ test.each([
   ["rename table", "RENAME TABLE t TO x, u TO t, x TO u", ["`t`", "`u`"]],
 ])("with a filter for %s, %s leaves in doubt: %j", async (event, logged, tables) => {
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1); CREATE TABLE u LIKE t";
-  const warnings = await warningsOf({ ...(await prepare(source, target, { copied, logged })), filters: [filter("*", event)] });
+  const warnings = await doubtsOf({ ...(await prepare(source, target, { copied, logged })), filters: [filter("*", event)] });
   expect(warnings).toMatchObject(tables.map((table) => ({ code: 36173, detail: expect.stringContaining(table) })));
 });
 

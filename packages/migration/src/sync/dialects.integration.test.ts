@@ -7,7 +7,7 @@ import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { openSource } from "../copy/source.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { catchUp, check, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
+import { catchUp, check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -237,7 +237,7 @@ test.each([
 ])("between families, rows that depend on the algorithm are a warning: %s", async (logged) => {
   const copied = `CREATE TABLE t (id INT PRIMARY KEY) PARTITION BY RANGE (id)
     (PARTITION p VALUES LESS THAN (10), PARTITION q VALUES LESS THAN MAXVALUE); INSERT t VALUES (1), (11)`;
-  expect(await warningsOf(await prepare(mysql8, mariadb10, { copied, logged }))).toMatchObject([{ code: 36173 }]);
+  expect(await doubtsOf(await prepare(mysql8, mariadb10, { copied, logged }))).toMatchObject([{ code: 36173 }]);
 });
 
 test("a translated foreign key follows its parent's route", async () => {
@@ -480,7 +480,7 @@ test("a database that keeps the target's collation is reported, and one that got
 
 test("between versions of MySQL, a default with a division is reported", async () => {
   const config = await prepare(mysql8, mysql9, { copied: oneRow, logged: "ALTER TABLE t ADD q DOUBLE DEFAULT (a / 3)" });
-  expect(await warningsOf(config)).toMatchObject([{ code: 36173 }]);
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36173 }]);
 });
 
 test("tables that MySQL cannot have fail the precheck by name, unless the target has them", async () => {
@@ -603,4 +603,26 @@ describe.each([
 
   test("stops the task if that has changed since", () =>
     expect(migrate("CREATE TABLE x LIKE p; ALTER TABLE p ADD n INT FIRST")).rejects.toMatchObject({ code: 10006 }));
+});
+
+describe("values that MySQL changes when it copies a table", () => {
+  const repeatedHour = `CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP NULL, note TEXT, FULLTEXT (note));
+    SET time_zone = '+00:00'; INSERT INTO t VALUES (1, '2020-10-25 00:30:00', ''), (2, '2020-10-25 01:30:00', '')`;
+  beforeAll(async () => {
+    await mysql8.sql(`USE mysql; INSERT INTO time_zone VALUES (1, 'N'); INSERT INTO time_zone_name VALUES ('Europe/Berlin', 1);
+      INSERT INTO time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST');
+      INSERT INTO time_zone_transition VALUES (1, 1585443600, 1), (1, 1603587600, 0)`);
+  });
+
+  test.each(["ALTER TABLE t MODIFY id BIGINT", "OPTIMIZE TABLE t"])("a time in the repeated hour is reported after %s", async (sql) => {
+    const config = await prepare(mysql8, mariadb10, { copied: repeatedHour, logged: `SET time_zone = 'Europe/Berlin'; ${sql}` });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("at is") }]);
+  });
+
+  test("an invalid date is reported", async () => {
+    const copied =
+      "SET sql_mode = ALLOW_INVALID_DATES; CREATE TABLE t (id INT PRIMARY KEY, day DATE); INSERT INTO t VALUES (1, '2021-02-30')";
+    const config = await prepare(mariadb10, mysql9, { copied, logged: "SET sql_mode = ''; ALTER TABLE t MODIFY id BIGINT" });
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining('"0000-00-00" in the target') }]);
+  });
 });

@@ -4,7 +4,7 @@ import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { catchUp, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -154,7 +154,7 @@ test.each(["RENAME TABLE t TO old, tmp TO t", "ALTER TABLE t EXCHANGE PARTITION 
       logged: `INSERT tmp VALUES (1); ${sql}`,
     });
     const filters = [{ schemaPattern: "d", tablePattern: "tmp", events: ["all dml"], sqlPatterns: [], action: "Ignore" as const }];
-    expect(await warningsOf({ ...config, filters })).toMatchObject([{ code: 36172 }]);
+    expect(await doubtsOf({ ...config, filters })).toMatchObject([{ code: 36172 }]);
   },
 );
 

@@ -5,7 +5,7 @@
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
- *   log-watch: a binlog that was reset     row-warnings: warnings that outlast the unit
+ *   log-watch: a binlog that was reset     row-guard: rows after schema changes     row-warnings: warnings that outlast the unit
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -30,6 +30,7 @@ import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { Applier } from "./applier.ts";
+import { AlteredTables } from "./core/altered-tables.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
@@ -44,6 +45,7 @@ import { LogWatch } from "./log-watch.ts";
 import { loadOnline, saveOnline } from "./online-store.ts";
 import { PendingAlters } from "./pending-alters.ts";
 import { Progress } from "./progress.ts";
+import { RowGuard } from "./row-guard.ts";
 import { RowWarnings } from "./row-warnings.ts";
 import { applierSettings, readSourceFacts, targetConfig } from "./run-settings.ts";
 import { runSchemaCommand, type SchemaCommand } from "./schema-commands.ts";
@@ -68,6 +70,8 @@ export interface SyncUnitOptions {
   /** Replaces the task's tables and routes. */
   readonly selection?: TableSelection;
   readonly gate?: StreamGate;
+  /** Holds back the comparison of rows. */
+  readonly pace?: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly relay?: (() => Relay | null) | undefined;
   readonly subtasks?: TaskSubtasks | undefined;
   readonly worker: string;
@@ -114,6 +118,7 @@ class Syncer implements SyncUnit {
   #statements: Statements | null = null;
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
+  #altered: AlteredTables | null = null;
   #isStopAsked = false;
   #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
@@ -185,7 +190,7 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const sync = { ...this.#progress.status(), ...this.#definitions.status() };
+    const sync = { ...this.#progress.status(), ...this.#definitions.status(this.#altered?.all ?? []) };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -254,6 +259,10 @@ class Syncer implements SyncUnit {
     const overlapEnd = overlapEndOf({ config, options: startOptions, copy, stored: stored.global, master }, safeUntil);
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
     store.keep({ overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
+    const uncompared = stored.global?.alteredTables ?? [];
+    const altered =
+      syncer.compareAfterDdl !== false ? new AlteredTables(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
+    this.#altered = altered;
     const watermarks = watermarksOf(copy);
     const logWatch = new LogWatch({
       world,
@@ -336,6 +345,7 @@ class Syncer implements SyncUnit {
         tables,
         temporary: new TemporaryTables(temporaryTables),
         definitions: this.#definitions,
+        altered,
         filter,
         eventFilter,
         router,
@@ -400,6 +410,11 @@ class Syncer implements SyncUnit {
       (s: AbortSignal) => warnings.watch(world.clock, target, s),
       (s: AbortSignal) => watchCommits(world.clock, target, s),
     ];
+    if (altered !== null) {
+      const { subtasks, pace } = this.#options;
+      const rowGuard = new RowGuard({ world, log, config, subtasks, altered, warnings, target, router, tables, hasApplied, pace });
+      beside.push((s) => rowGuard.watch(s));
+    }
     if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;

@@ -8,6 +8,7 @@
  */
 import { type Connection, type GtidSet, type Position, parseGtidSet } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import type { AlteredTable } from "../sync/core/altered-tables.ts";
 import { createCheckpointTables, metaTable, textLiteral, textOf } from "./core/meta-tables.ts";
 import type { Target } from "./target.ts";
 
@@ -30,6 +31,7 @@ export interface KeptFacts {
   readonly landmark?: Landmark;
   /** See `TemporaryTables`. */
   readonly temporaryTables?: readonly string[];
+  readonly alteredTables?: readonly AlteredTable[];
   /** The `task-mode` of the run that wrote it. */
   readonly mode?: string;
 }
@@ -84,6 +86,7 @@ interface StoredFacts {
   readonly setback?: StoredPosition | undefined;
   readonly landmark?: Landmark | undefined;
   readonly temporaryTables?: readonly string[] | undefined;
+  readonly alteredTables?: readonly AlteredTable[] | undefined;
   readonly mode?: string | undefined;
 }
 
@@ -148,6 +151,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
             ...(facts?.setback && { setback: positionOf(...facts.setback) }),
             ...(facts?.landmark && { landmark: facts.landmark }),
             ...(facts?.temporaryTables && { temporaryTables: facts.temporaryTables }),
+            ...(facts?.alteredTables && { alteredTables: facts.alteredTables }),
             ...(facts?.mode && { mode: facts.mode }),
           };
         } else {
@@ -174,6 +178,7 @@ export function createCheckpointStore(target: Target, flavor: "mysql" | "mariadb
         setback: storedPosition(kept.setback),
         landmark: kept.landmark,
         temporaryTables: kept.temporaryTables?.length === 0 ? undefined : kept.temporaryTables,
+        alteredTables: kept.alteredTables?.length === 0 ? undefined : kept.alteredTables,
         mode: kept.mode,
       };
       return upsert("", "", position, safe, server === null ? null : JSON.stringify(facts), true);

@@ -44,7 +44,8 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
       worker,
       subtasks,
       throttle: supervisor.throttle,
-      openMain: async (stream) => createSyncUnit({ ...context, ...stream, config, copy: await watermarks(context) }),
+      openMain: async (stream) =>
+        createSyncUnit({ ...context, ...stream, config, pace: supervisor.throttle?.pace, copy: await watermarks(context) }),
       openAdded: async (added, stream) =>
         createSyncUnit({
           world,

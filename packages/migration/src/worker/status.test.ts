@@ -29,7 +29,7 @@ test("every form of the status shows warnings", () => {
   expect(full).toMatchObject({ warnings: { total: 102, first: { length: 100, 0: { ErrCode: 26107, Message: message } } } });
   expect(short).toMatchObject({ taskStatus: "Running", warnings: expect.stringMatching(/^102 .*query-status pay/) });
   expect(why).toContain(`warning 26107: ${message}\n`);
-  expect(why).toContain("further warnings, in the worker's log: 2\n    tables whose definitions are not compared yet: 3\n");
+  expect(why).toContain("further warnings, in the worker's log: 2\n    tables that are not compared yet: 3\n");
   expect(api).toMatchObject({ warning_count: 102, warnings: { 0: { code: 26107, message } } });
 });
 

@@ -162,6 +162,8 @@ function zeroedDates({ before, after }: ToolChange): ToolDifference[] {
 
 const constant = /^(?:NULL|[-+]?[\d.]+(?:e[-+]?\d+)?|0x\w*|(?:_\w+ ?)?[bxn]?'(?:[^'\\]|''|\\.)*')$/is;
 
+export const isConstant = (defaultSql: string): boolean => constant.test(defaultSql);
+
 /** An expression is computed when the tool copies the row, and ON UPDATE acts when gh-ost repeats an update. */
 function isFilledAlike({ type, nullable, defaultSql, onUpdateSql, autoIncrement, check }: ColumnDefinition): boolean {
   if (autoIncrement === true || onUpdateSql !== undefined) return false;
@@ -169,7 +171,7 @@ function isFilledAlike({ type, nullable, defaultSql, onUpdateSql, autoIncrement,
   // Any other time is read in the session's zone.
   if (type.name === "timestamp") return /^(?:NULL|'0000-.*)$/i.test(defaultSql ?? "");
   if (defaultSql === undefined) return check === undefined && !/^(?:json|geometry|vector|xml)$/.test(typeFacts[type.name].family);
-  return constant.test(defaultSql.replace(/^\((.*)\)$/s, "$1"));
+  return isConstant(defaultSql.replace(/^\((.*)\)$/s, "$1"));
 }
 
 /** Between types, an ALTER and an INSERT follow different rules: for one, 2 is the member '2' of an ENUM, for the other its second. */

@@ -18,6 +18,8 @@ export type NameRole =
   | "referenced"
   /** In a default: NEXT VALUE FOR … */
   | "sequence"
+  /** In OPTIMIZE TABLE or REPAIR TABLE. */
+  | "maintained"
   /** `t.` before a column. */
   | "qualifier"
   /** Its own name; the table that it is on is the subject. */
@@ -151,6 +153,7 @@ class Outliner {
         this.#body(verb === "ALTER");
       }
     }
+    if (verb === "OPTIMIZE" || verb === "REPAIR") this.#maintained(first + 1);
     if (verb === "CREATE" && object === "TRIGGER") this.#trigger(head?.next ?? first);
     return {
       what,
@@ -251,6 +254,13 @@ class Outliner {
 
   #list(role: NameRole): void {
     while (this.#name(role) && this.#keyword(this.#at) === ",") this.#at++;
+  }
+
+  /** With LOCAL or NO_WRITE_TO_BINLOG, the statement is not logged. */
+  #maintained(at: number): void {
+    if (!/^TABLES?$/.test(this.#keyword(at))) return;
+    this.#at = at + 1;
+    this.#list("maintained");
   }
 
   #schema(isAlter: boolean): void {

@@ -1,0 +1,126 @@
+/** The tables whose rows are to be compared, because each server has changed them by itself. */
+import { type AlterChange, type AlterTable, type ColumnDefinition, type TableDefinition } from "@skein/mysql";
+import { keyOf } from "./table-key.ts";
+import { isConstant } from "./tool-difference.ts";
+import type { PlaceName } from "./written-statement.ts";
+
+export interface AlteredTable extends PlaceName {
+  /** The statement probably read every row, so a comparison costs no more than it did, however large the table is. */
+  readonly isRebuilt: boolean;
+}
+
+/** Every checkpoint holds them all. */
+const savedMax = 1000;
+
+export class AlteredTables {
+  /** Each entry is a new object, which tells a comparison that it is out of date. */
+  readonly #tables = new Map<string, AlteredTable>();
+  readonly #keep: (tables: readonly AlteredTable[]) => void;
+
+  /** `keep` is given what the next checkpoint has to hold. */
+  constructor(saved: readonly AlteredTable[], keep: (tables: readonly AlteredTable[]) => void) {
+    for (const table of saved) this.#tables.set(keyOf(table.schema, table.name), table);
+    this.#keep = keep;
+    keep(saved);
+  }
+
+  get size(): number {
+    return this.#tables.size;
+  }
+
+  get all(): AlteredTable[] {
+    return [...this.#tables.values()];
+  }
+
+  /** The names of one statement. It may move rows from any of them to any other. */
+  add(places: readonly PlaceName[], isRebuilt: boolean): void {
+    const wasRebuilt = places.some(({ schema, name }) => this.#tables.get(keyOf(schema, name))?.isRebuilt);
+    for (const { schema, name } of places) this.#tables.set(keyOf(schema, name), { schema, name, isRebuilt: isRebuilt || wasRebuilt });
+    this.#save();
+  }
+
+  /** False if a later statement has named the table. */
+  isCurrent(table: AlteredTable): boolean {
+    return this.#tables.get(keyOf(table.schema, table.name)) === table;
+  }
+
+  remove(places: readonly PlaceName[]): void {
+    for (const { schema, name } of places) this.#tables.delete(keyOf(schema, name));
+    this.#save();
+  }
+
+  #save(): void {
+    this.#keep([...this.#tables.values().take(savedMax)]);
+  }
+}
+
+/** False only for what both families do without copying the table. */
+export function rebuildsTable({ algorithm, ignore, changes }: AlterTable, before: TableDefinition, after: TableDefinition): boolean {
+  return algorithm === "COPY" || ignore === true || changes.some((change) => rebuilds(change, before, after));
+}
+
+function rebuilds(change: AlterChange, before: TableDefinition, after: TableDefinition): boolean {
+  const named = ({ columns }: TableDefinition, name: string) => columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+  switch (change.kind) {
+    case "addColumn":
+      return isComputed(named(after, change.column.name));
+    case "modifyColumn":
+    case "changeColumn": {
+      const old = named(before, change.kind === "changeColumn" ? change.from : change.column.name);
+      return storedAs(old, old) !== storedAs(named(after, change.column.name), old);
+    }
+    case "addIndex":
+      return change.index.kind === "primary";
+    case "dropIndex":
+      return change.name.toUpperCase() === "PRIMARY";
+    case "options":
+      return change.options.some(({ name }) => name === "ENGINE");
+    case "addCheck":
+    case "alterCheck":
+    case "addForeignKey":
+    case "addPeriod":
+    case "convertCharset":
+    case "orderBy":
+    case "systemVersioning":
+    case "partitionBy":
+    case "removePartitioning":
+    case "coalescePartition":
+      return true;
+    case "maintenance":
+      return change.text.toUpperCase() === "FORCE";
+    case "dropColumn":
+    case "renameColumn":
+    case "alterColumnDefault":
+    case "alterColumnVisibility":
+    case "renameIndex":
+    case "alterIndexVisibility":
+    case "dropForeignKey":
+    case "dropCheck":
+    case "dropConstraint":
+    case "dropPeriod":
+    case "renameTable":
+    // These read some partitions at most, and are daily routine on the largest tables.
+    case "addPartition":
+    case "dropPartition":
+    case "truncatePartition":
+    case "reorganizePartition":
+    case "exchangePartition":
+    case "maintainPartition":
+    case "convertPartitionToTable":
+    case "convertTableToPartition":
+      return false;
+  }
+}
+
+function isComputed(column: ColumnDefinition | undefined): boolean {
+  const { autoIncrement, generated, defaultSql = "NULL" } = column ?? {};
+  return autoIncrement === true || generated?.stored === true || !isConstant(defaultSql);
+}
+
+/** Members that come after those of `old` change no row. */
+function storedAs(column: ColumnDefinition | undefined, old: ColumnDefinition | undefined): string {
+  const { type, nullable, autoIncrement, generated } = column ?? {};
+  const { name, length, decimals, unsigned, charset, collation, members } = type ?? {};
+  const kept = members?.slice(0, old?.type.members?.length);
+  return JSON.stringify([name, length, decimals, unsigned, charset, collation, kept, nullable, autoIncrement, generated]);
+}

@@ -1,0 +1,190 @@
+/**
+ * A schema change is the one place where each server computes rows by itself, from settings that the binlog does not record and by rules
+ * that differ between versions. No list of such differences is complete, so the rows are compared afterwards, beside replication.
+ *
+ *   altered (kept in the checkpoint) ──▶ wait until replication has caught up ──▶ compare ──▶ a warning that stays until it is cleared
+ */
+import type { CodedError, Logger, World } from "@skein/base";
+import { currentPosition, logOwner, type Position } from "@skein/mysql";
+import { isStructureChange, type Pairing, readCatalog } from "../compare/catalog.ts";
+import { type LogMark, markOf } from "../compare/change-log.ts";
+import { type ComparedTable, nameOf } from "../compare/core/compared-table.ts";
+import { describeDifference } from "../compare/core/rows.ts";
+import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
+import { LiveComparison } from "../compare/live-comparison.ts";
+import { createServers, type Servers } from "../compare/servers.ts";
+import { settle } from "../compare/task-comparison.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { dmErrors, isServerFault } from "../errors.ts";
+import type { Router } from "../filter/core/router.ts";
+import type { TaskSubtasks } from "../shard/key-collisions.ts";
+import type { Target } from "../target/target.ts";
+import type { AlteredTable, AlteredTables } from "./core/altered-tables.ts";
+import type { RowWarnings } from "./row-warnings.ts";
+import type { Tables } from "./tables.ts";
+
+export interface RowGuardOptions {
+  readonly world: World;
+  readonly log: Logger;
+  readonly config: SubtaskConfig;
+  readonly subtasks: TaskSubtasks | undefined;
+  readonly altered: AlteredTables;
+  readonly warnings: RowWarnings;
+  readonly target: Target;
+  readonly router: Router;
+  readonly tables: Pick<Tables, "isWanted">;
+  readonly hasApplied: (position: Position) => boolean;
+  /** Waits while the task is throttled. */
+  readonly pace: ((signal: AbortSignal) => Promise<void>) | undefined;
+}
+
+type Finding = CodedError | "equal" | "unknown";
+
+const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
+const smallRowsMax = 100_000;
+/** The comparison rests this many times as long as it has worked. */
+const restFactor = 3;
+const restMsMax = 20_000;
+const pollMs = 200;
+const appliedPollMs = 20;
+const retryMs = 5000;
+const triesMax = 3;
+
+export class RowGuard {
+  readonly #options: RowGuardOptions;
+  readonly #failures = new Map<string, number>();
+
+  constructor(options: RowGuardOptions) {
+    this.#options = options;
+  }
+
+  async watch(signal: AbortSignal): Promise<never> {
+    const { world, log, altered } = this.#options;
+    for (;;) {
+      await world.clock.sleep(pollMs, signal);
+      try {
+        if (altered.size > 0) await this.#round(signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        // Replication has its own connections and decides whether a server is lost.
+        if (!isServerFault(error)) throw error;
+        log.warn("the rows of altered tables are compared later", { error });
+        await world.clock.sleep(retryMs, signal);
+      }
+    }
+  }
+
+  async #round(signal: AbortSignal): Promise<void> {
+    const { world, config, altered } = this.#options;
+    await using servers = createServers(world, [config.from], config.to, 2);
+    await this.#caughtUp(servers, signal);
+    const byTarget = Map.groupBy(altered.all, ({ schema, name }) => this.#targetOf(schema, name));
+    const pairings = await readCatalog({ servers, scopes: [this.#scope((id) => byTarget.has(id))], keysOnly: false }, new Map(), signal);
+    const byId = new Map(pairings.map((pairing) => [pairing.id, pairing]));
+    // A statement that ran while the definitions were read has now replaced its tables' marks.
+    await this.#caughtUp(servers, signal);
+    for (const [id, marks] of byTarget) {
+      const pairing = byId.get(id);
+      const isCurrent = () => marks.every((mark) => altered.isCurrent(mark));
+      const finding = pairing !== undefined && isCurrent() ? await this.#examine(servers, pairing, marks, signal) : "unknown";
+      if (!isCurrent()) continue;
+      await this.#report(id, finding, signal);
+      if (isCurrent()) altered.remove(marks);
+    }
+  }
+
+  async #examine(servers: Servers, pairing: Pairing, marks: readonly AlteredTable[], signal: AbortSignal): Promise<Finding> {
+    const { id, table } = pairing;
+    // The task filters its rows, or it has a warning about its definition.
+    if (table === null) return "unknown";
+    try {
+      // One statement over a whole table would keep the source's schema changes waiting, and every query behind them.
+      const isAnySize = table.order.length > 0 && marks.some(({ isRebuilt }) => isRebuilt);
+      const finding = isAnySize || (await isSmall(servers, table, signal)) ? await this.#compare(servers, pairing, signal) : "unknown";
+      await this.#caughtUp(servers, signal);
+      this.#failures.delete(id);
+      return finding;
+    } catch (error) {
+      signal.throwIfAborted();
+      const failures = (this.#failures.get(id) ?? 0) + 1;
+      this.#failures.set(id, failures);
+      if (!isServerFault(error) || failures < triesMax) throw error;
+      this.#failures.delete(id);
+      return dmErrors.rowsInDoubt([id, "they could not be compared after its schema change"], error);
+    }
+  }
+
+  async #compare(servers: Servers, pairing: Pairing, signal: AbortSignal): Promise<Finding> {
+    const { world, config, subtasks } = this.#options;
+    // Other sources, dropped shards and ignored statements leave rows in the target that this source does not have.
+    const sharesTarget = config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
+    const ends = async () => [await this.#caughtUp(servers, signal)];
+    const scopes = [this.#scope((id) => id === pairing.id)];
+    const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
+    // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
+    const alone = { ...pairing, ancestors: [] };
+    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, rest, ...gently }, [alone]);
+    live.tables.get(pairing.id)?.ledger.changeAll();
+    await settle(live, ends, signal);
+    const { confirmed, open } = live;
+    const [first] = confirmed;
+    if (first === undefined) return open.length === 0 ? "equal" : "unknown";
+    return dmErrors.alteredRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
+  }
+
+  /** A warning is in the target before any checkpoint lacks the mark. */
+  async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
+    const { warnings, target } = this.#options;
+    if (finding === "unknown") return;
+    if (finding === "equal") return warnings.withdraw(`${id} compared`);
+    warnings.raise(`${id} compared`, () => finding);
+    await warnings.saveNew(target, signal);
+  }
+
+  async #rest(workedMs: number, signal: AbortSignal): Promise<void> {
+    await this.#options.world.clock.sleep(Math.min(restMsMax, workedMs * restFactor), signal);
+    await this.#options.pace?.(signal);
+  }
+
+  /** Waits until the target has all that the source has now. */
+  async #caughtUp(servers: Servers, signal: AbortSignal): Promise<LogMark> {
+    const { world, hasApplied } = this.#options;
+    const { end, owner } = await sourceEnd(servers, signal);
+    while (!hasApplied(end)) await world.clock.sleep(appliedPollMs, signal);
+    return markOf(end, owner);
+  }
+
+  #targetOf(schema: string, name: string): string {
+    const route = this.#options.router.route(schema, name);
+    return nameOf({ schema: route.schema, name: route.table });
+  }
+
+  /** With every table that is merged into a chosen one. */
+  #scope(isChosen: (targetId: string) => boolean): Scope {
+    const { config, router, tables } = this.#options;
+    return {
+      ...scopeOfTask(config),
+      includes: (schema, name) => tables.isWanted(schema, name) && isChosen(this.#targetOf(schema, name)),
+      route: (schema, name) => router.route(schema, name),
+    };
+  }
+}
+
+async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ readonly end: Position; readonly owner: string }> {
+  using lease = await servers.at(0).pool.acquire(signal);
+  return { owner: await logOwner(lease.connection, signal), end: await currentPosition(lease.connection, signal) };
+}
+
+async function isSmall(servers: Servers, { sources, target }: ComparedTable, signal: AbortSignal): Promise<boolean> {
+  for (const { server, sql } of [target, ...sources]) {
+    try {
+      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${smallRowsMax}`, signal)).rows.length > 0)
+        return false;
+    } catch (error) {
+      // The statement that took it away is still to be replicated.
+      if (isStructureChange(error)) return false;
+      throw error;
+    }
+  }
+  return true;
+}
