@@ -1,12 +1,13 @@
 /**
  * Each DDL takes effect once. The target cannot change a structure and a checkpoint in one transaction, so each step first records its
  * number and the definitions of the affected tables. A worker that finds a record for its statement compares them: if they have changed,
- * the step has run.
+ * the step has run. A step that the target refuses is recorded without them, since the operator's remedy may change them too.
  *
  *   record (place, step, before) → DDL in the target → … → checkpoint after the statement
  */
 
 import { type QueryEvent, quoteTable } from "@skein/mysql";
+import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, refusalIn } from "../target/target-errors.ts";
@@ -19,6 +20,8 @@ interface StepRecord {
   readonly place: string;
   readonly step: number;
   readonly before: Look;
+  /** The earlier steps that ended as `wasThere`, which decides the steps that follow them. */
+  readonly skipped: readonly number[];
 }
 
 export interface Step {
@@ -33,7 +36,7 @@ export interface Step {
 }
 
 /**
- * Errors meaning that the target already has the change, from another source of the same table. Partition errors are excluded: a missing
+ * Errors meaning that the target may already have the change, from another source of the same table. 1507 is excluded: a missing
  * partition may exist under another name and still hold rows. 1066 occurs when both tables of a LIKE route to the same target.
  */
 export const wasThereErrors: readonly number[] = [1007, 1008, 1050, 1051, 1054, 1060, 1061, 1066, 1068, 1091, 1176, 1517];
@@ -52,6 +55,7 @@ export class DdlSteps {
   #record: StepRecord | null | undefined;
   #place = "";
   #next = 0;
+  #skipped: number[] = [];
 
   constructor(target: Target) {
     this.#target = target;
@@ -68,19 +72,38 @@ export class DdlSteps {
     if (this.#record === undefined) this.#record = await this.#read(signal);
     this.#place = part === "" ? statementKey(event) : `${statementKey(event)} ${part}`;
     this.#next = 0;
+    this.#skipped = [];
   }
 
   async run(step: Step, signal: AbortSignal): Promise<StepOutcome> {
     const number = this.#next++;
+    const outcome = (await this.#earlierOutcome(number, step, signal)) ?? (await this.#execute(number, step, signal));
+    if (outcome === "wasThere") this.#skipped.push(number);
+    return outcome;
+  }
+
+  /** Null if the step is still to run. */
+  async #earlierOutcome(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome | null> {
     const record = this.isRepeat ? this.#record : null;
-    if (record != null && !step.isRepeatable) {
-      if (number < record.step) return "ranBefore";
-      if (number === record.step && differs(record.before, await this.#look(step, signal))) return "ranBefore";
-    }
+    if (record == null || step.isRepeatable) return null;
+    if (number < record.step) return record.skipped.includes(number) ? "wasThere" : "ranBefore";
+    return number === record.step && differs(record.before, await this.#look(step, signal)) ? "ranBefore" : null;
+  }
+
+  async #execute(number: number, step: Step, signal: AbortSignal): Promise<StepOutcome> {
+    const save = (before: Look) => this.#save({ place: this.#place, step: number, before, skipped: this.#skipped }, signal);
     const before = await this.#look(step, signal);
-    await this.#save({ place: this.#place, step: number, before }, signal);
+    await save(before);
     const hasRun = async (within: AbortSignal) => !step.isRepeatable && differs(before, await this.#look(step, within));
-    return (await step.execute(hasRun)) ? "ran" : "wasThere";
+    try {
+      if (await step.execute(hasRun)) return "ran";
+    } catch (error) {
+      const refusal = refusalIn(error);
+      if (refusal !== null && classifyTargetErrno(refusal.errno) !== "lost" && !(await hasRun(signal))) await save({});
+      throw error;
+    }
+    await save({});
+    return "wasThere";
   }
 
   async #read(signal: AbortSignal): Promise<StepRecord | null> {
@@ -100,11 +123,14 @@ export class DdlSteps {
     const { rows } = await this.#target.query(`SELECT place, step, \`before\` FROM ${this.#table} WHERE id = ${id}`, signal);
     const [row] = rows;
     if (row === undefined) return null;
-    return { place: textOf(row[0] ?? ""), step: Number(row[1]), before: JSON.parse(textOf(row[2] ?? "{}")) as Look };
+    // Names of tables are quoted, so none is `skipped`.
+    const { skipped = [], ...before } = JSON.parse(textOf(row[2] ?? "{}")) as Look & { readonly skipped?: readonly number[] };
+    return { place: textOf(row[0] ?? ""), step: Number(row[1]), before, skipped };
   }
 
-  async #save({ place, step, before }: StepRecord, signal: AbortSignal): Promise<void> {
-    const values = [textLiteral(this.#target.sourceId), textLiteral(place), String(step), textLiteral(JSON.stringify(before))];
+  async #save({ place, step, before, skipped }: StepRecord, signal: AbortSignal): Promise<void> {
+    const state = JSON.stringify(skipped.length === 0 ? before : { ...before, skipped });
+    const values = [textLiteral(this.#target.sourceId), textLiteral(place), String(step), textLiteral(state)];
     const statement = `REPLACE INTO ${this.#table} (id, place, step, \`before\`) VALUES (${values.join(", ")})`;
     await this.#target.transaction([statement], { signal, repeat: () => [statement] });
   }

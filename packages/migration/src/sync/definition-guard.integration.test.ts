@@ -1,7 +1,7 @@
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
-import { comparedWarnings, start, synced, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 let source: DatabaseServer;
 let target: DatabaseServer;
@@ -226,6 +226,54 @@ test.each([
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1); CREATE TABLE u LIKE t";
   const warnings = await doubtsOf({ ...(await prepare(source, target, { copied, logged })), filters: [filter("*", event)] });
   expect(warnings).toMatchObject(tables.map((table) => ({ code: 36173, detail: expect.stringContaining(table) })));
+});
+
+const parted = "CREATE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY LIST (id) (PARTITION p VALUES IN (1), PARTITION q VALUES IN (2))";
+const converted = "ALTER TABLE t ADD w INT; UPDATE t SET w = v * 100";
+
+test.each([
+  ["drop column", `${converted}; ALTER TABLE t DROP v; ALTER TABLE t CHANGE w v INT`, "ALTER TABLE t DROP v"],
+  ["drop column", `${converted}; ALTER TABLE t DROP v, RENAME COLUMN w TO v`, "ALTER TABLE t DROP v"],
+  ["drop table", "DROP TABLE u; RENAME TABLE t TO u", "DROP TABLE u"],
+  ["drop table", "DROP TABLE u; ALTER TABLE t CONVERT PARTITION p TO TABLE u", "DROP TABLE u"],
+])("with a filter for %s, %s stops until the target has run %s", async (event, logged, remedy) => {
+  const copied = `${parted}; INSERT t VALUES (1, 1), (2, 2); CREATE TABLE u (id INT PRIMARY KEY, v INT)`;
+  const config = { ...(await prepare(source, target, { copied, logged })), filters: [filter("*", event)] };
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
+  await target.sql(`USE d; ${remedy}`);
+  expect((await warningsOf(config)).filter(({ code }) => code !== 26131)).toEqual([]);
+  await expectEqual(source, target, "d");
+});
+
+test.each([
+  ["ALTER TABLE t MODIFY v INT, ADD UNIQUE (v)", "DO 0"],
+  ["ALTER TABLE t ADD n INT, ADD UNIQUE (v), ADD m INT DEFAULT 5", "ALTER TABLE t ADD n INT"],
+])("%s runs after the cause of its refusal is removed, although that changed the definition", async (logged, ahead) => {
+  const config = await prepare(source, target, {
+    copied: "",
+    logged: "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT t VALUES (1, 1)",
+  });
+  await catchUp(config);
+  await source.sql(`USE d; ${logged}`);
+  await target.sql(`USE d; ${ahead}; INSERT t (id, v) VALUES (2, 1); CREATE INDEX mine ON t (v)`);
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 10006 });
+  await target.sql("USE d; DELETE FROM t WHERE id = 2; DROP INDEX mine ON t");
+  expect(await warningsOf(config)).toEqual([]);
+});
+
+test.each([
+  ["ALTER TABLE t DROP v; ALTER TABLE t CHANGE w v INT", "ALTER TABLE t DROP w", "drop column"],
+  ["ALTER TABLE t CHANGE v w INT, CHANGE w v INT, ADD KEY k (id)", "ALTER TABLE t ADD KEY k (id)", "delete"],
+  ["ALTER TABLE t DROP v, ADD v INT, ADD n INT", "ALTER TABLE t ADD n INT", "delete"],
+  ["DROP TABLE t; RENAME TABLE u TO t", "DROP TABLE u", "drop table"],
+])("%s is skipped with a warning if the target has run %s", async (logged, ahead, event) => {
+  const made = "CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT); INSERT t VALUES (1, 1, 2); CREATE TABLE u LIKE t";
+  const config = { ...(await prepare(source, target, { copied: "", logged: made })), filters: [filter("*", event)] };
+  await catchUp(config);
+  await source.sql(`USE d; ${logged}`);
+  await target.sql(`USE d; ${ahead}`);
+  expect(await warningsOf(config)).toContainEqual(expect.objectContaining({ code: 36173, detail: expect.stringContaining("skipped") }));
 });
 
 test("a new table whose name a route has given to another is a warning", async () => {

@@ -38,7 +38,7 @@ import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
-import { type DdlSteps, type StepOutcome, wasThereErrors } from "./ddl-steps.ts";
+import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
 import { warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass, parseOwn } from "./logged-ddl.ts";
@@ -48,6 +48,7 @@ import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
+import { checkSkipped } from "./skipped-ddl.ts";
 import type { TimeZones } from "./time-zones.ts";
 import { checkSwap, checkTool, dropCopiedToolTable, toolAction } from "./tool-statements.ts";
 import { sessionEngine } from "./unlogged-options.ts";
@@ -171,9 +172,16 @@ export class RebuiltDdl {
       }
     }
 
+    const routed = mapTables(statement, (schema, table) => {
+      if (table === "") return { schema: router.routeSchema(schema), name: "" };
+      const route = router.route(schema, table);
+      return { schema: route.schema, name: route.table };
+    });
     if (rename !== undefined && !(await this.#isThere(rename.from.schema ?? event.schema, rename.from.name, signal))) {
       // MariaDB logs the renames of temporary tables and of views like those of tables.
       log.warn("the renamed table exists in neither the source nor the target", { sql: event.sql.slice(0, 500) });
+      if (await this.#isInTarget(rename.to.schema ?? event.schema, rename.to.name, signal))
+        await checkSkipped(this.#options, [routed], names, event, signal);
       return nothingDone;
     }
 
@@ -206,11 +214,6 @@ export class RebuiltDdl {
     if (decision === "ignore" && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
     if (decision === "ignore" || isRenamedInPlace) return this.#trackOnly(statement, event);
 
-    const routed = mapTables(statement, (schema, table) => {
-      if (table === "") return { schema: router.routeSchema(schema), name: "" };
-      const route = router.route(schema, table);
-      return { schema: route.schema, name: route.table };
-    });
     await this.#options.beforeExecute();
     await this.#createSchemas(statement, event, signal);
     const isSpelledOut =
@@ -226,7 +229,7 @@ export class RebuiltDdl {
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
     const adapted = await this.#adapted(this.#dialect === flavor ? routed : withoutHints(routed), before, signal);
-    const outcome = await this.#execute(
+    const skipped = await this.#execute(
       adapted,
       printRebuilt({ ...this.#options, dialect: this.#dialect }, statement, adapted, event, isSpelledOut),
       event,
@@ -234,16 +237,7 @@ export class RebuiltDdl {
     );
     if (database !== undefined) this.#options.charsets.follow(database, setsCharset(statement) ? (tracker.schema(database) ?? null) : null);
     tables.forget();
-    if (
-      outcome === "wasThere" &&
-      rename !== undefined &&
-      (await this.#isInTarget(rename.from.schema ?? event.schema, rename.from.name, signal))
-    ) {
-      throw dmErrors.ddlJob(
-        [event.sql.slice(0, 500)],
-        new Error(`the target already has a table named ${rename.to.name}; rename or drop it, then resume`),
-      );
-    }
+    if (skipped.length > 0) await checkSkipped(this.#options, skipped, names, event, signal);
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
@@ -279,8 +273,9 @@ export class RebuiltDdl {
     return engine === null ? statement : { ...statement, options: [...statement.options, { name: "ENGINE", value: engine }] };
   }
 
-  async #execute(routed: DdlStatement, sql: string, event: QueryEvent, signal: AbortSignal): Promise<StepOutcome> {
-    if (sql === "") return "ran";
+  /** Returns the parts that the target refused as if it had them already. */
+  async #execute(routed: DdlStatement, sql: string, event: QueryEvent, signal: AbortSignal): Promise<DdlStatement[]> {
+    if (sql === "") return [];
     const { flavor, zones, defaults, steps, target, log } = this.#options;
     const dialect = this.#dialect;
     const assignments = rebuiltSession(event, {
@@ -303,13 +298,17 @@ export class RebuiltDdl {
       },
       signal,
     );
-    if (outcome !== "wasThere" || routed.kind !== "alterTable") return outcome;
-    const parts = splitStatement(routed);
-    if (parts.length === 1)
-      log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
-    else
-      for (const part of parts) await this.#execute(part, printStatement(part, { dialect, collations: target.collations }), event, signal);
-    return outcome;
+    if (outcome !== "wasThere") return [];
+    const parts = routed.kind === "alterTable" ? splitStatement(routed) : [routed];
+    if (parts.length === 1) {
+      if (routed.kind === "alterTable")
+        log.warn("skipped an ALTER that the target already has, or that names something it lacks", { sql: sql.slice(0, 500) });
+      return [routed];
+    }
+    const skipped: DdlStatement[] = [];
+    for (const part of parts)
+      skipped.push(...(await this.#execute(part, printStatement(part, { dialect, collations: target.collations }), event, signal)));
+    return skipped;
   }
 
   async #adapted(routed: DdlStatement, before: TableDefinition | undefined, signal: AbortSignal): Promise<DdlStatement> {
