@@ -69,7 +69,8 @@ export function takeDuration({ value }: Given, { isBareMs = false, ...range }: R
   const bare = typeof value === "number" ? value : typeof value === "string" && /^\s*\d+\s*$/.test(value) ? Number(value) : null;
   if (bare !== null && bare !== 0 && !isBareMs) return refuse(value, `has no unit; write "${bare}ms" or "${bare}s"`);
   const ms = bare ?? (typeof value === "string" ? parseDuration(value.trim()) : null);
-  if (ms === null || ms < 0) return refuse(value, `is not a duration such as 10s or 1m30s${durationHint(value)}`);
+  if (ms === null) return refuse(value, `is not a duration such as 10s or 1m30s${durationHint(value)}`);
+  if (ms < 0) return refuse(value, "is negative; write a duration such as 10s or 1m30s");
   return inRange(value, ms, range, (limit) => `${limit}ms`);
 }
 

@@ -3,6 +3,7 @@
 import { copyBytes } from "@skein/base";
 import { keyOfHex } from "../core/keys.ts";
 import type { RegionId, RegionView } from "../core/model.ts";
+import { pdErrors } from "../errors.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpAnswer, type PdHttpRequest, refusal } from "../server/http-routes.ts";
 import { compilePattern } from "../server/pattern.ts";
 import type { PdServices } from "../server/services.ts";
@@ -24,6 +25,7 @@ import { fitRegion, type RegionFit } from "./core/fit.ts";
 import { findingText, lintRules } from "./core/lint.ts";
 import { type LabelRule, labelJson, labelOf, labelRuleJson, labelsOf, sortedLabelRules } from "./core/region-labels.ts";
 import { groupOf, type RuleInput } from "./core/rule.ts";
+import { firstSlip } from "./core/rule-file.ts";
 import {
   bundleJson,
   groupJson,
@@ -84,14 +86,14 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
     post(
       "/config/rules",
       changing("Update rules successfully.", (request) => {
-        const rules = decode(request, readRules);
+        const rules = decodeRules(request, "rule", readRules);
         return (before, facts) => setRules(before, rules, facts);
       }),
     ),
     post(
       "/config/rules/batch",
       changing("Batch operations successfully.", (request) => {
-        const operations = decode(request, readOperations);
+        const operations = decodeRules(request, "rule", readOperations);
         return (before, facts) => batch(before, operations, facts);
       }),
     ),
@@ -145,7 +147,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
     post(
       "/config/rule",
       changing("Update rule successfully.", (request) => {
-        const rule = decode(request, readRule);
+        const rule = decodeRules(request, "rule", readRule);
         return (before, facts) => setRule(before, rule, facts);
       }),
     ),
@@ -189,7 +191,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
     post(
       "/config/placement-rule",
       changing("Update rules and groups successfully.", (request) => {
-        const bundles = decode(request, readBundles);
+        const bundles = decodeRules(request, "bundle", readBundles);
         const isPartial = request.query.has("partial");
         return (before, facts) => setBundles(before, bundles, isPartial, facts);
       }),
@@ -203,7 +205,7 @@ export function ruleRoutes(options: RouteOptions): readonly HttpRoute[] {
       "/config/placement-rule/:group",
       changing("Update group and rules successfully.", (request) => {
         const id = request.params["group"] ?? "";
-        const bundle = decode(request, readBundle);
+        const bundle = decodeRules(request, "bundle", readBundle);
         if (bundle.groupId !== "" && bundle.groupId !== id)
           throw refusal(400, `group id ${bundle.groupId} does not match request URI ${id}`);
         return (before, facts) => setBundle(before, { ...bundle, groupId: id }, facts);
@@ -239,6 +241,14 @@ function decode<T>(request: PdHttpRequest, read: (body: unknown) => T): T {
       Field: error.field,
     });
   }
+}
+
+/** A rule whose misspelt constraint was ignored would let its replicas go anywhere. */
+function decodeRules<T>(request: PdHttpRequest, kind: "rule" | "bundle", read: (body: unknown) => T): T {
+  const decoded = decode(request, read);
+  const slip = firstSlip(request.json(), kind, new TextDecoder().decode(request.body), "body");
+  if (slip !== undefined) throw refusal(400, pdErrors.misspeltRule([slip]).detail);
+  return decoded;
 }
 
 /** `{operation, partial, group, body}`: what would be sent to another route. */

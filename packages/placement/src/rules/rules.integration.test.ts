@@ -279,3 +279,26 @@ describe("the two-centre document", () => {
     expect((await pd.http("POST", "/config/region-label/rule", "{}")).status).toBe(400);
   });
 });
+
+describe("requests that would do something else than was asked", () => {
+  const rule = { group_id: "g", id: "a", role: "voter", count: 1 };
+  const misspelt = { ...rule, label_constraint: [{ key: "zone", op: "in", values: ["east"] }] };
+  test.each([
+    ["/config/rule", misspelt, "do you mean label_constraints?"],
+    ["/config/placement-rule", [{ group_id: "g", rules: [misspelt] }], "do you mean label_constraints?"],
+    ["/config/rules/batch", [{ ...rule, action: "delete" }], "neither add nor del"],
+    ["/operators", { name: "split-region", region_id: 100, policy: "usekey" }, "needs at least one key"],
+    ["/stores/limit?ttlSecond=2", { rate: 9 }, "ttlSecond"],
+  ])("%s refuses %j", async (path, body, why) => {
+    await using own = await startPd();
+    expect(await own.http("POST", path, JSON.stringify(body))).toMatchObject({ status: 400, text: expect.stringContaining(why) });
+  });
+
+  test("a scan of regions takes its keys in hex, and no unknown format", async () => {
+    await using own = await startPd();
+    const statusOf = async (query: string) => (await own.http("GET", `/regions/key?${query}`)).status;
+    expect([await statusOf("key=64&format=HEX"), await statusOf("key=zz&format=hex"), await statusOf("format=b64")]).toEqual([
+      200, 400, 400,
+    ]);
+  });
+});

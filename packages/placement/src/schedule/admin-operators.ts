@@ -109,6 +109,7 @@ const makers: Readonly<Record<string, (state: SchedulingState, body: Body) => re
       if (key === null) throw refusal(400, `split key ${String(text)} is not in hex format`);
       return key;
     });
+    if (policy === "usekey" && keys.length === 0) throw refusal(400, "the split policy usekey needs at least one key");
     return [splitPlan(heading("split-region"), region, policy === "usekey" ? "useKey" : (policy as "scan" | "approximate"), keys)];
   },
   "scatter-region": (state, body) => {

@@ -16,7 +16,7 @@ export interface ServiceSafePoint {
 /** Larger than all times; the protocol uses the largest int64. */
 export const forever = Number.MAX_SAFE_INTEGER;
 const largestInt64 = 9_223_372_036_854_775_807n;
-const gcWorker = "gc_worker";
+export const gcWorker = "gc_worker";
 const safePointKey = "gc/safe_point";
 const servicePrefix = "gc/safe_point/service/";
 
@@ -58,7 +58,7 @@ export class GcStates {
     return this.#inTurn(async () => {
       const nowS = Math.floor(this.#nowMs() / 1000);
       if (ttlS <= 0) {
-        if (serviceId !== gcWorker) await this.#metadata.delete(servicePrefix + serviceId);
+        await this.#metadata.delete(servicePrefix + serviceId);
         return this.#least(nowS);
       }
       const before = await this.#least(nowS);
@@ -69,7 +69,6 @@ export class GcStates {
     });
   }
 
-  /** Throws for `gc_worker`. */
   async remove(serviceId: string): Promise<void> {
     await this.#inTurn(() => this.#metadata.delete(servicePrefix + serviceId));
   }

@@ -11,7 +11,7 @@ import { ConfigRefusal, replicationModeJson, sectionJson, takeReplicationMode } 
 import { configJson, defaultConfigJson, logLevelOf, type PdConfig, sectionForms } from "./config/process-config.ts";
 import { forever } from "./gc-states.ts";
 import { api, HttpRefusal, type HttpRoute, inputRefusal, json, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
-import { idOf, objectOf } from "./http-values.ts";
+import { idOf, objectOf, refuseTemporary } from "./http-values.ts";
 import { keyspaceRoutes } from "./keyspaces.ts";
 import type { Member, Members } from "./members.ts";
 import { metricRoutes } from "./metric-routes.ts";
@@ -342,6 +342,7 @@ function configRoutes({ pd, config, hostname, log }: ApiOptions): readonly HttpR
     path: `${api}/config${path}`,
     isEarly: true,
     handle: async (request) => {
+      refuseTemporary(request);
       await apply(bodyOf(request));
       return json(message);
     },
@@ -369,6 +370,7 @@ function configRoutes({ pd, config, hostname, log }: ApiOptions): readonly HttpR
       path: `${api}/config`,
       isEarly: true,
       handle: async (request) => {
+        refuseTemporary(request);
         const { "log.level": level, ...rest } = inWords(() => objectOf(request));
         if (level !== undefined) setLogLevel(log, level);
         await pd.config.update(rest);

@@ -1,6 +1,7 @@
 /** Parses values from paths, queries and bodies, with upstream PD's error messages. */
 import { isRecord } from "@skein/base";
 import { jsonKind, notUint } from "../core/value-words.ts";
+import { pdErrors } from "../errors.ts";
 import { HttpRefusal, inputRefusal, type PdHttpAnswer, type PdHttpRequest, refusal } from "./http-routes.ts";
 
 /** A path's parameter as an id; 400 with the words of upstream PD's number parser. */
@@ -19,6 +20,12 @@ export function storeIdOf(text: string): number {
     if (error instanceof HttpRefusal) throw inputRefusal(error.message, { Func: "ParseUint", Num: text, Err: {} });
     throw error;
   }
+}
+
+/** A temporary change that was taken for a lasting one would stay after its caller has died. */
+export function refuseTemporary({ query }: PdHttpRequest): void {
+  if (!query.has("ttlSecond")) return;
+  throw refusal(400, pdErrors.unsupported(["ttlSecond (a temporary change)", "Set the value, and set it back afterwards."]).detail);
 }
 
 const yes = new Set(["1", "t", "T", "TRUE", "true", "True"]);

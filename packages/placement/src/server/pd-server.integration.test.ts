@@ -136,6 +136,7 @@ test("what would be kept for nobody, or belongs to another cluster, is refused",
   const other = await rpc.request(methods.PutClusterConfig, { header, cluster: { max_peer_count: 5 } });
   expect(other.header?.error).toMatchObject({ type: "UNKNOWN", message: expect.stringContaining("invalid cluster 0") });
   expect((await rpc.request(methods.GetClusterConfig, { header })).cluster?.max_peer_count).toBe(3);
+  expect((await rpc.request(methods.PutClusterConfig, { header })).header?.error?.message).toBe("the request has no cluster");
   const unknown = await rpc.request(methods.GetStore, { header, store_id: 99 });
   expect(unknown.header?.error).toEqual({ type: "UNKNOWN", message: "invalid store ID 99, not found" });
 });
@@ -330,6 +331,18 @@ describe("configuration", () => {
     [{ "pd-server.flow-round-by-digit": 4 }, 200, '"The config is updated."\n'],
   ])("%j", async (body, status, text) => {
     expect(await set(body)).toMatchObject({ status, text });
+  });
+
+  test.each([
+    ["/config", { "max-store-down-time": "-1m" }, "schedule.max-store-down-time = -1m0s must not be negative"],
+    ["/config", { "store-limit": { 1: { "remove-peer": -1 } } }, "schedule.store-limit.1.remove-peer = -1 must not be negative"],
+    ["/config/replication-mode", { "dr-auto-sync": { "wait-store-timeout": "-1s" } }, "wait-store-timeout = -1s must not be negative"],
+    ["/config?ttlSecond=2", { "leader-schedule-limit": 0 }, "ttlSecond (a temporary change) is not supported"],
+    ["/config/schedule?ttlSecond=2", { "leader-schedule-limit": 0 }, "ttlSecond (a temporary change) is not supported"],
+  ])("%s with %j changes nothing", async (path, body, why) => {
+    const before = await pd.http("GET", "/config");
+    expect(await pd.http("POST", path, JSON.stringify(body))).toMatchObject({ status: 400, text: expect.stringContaining(why) });
+    expect((await pd.http("GET", "/config")).text).toBe(before.text);
   });
 
   test("label properties, replication mode, versions", async () => {

@@ -135,7 +135,7 @@ function take(known: Key, given: Given): Value {
     case "word":
       return takeWord(given, known.words as Words);
     case "redaction":
-      return typeof given.value === "string" && given.value.trim().toLowerCase() === "marker" ? "marker" : takeBoolean(given);
+      return takeRedaction(given);
     case "list":
       return takeList(given);
     case "labels":
@@ -169,4 +169,13 @@ function labelsOfText(source: string): Readonly<Record<string, string>> | null {
     labels[name.trim()] = value.trim();
   }
   return labels;
+}
+
+function takeRedaction(given: Given): boolean | "marker" {
+  if (typeof given.value === "string" && given.value.trim().toLowerCase() === "marker") return "marker";
+  try {
+    return takeBoolean(given);
+  } catch (error) {
+    throw error instanceof ValueRefusal ? new ValueRefusal(`${error.message}, nor "marker"`) : error;
+  }
 }

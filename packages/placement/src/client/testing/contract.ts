@@ -116,6 +116,7 @@ export function pdContract(open: () => Promise<PdBench>): void {
     await client.putStore({ ...store, id: 2, address: "127.0.0.1:20161", peerAddress: "127.0.0.1:20161" });
     expect([(await client.getStore(2))?.address, await client.getStore(77)]).toEqual(["127.0.0.1:20161", null]);
     expect((await client.getStores()).map(({ id }) => id).sort((a, b) => a - b)).toEqual([1, 2]);
+    await expect(client.updateServiceGcSafePoint("gc_worker", 0, 0n)).rejects.toThrow("cannot remove service safe point");
     expect([await client.gcSafePoint(), await client.updateGcSafePoint(50n), await client.updateGcSafePoint(20n)]).toEqual([0n, 50n, 50n]);
     expect(await client.gcSafePoint()).toBe(50n);
   });

@@ -180,6 +180,7 @@ export async function startMemoryPd(world: World, options: MemoryPdOptions = {})
       }),
       UpdateServiceGCSafePoint: led((request) => {
         const id = new TextDecoder().decode(request.service_id);
+        if (id === "gc_worker" && request.TTL <= 0) throw new RpcError("unknown", "cannot remove service safe point of gc_worker");
         if (request.TTL <= 0) services.delete(id);
         else services.set(id, { ttlS: request.TTL, safePoint: request.safe_point });
         const all = [["gc_worker", { ttlS: Number.MAX_SAFE_INTEGER, safePoint }] as const, ...services];

@@ -5,6 +5,7 @@
  * Existing rule files for two data centres need this: they use one id for a centre's voter and its learner.
  */
 import type { StoreView } from "../../core/model.ts";
+import { contentRefusal } from "./errors.ts";
 import { type BundleInput, emptyRule, type Rule, type RuleGroup, type RuleInput, type RuleOperation, ruleKey, ruleName } from "./rule.ts";
 import { applyChanges, type RuleChanges, type RuleSet, ruleOf, rulesOfGroup } from "./rule-set.ts";
 import { checkRule, type ValidationFacts } from "./validate.ts";
@@ -96,7 +97,7 @@ export function batch(before: RuleSet, operations: readonly RuleOperation[], fac
       for (const old of rulesOfGroup(before, rule.groupId)) if (old.id.startsWith(rule.id)) draft.deleteRule(old.groupId, old.id);
       for (const [key, made] of draft.rules)
         if (made !== null && made.groupId === rule.groupId && made.id.startsWith(rule.id)) draft.rules.set(key, null);
-    }
+    } else throw contentRefusal(`the action ${JSON.stringify(action)} of a batch is neither add nor del`);
   }
   return draft.done();
 }

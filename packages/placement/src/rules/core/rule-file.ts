@@ -47,7 +47,17 @@ export interface UnknownKey {
 
 /** Keys that are ignored. Upstream PD gives no warning for them. */
 export function unknownKeys(body: unknown, kind: "rule" | "bundle", text: string, file: string): readonly UnknownKey[] {
-  const found: UnknownKey[] = [];
+  return strayKeys(body, kind).map(({ path, advice, isSlip }) => ({ text: `${placeOf(text, file, path)}: ${advice}`, isSlip }));
+}
+
+/** Finds only one line, since each takes a pass over the text. */
+export function firstSlip(body: unknown, kind: "rule" | "bundle", text: string, file: string): string | undefined {
+  const slip = strayKeys(body, kind).find(({ isSlip }) => isSlip);
+  return slip && `${placeOf(text, file, slip.path)}: ${slip.advice}`;
+}
+
+function strayKeys(body: unknown, kind: "rule" | "bundle") {
+  const found: { readonly path: Path; readonly advice: string; readonly isSlip: boolean }[] = [];
   const visit = (value: unknown, shapeName: string, path: Path, rule: string) => {
     if (Array.isArray(value)) {
       for (const [index, item] of value.entries()) visit(item, shapeName, [...path, index], rule);
@@ -60,9 +70,11 @@ export function unknownKeys(body: unknown, kind: "rule" | "bundle", text: string
       const below = shape[key.toLowerCase()];
       if (below === undefined) {
         const meant = otherWords[key.toLowerCase()] ?? nearestWord(key, Object.keys(shape));
-        const isSlip = meant !== null && meant in shape;
+        // Beside an id, `name` is the writer's own note.
+        const isSlip = meant !== null && meant in shape && !(meant === "id" && "id" in value);
         found.push({
-          text: `${placeOf(text, file, [...path, key])}: ${name}${key}: unknown key${isSlip ? `; do you mean ${meant}?` : " is ignored"}`,
+          path: [...path, key],
+          advice: `${name}${key}: unknown key${isSlip ? `; do you mean ${meant}?` : " is ignored"}`,
           isSlip,
         });
       } else if (below !== null) visit(member, below, [...path, key], name);

@@ -78,7 +78,7 @@ export function regionRoutes(state: StateOf): readonly HttpRoute[] {
       method: "GET",
       path: `${api}/regions/key`,
       handle: (request) => {
-        const [start, end] = [request.queryBytes("key") ?? none, request.queryBytes("end_key") ?? none];
+        const [start, end] = [keyInQuery(request, "key"), keyInQuery(request, "end_key")];
         return compact(regionsJson(request.pd.cluster.scanRegions(start, end, limitOf(request))));
       },
     },
@@ -252,9 +252,18 @@ function idsInBody(body: Readonly<Record<string, unknown>>, name: string): numbe
   });
 }
 
-/** As it stands, or in hex with `format=hex`. */
 function keyInPath(request: PdHttpRequest): Uint8Array {
-  return request.query.get("format") === "hex" ? hexText(request.params["key"] ?? "") : request.paramBytes("key");
+  return hasHexKeys(request) ? hexText(request.params["key"] ?? "") : request.paramBytes("key");
+}
+
+function keyInQuery(request: PdHttpRequest, name: string): Uint8Array {
+  return hasHexKeys(request) ? hexQuery(request.query, name) : (request.queryBytes(name) ?? none);
+}
+
+function hasHexKeys({ query }: PdHttpRequest): boolean {
+  const format = query.get("format") ?? "";
+  if (!/^(?:hex|raw|)$/i.test(format)) throw refusal(400, `unknown key format ${JSON.stringify(format)}; use hex, or leave it out`);
+  return format.toLowerCase() === "hex";
 }
 
 function histogram({ query, pd }: PdHttpRequest, figure: (region: RegionView) => number, fallback: number): unknown {

@@ -5,7 +5,7 @@ import { numberOf } from "../../core/value-words.ts";
 import { pdErrors } from "../../errors.ts";
 import { labelValue } from "../../rules/core/store-labels.ts";
 import { api, type HttpRoute, inputRefusal, json, type PdHttpRequest, refusal } from "../../server/http-routes.ts";
-import { flagOf, objectOf, storeIdOf } from "../../server/http-values.ts";
+import { flagOf, objectOf, refuseTemporary, storeIdOf } from "../../server/http-values.ts";
 import { compilePattern } from "../../server/pattern.ts";
 import type { PdServices } from "../../server/services.ts";
 import { shownState } from "../core/store-facts.ts";
@@ -250,6 +250,7 @@ function limitBody(request: PdHttpRequest): {
   readonly types: readonly LimitType[];
   readonly labels: readonly (readonly [string, string])[];
 } {
+  refuseTemporary(request);
   const body = objectOf(request);
   const rate = numberOf(body["rate"]);
   if (body["rate"] === undefined) throw refusal(400, "rate unset");

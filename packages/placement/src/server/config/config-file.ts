@@ -20,6 +20,7 @@ import {
   type Words,
 } from "@skein/base";
 import { pdErrors } from "../../errors.ts";
+import { schedulerDefinitions, witnessSchedulers } from "../../schedule/core/schedulers/definitions.ts";
 import { type Item, type Items, propertyOf, type Section } from "./core/items.ts";
 import {
   ConfigRefusal,
@@ -210,20 +211,43 @@ export class PdFile {
         return this.#take(path, takeList);
       case "storeLimits": {
         const value = this.#valueOf(path);
-        return value === undefined
-          ? undefined
-          : (limitsOf(value, 15) ?? this.refuse(path, "is not a table of stores with add-peer and remove-peer"));
+        return value === undefined ? undefined : this.#storeLimits(path, value);
       }
       case "schedulers": {
         const value = this.#valueOf(path);
         if (value === undefined) return undefined;
         const entries = schedulersOf(value) ?? this.refuse(path, "is not a list of tables with a type and args");
+        for (const [index, { type }] of entries.entries()) this.#checkScheduler(index, type);
         const types = new Set(entries.map(({ type }) => type));
         return [...entries, ...(item as Item<"schedulers">).default.filter(({ type }) => !types.has(type))];
       }
       case "payload":
         return undefined;
     }
+  }
+
+  #storeLimits(path: string, value: unknown): unknown {
+    for (const [id, rates] of Object.entries(isRecord(value) ? value : {})) {
+      if (!isRecord(rates)) continue;
+      if (!/^\d+$/.test(id)) this.refuse(`${path}.${id}`, "is not the id of a store; for all stores use `pd-ctl store limit all <rate>`");
+      for (const name of Object.keys(rates)) {
+        const key = `${path}.${id}.${name}`;
+        if (name !== "add-peer" && name !== "remove-peer") this.refuse(key, "unknown key; a store's limits are add-peer and remove-peer");
+        this.#take(key, (given) => takeNumber(given, { min: 0 }));
+      }
+    }
+    return limitsOf(value) ?? this.refuse(path, "is not a table of stores with add-peer and remove-peer");
+  }
+
+  /** Other unknown types may be those of another version of upstream PD, and are ignored with a warning in the log. */
+  #checkScheduler(index: number, type: string): void {
+    const meant = nearestWord(
+      type,
+      schedulerDefinitions.map((each) => each.type),
+    );
+    if (meant === null || meant === type || witnessSchedulers.some(({ name }) => name.startsWith(type))) return;
+    const place = this.placeOf(...["schedulers-v2", "schedulers"].map((name) => `schedule.${name}[${index}].type`));
+    throw pdErrors.invalidConfig([`${place}: unknown scheduler type ${JSON.stringify(type)}; do you mean ${meant}?`]);
   }
 
   #take<T>(key: string, take: (given: Given) => T): T | undefined {
@@ -291,8 +315,10 @@ export function openPdFile(path: string, readFile: (path: string) => string): Pd
 
 /** Adds the location of the first item named in a conflict between items. */
 export function withPlace(refusal: ConfigRefusal, file: PdFile, source: string): ConfigRefusal {
+  if (source === "") return refusal;
+  const labels = "replication.location-labels";
+  if (refusal.message.includes(" does not match format "))
+    return new ConfigRefusal(`${file.placeOf(labels)}: ${labels}: ${refusal.message}`);
   const [name = ""] = refusal.message.split(" ");
-  return source === ""
-    ? refusal
-    : new ConfigRefusal(`${file.placeOf(...sections.map(([section]) => `${section}.${name}`))}: ${refusal.message}`);
+  return new ConfigRefusal(`${file.placeOf(...sections.map(([section]) => `${section}.${name}`))}: ${refusal.message}`);
 }

@@ -5,7 +5,7 @@ import { HttpRefusal, refusal } from "../http-routes.ts";
 import type { ConfigStore, Metadata } from "../services.ts";
 import type { DynamicConfig } from "./core/items.ts";
 import { ConfigRefusal, dynamicJson, takeDynamic } from "./core/json-form.ts";
-import { applyChanges, check } from "./core/update.ts";
+import { applyChanges, check, checkSigns } from "./core/update.ts";
 
 export interface PdConfigStore extends ConfigStore {
   /** Reads what was persisted, over what the file says. */
@@ -65,14 +65,7 @@ class RecordedConfig implements PdConfigStore {
   }
 
   update(changes: Readonly<Record<string, unknown>>): Promise<void> {
-    return this.#change((before) => {
-      try {
-        return applyChanges(before, changes);
-      } catch (error) {
-        if (error instanceof ConfigRefusal) throw refusal(400, error.message);
-        throw error;
-      }
-    });
+    return this.#change((before) => requested(before, () => applyChanges(before, changes)));
   }
 
   set(change: Parameters<ConfigStore["set"]>[0]): Promise<void> {
@@ -88,7 +81,7 @@ class RecordedConfig implements PdConfigStore {
   }
 
   replace(next: DynamicConfig): Promise<void> {
-    return this.#change(() => Object.freeze(next));
+    return this.#change((before) => requested(before, () => Object.freeze(next)));
   }
 
   onChange(listener: Parameters<ConfigStore["onChange"]>[0]): () => void {
@@ -126,5 +119,16 @@ class RecordedConfig implements PdConfigStore {
 
   async #save(config: DynamicConfig): Promise<void> {
     await this.#metadata.put(recordKey, JSON.stringify(dynamicJson(config)));
+  }
+}
+
+function requested(before: DynamicConfig, make: () => DynamicConfig): DynamicConfig {
+  try {
+    const next = make();
+    checkSigns(next, before);
+    return next;
+  } catch (error) {
+    if (error instanceof ConfigRefusal) throw refusal(400, error.message);
+    throw error;
   }
 }

@@ -77,6 +77,12 @@ describe("what is refused, in one line", () => {
     ],
     ["advertise-client-urls = 'http://:2379'", "pd.toml:1: advertise-client-urls: http://:2379 has no host that others can reach"],
     ['[log]\nfile = "pd.log"', "pd.toml:2: log.file: is a table of keys, such as log.file.filename"],
+    ["[schedule.store-limit.1]\nadd_peer = 5", expect.stringContaining("pd.toml:2: schedule.store-limit.1.add_peer: unknown key")],
+    ["[schedule.store-limit.1]\nadd-peer = -5", expect.stringContaining("pd.toml:2: schedule.store-limit.1.add-peer: -5")],
+    ["\n[schedule.store-limit.x]\nadd-peer = 5", expect.stringContaining("pd.toml:2: schedule.store-limit.x: is not the id of a store")],
+    ['[[schedule.schedulers]]\ntype = "balance-regoin"', 'pd.toml:2: unknown scheduler type "balance-regoin"; do you mean balance-region?'],
+    ['[replication]\nlocation-labels = ["a b"]', expect.stringContaining("pd.toml:2: replication.location-labels: a b does not match")],
+    ['tso-save-interval = "-3s"', 'pd.toml:1: tso-save-interval: "-3s" is negative; write a duration such as 10s or 1m30s'],
     ["[schedule.store-limit]\nall = 5", "pd.toml:1: schedule.store-limit: is not a table of stores with add-peer and remove-peer"],
     [
       "client-urls = '10.0.0.1:2379'",

@@ -31,9 +31,9 @@ export function clusterMethods(pd: Pd, { header, unary }: Calls, members: Member
       cluster: { id: pd.clusterId, max_peer_count: pd.config.current.replication.maxReplicas },
     })),
     PutClusterConfig: unary(m.PutClusterConfig, async ({ cluster }) => {
-      if (cluster !== null && cluster.id !== pd.clusterId)
-        throw new HeaderRefusal("UNKNOWN", `invalid cluster ${cluster.id}, this is cluster ${pd.clusterId}`);
-      if (cluster !== null && cluster.max_peer_count > 0) await pd.config.update({ "max-replicas": cluster.max_peer_count });
+      if (cluster === null) throw new HeaderRefusal("UNKNOWN", "the request has no cluster");
+      if (cluster.id !== pd.clusterId) throw new HeaderRefusal("UNKNOWN", `invalid cluster ${cluster.id}, this is cluster ${pd.clusterId}`);
+      if (cluster.max_peer_count > 0) await pd.config.update({ "max-replicas": cluster.max_peer_count });
       return { header };
     }),
     IsSnapshotRecovering: unary(m.IsSnapshotRecovering, async () => ({ header, marked: await pd.isSnapshotRecovering() }), true),

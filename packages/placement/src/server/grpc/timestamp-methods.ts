@@ -3,7 +3,7 @@ import type { World } from "@skein/base";
 import { RpcError } from "@skein/rpc";
 import { pdErrors } from "../../errors.ts";
 import * as pdpb from "../../wire/pdpb.ts";
-import { forever } from "../gc-states.ts";
+import { forever, gcWorker } from "../gc-states.ts";
 import type { Pd } from "../pd.ts";
 import { startTsoStream } from "../tso-stream.ts";
 import type { Calls, PdHandlers } from "./calls.ts";
@@ -27,7 +27,9 @@ export function timestampMethods(pd: Pd, { header, unary, stream }: Calls, world
     UpdateServiceGCSafePoint: unary(m.UpdateServiceGCSafePoint, async ({ service_id, TTL, safe_point }) => {
       if (service_id.length === 0 && TTL > 0)
         throw new RpcError("unknown", "the service id of a safe point must not be empty: nothing would hold the collection back");
-      const least = await pd.gc.update(new TextDecoder().decode(service_id), TTL, safe_point);
+      const id = new TextDecoder().decode(service_id);
+      if (id === gcWorker && TTL <= 0) throw new RpcError("unknown", `cannot remove service safe point of ${gcWorker}`);
+      const least = await pd.gc.update(id, TTL, safe_point);
       const nowS = Math.floor(world.clock.nowMs() / 1000);
       return {
         header,

@@ -141,14 +141,16 @@ function goNumber(value: number): string {
   return Math.abs(value) >= 1e21 ? value.toExponential().replace(/e\+(\d)$/, "e+0$1") : String(value);
 }
 
-/** Rates by stores; `fallback` for one that is not given. */
-export function limitsOf(value: unknown, fallback = 0): Readonly<Record<string, StoreLimit>> | null {
+const defaultRate = 15;
+
+/** Rates by stores. */
+export function limitsOf(value: unknown): Readonly<Record<string, StoreLimit>> | null {
   if (!isRecord(value)) return null;
   const limits: Record<string, StoreLimit> = {};
   for (const [id, limit] of Object.entries(value)) {
     if (!/^\d+$/.test(id) || !isRecord(limit)) return null;
-    const add = limit["add-peer"] ?? fallback;
-    const remove = limit["remove-peer"] ?? fallback;
+    const add = limit["add-peer"] ?? defaultRate;
+    const remove = limit["remove-peer"] ?? defaultRate;
     if (typeof add !== "number" || typeof remove !== "number") return null;
     limits[id] = { addPeer: add, removePeer: remove };
   }

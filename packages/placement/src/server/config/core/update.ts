@@ -1,10 +1,11 @@
 /** Changes by `/config`: which item a key means, and what a configuration must hold. Throws `ConfigRefusal`. */
-import { isRecord } from "@skein/base";
+import { isRecord, parseDuration } from "@skein/base";
 import { checkLabelForm } from "../../../cluster/core/store-state.ts";
 import { detailOf, pdErrors } from "../../../errors.ts";
 import type { DynamicConfig } from "./items.ts";
 import {
   ConfigRefusal,
+  dynamicJson,
   type JsonObject,
   pdServerForm,
   replicationForm,
@@ -73,6 +74,22 @@ function checkServed(next: DynamicConfig["schedule"], before: DynamicConfig["sch
   if (next.enableWitness && !before.enableWitness) refuse("enable-witness (replicas without data)", "Use rules with role learner.");
   if (next.storeLimitVersion !== before.storeLimitVersion && next.storeLimitVersion === "v2")
     refuse("store-limit-version v2", "Set rates with v1: pd-ctl store limit all 30.");
+}
+
+/** Values that are as they were pass, so that a stored one does not block other changes. */
+export function checkSigns(next: DynamicConfig, before: DynamicConfig): void {
+  const known = new Set(negativeItems(dynamicJson(before)));
+  const negative = negativeItems(dynamicJson(next)).find((item) => !known.has(item));
+  if (negative !== undefined) throw new ConfigRefusal(`${negative} must not be negative`);
+}
+
+/** Numbers and durations, as `schedule.max-store-down-time = -1m0s`. */
+function negativeItems(table: JsonObject, prefix = ""): string[] {
+  return Object.entries(table).flatMap(([key, value]) => {
+    if (isRecord(value)) return negativeItems(value, `${prefix}${key}.`);
+    const number = typeof value === "string" ? parseDuration(value) : value;
+    return typeof number === "number" && number < 0 ? [`${prefix}${key} = ${String(value)}`] : [];
+  });
 }
 
 /** A key without a dot is looked for in all sections. */
