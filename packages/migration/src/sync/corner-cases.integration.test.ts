@@ -302,6 +302,20 @@ test.each(["mariadb", "mysql"])("text that outgrows a packet only in the target'
   expect(await target.sql(rows)).toEqual(await mariadb.sql(rows));
 });
 
+test.each([
+  ["LONGTEXT", "a", "A"],
+  ["JSON", "10", "10.0"],
+])("large %s values that differ only in %s and %s are different rows", async (type, first, second) => {
+  const row = (end: string) => `(1, CONCAT('["', REPEAT("'", 600000), '", ${end}]'))`;
+  const config = await prepare(mysql8, mysql, {
+    copied: `CREATE TABLE t (n INT, v ${type}); INSERT t VALUES ${row(first)}, ${row(second)}`,
+    logged: `UPDATE t SET n = 2 WHERE RIGHT(v, 6) COLLATE utf8mb4_bin LIKE '%${second}%'`,
+  });
+  await withSmallPackets(mysql, config);
+  const rows = "SELECT RIGHT(v, 6) FROM d.t WHERE n = 2";
+  expect(await mysql.sql(rows)).toEqual(await mysql8.sql(rows));
+});
+
 test("a JSON document that a patch makes larger than a packet stops the task in MySQL, and arrives in MariaDB", async () => {
   const history = {
     copied:
@@ -543,6 +557,24 @@ describe("values inside MySQL JSON", () => {
     await mysql.sql(`UPDATE d.keyless SET j = CAST(j AS CHAR) WHERE id < 10; ALTER TABLE d.keyless FORCE${extra}`);
     await catchUp(config);
     expect(await contents(mysql, "d.keyless")).toEqual([]);
+  });
+
+  test.each(["", ", ADD extra INT"])("tell rows without a key apart that are equal by value%s", async (extra) => {
+    const pairs = [
+      ["'[10]'", "'[10.0]'"],
+      ["JSON_ARRAY(1.5e0)", "JSON_ARRAY(1.50)"],
+      ["JSON_ARRAY(2.50)", "JSON_ARRAY(2.5e0)"],
+    ];
+    const rows = pairs.flatMap((pair, id) => [id, id + 10].flatMap((key) => pair.map((sql) => `(${key}, ${sql})`)));
+    const second = pairs.map(([, sql], id) => `id % 10 = ${id} AND CAST(j AS CHAR) = CAST(${sql} AS CHAR)`).join(" OR ");
+    const config = await prepare(mysql8, mysql, {
+      copied: `${copied} DELETE FROM keyless; INSERT keyless VALUES ${rows.join()}`,
+      logged: `DELETE FROM keyless WHERE id < 10 AND (${second}); UPDATE keyless SET id = id + 10 WHERE ${second}`,
+    });
+    await mysql.sql(`ALTER TABLE d.keyless FORCE${extra}`);
+    await catchUp(config);
+    const texts = (server: DatabaseServer) => server.sql("SELECT id, CAST(j AS CHAR) FROM d.keyless ORDER BY 1, 2");
+    expect(await texts(mysql)).toEqual(await texts(mysql8));
   });
 
   test("survive a dump, which MariaDB can load too", async () => {

@@ -2,7 +2,7 @@
 import { type ByteString, exactJsonSql, type JsonEdit, type PartialRow, quoteByteString, type Row } from "@skein/mysql";
 import { hasKey, isKnown } from "./partial-rows.ts";
 import { isMarked, type PlanColumn } from "./plan-column.ts";
-import { type LargeValues, valueOf, whereText } from "./row-text.ts";
+import { type LargeValues, oneRowText, valueOf, whereText } from "./row-text.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 /** The error of a scalar subquery with several rows, which is how the checks below fail a transaction. */
@@ -18,7 +18,7 @@ export function patchStatement(plan: TablePlan, before: Row, patch: PartialRow, 
     // Assigning a column keeps ON UPDATE from changing it.
     return sourceIndex >= 0 && isTouched ? `${sqlName}=${sqlName}` : [];
   });
-  return `UPDATE ${plan.target} SET ${assignments.join(",")} WHERE ${whereText(plan, before, large)} LIMIT 1`;
+  return `UPDATE ${plan.target} SET ${assignments.join(",")} ${oneRowText(plan, before, large)}`;
 }
 
 export function insertStatement(plan: TablePlan, verb: string, row: Row, large: LargeValues | null): ByteString {

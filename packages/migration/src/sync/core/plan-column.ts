@@ -45,6 +45,8 @@ export interface PlanColumn {
   } | null;
   /** Used to match rows byte for byte in a list; null if only the server can compare the values. */
   readonly image: ColumnImage | null;
+  /** The target compares it as JSON, by value: 10 equals 10.0. */
+  readonly isDocument: boolean;
   /** Its values are marked for `exactJsonSql`. */
   readonly isExactJson?: boolean;
   /** The part of `literal`'s checks that also applies to a value that is sent in pieces. */
@@ -109,7 +111,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const sqlName = quoteIdentifier(bytesOf(target?.name ?? source.name));
   const own = source.type.charset ?? null;
   const collation = target?.type.collation ?? null;
-  const isJson = source.type.name === "json" || target?.type.name === "json";
+  const isDocument = target?.type.name === "json" && target.type.charset === undefined;
   const image = imageOf(source, target, sqlName, introducer, comparable);
   return {
     name: target?.name ?? source.name,
@@ -121,10 +123,9 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
     comparable,
     matches: (value) => {
       if (value === null) return " IS NULL";
-      return isJson && target?.type.name === "json" && target.type.charset === undefined
-        ? ` = CAST(${comparable(value)} AS JSON)`
-        : ` = ${comparable(value)}`;
+      return isDocument ? sameDocument(sqlName, `CAST(${comparable(value)} AS JSON)`) : ` = ${comparable(value)}`;
     },
+    isDocument,
     introducer,
     image,
     comparison:
@@ -137,6 +138,13 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
             dropsBlanks: target?.type.name === "char" && source.type.name !== "char",
           },
   };
+}
+
+const printed = (sql: ByteString) => `CAST(CAST(${sql} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`;
+
+/** Follows the column's name. The value tells a date from a string, and the text tells 10 from 10.0. */
+export function sameDocument(sqlName: ByteString, document: ByteString): ByteString {
+  return ` = ${document} AND ${printed(sqlName)} = ${printed(document)}`;
 }
 
 /** For a JSON column in both servers whose documents may hold values that text cannot carry. */
@@ -290,7 +298,6 @@ function jsonImage(family: TypeFamily, { type }: ColumnDefinition, sqlName: Byte
       : null;
   }
   if (family !== "json") return null;
-  const printed = (sql: ByteString) => `CAST(CAST(${sql} AS CHAR CHARACTER SET utf8mb4) AS BINARY)`;
   return { ...readAs(printed(sqlName)), literal: (value) => printed(`CAST(_utf8mb4${quoteByteString(String(value))} AS JSON)`) };
 }
 

@@ -1,8 +1,8 @@
 /** Rows as parts of statements. */
-import { type ByteString, quoteByteString, type Row, type Value } from "@skein/mysql";
+import { type ByteString, exactJsonSql, quoteByteString, type Row, type Value } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { hasKey, isKnown } from "./partial-rows.ts";
-import { isMarked, type PlanColumn } from "./plan-column.ts";
+import { isMarked, type PlanColumn, sameDocument } from "./plan-column.ts";
 import type { TablePlan } from "./table-plan.ts";
 
 export function valueOf(column: PlanColumn, row: Row): Value {
@@ -58,11 +58,24 @@ export function whereText(plan: TablePlan, row: Row, large: LargeValues | null =
   const condition = columns
     .map((column) => {
       const value = valueOf(column, row);
-      return column.sqlName + (large?.matched(column, value) ?? column.matches(value) + (comparesBytes ? sameBytes(column, row) : ""));
+      return (
+        column.sqlName +
+        (large?.matched(column, value, comparesBytes) ?? column.matches(value) + (comparesBytes ? sameBytes(column, row) : ""))
+      );
     })
     .join(" AND ");
   // A lookup in a unique index would end at the first part that has the key. IF hides the condition from the optimizer.
   return plan.isUnion ? `IF(${condition},1,0)` : condition;
+}
+
+/** The end of a statement that changes one row. A document with marks also matches what its text parses to, so its exact form comes first. */
+export function oneRowText(plan: TablePlan, row: Row, large: LargeValues | null): ByteString {
+  const marked =
+    plan.key !== null && hasKey(plan, row) ? [] : plan.columns.filter((column) => column.isExactJson && isMarked(valueOf(column, row)));
+  const order = marked.map(
+    (column) => `(${column.sqlName}${sameDocument(column.sqlName, exactJsonSql(String(valueOf(column, row))))}) DESC`,
+  );
+  return `WHERE ${whereText(plan, row, large)}${order.length === 0 ? "" : ` ORDER BY ${order.join()}`} LIMIT 1`;
 }
 
 /** Values that are shorter stay in the statement. */
@@ -98,16 +111,18 @@ export class LargeValues {
     return column.introducer === "" ? variable : `CONVERT(${variable} USING ${column.introducer.slice(1)})`;
   }
 
-  matched(column: PlanColumn, value: Value): ByteString | null {
+  matched(column: PlanColumn, value: Value, comparesBytes: boolean): ByteString | null {
     if (typeof value !== "string" || value.length < largeBytesMin || (column.isExactJson && isMarked(value))) return null;
     const variable = this.#set(column, value);
-    if (column.isExactJson) return ` = CAST(CONVERT(${variable} USING utf8mb4) AS JSON)`;
+    if (column.isDocument) return sameDocument(column.sqlName, `CAST(CONVERT(${variable} USING utf8mb4) AS JSON)`);
     const { comparison } = column;
     // A variable's own collation would count as much as the column's.
     if (comparison === null) return ` = ${variable}`;
     const { charset, targetCharset, collation } = comparison;
-    const text = `CONVERT(${variable} USING ${charset})`;
-    return ` = ${charset === targetCharset ? text : `CONVERT(${text} USING ${targetCharset})`} COLLATE ${collation}`;
+    const own = `CONVERT(${variable} USING ${charset})`;
+    const text = charset === targetCharset ? own : `CONVERT(${own} USING ${targetCharset})`;
+    const bytes = comparesBytes ? ` AND CONVERT(${column.sqlName} USING binary) = CONVERT(${text} USING binary)` : "";
+    return ` = ${text} COLLATE ${collation}${bytes}`;
   }
 
   #set(column: PlanColumn, value: ByteString): ByteString {

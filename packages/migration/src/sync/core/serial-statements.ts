@@ -3,7 +3,7 @@ import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
 import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
-import { LargeValues, valueOf, valuesText, whereText } from "./row-text.ts";
+import { LargeValues, oneRowText, valueOf, valuesText } from "./row-text.ts";
 import { packetBytesSpare, type StatementLimits } from "./statement-groups.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
@@ -33,7 +33,7 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
 }
 
 function removal(plan: TablePlan, row: Row, large: LargeValues | null): ByteString {
-  return `DELETE FROM ${plan.target} WHERE ${whereText(plan, row, large)} LIMIT 1`;
+  return `DELETE FROM ${plan.target} ${oneRowText(plan, row, large)}`;
 }
 
 class SerialWriter {
@@ -88,7 +88,7 @@ class SerialWriter {
             const value = valueOf(column, after);
             return `${column.sqlName}=${large?.stored(column, value) ?? column.literal(value)}`;
           });
-        return `UPDATE ${plan.target} SET ${assignments.join(",")} WHERE ${whereText(plan, before, large)} LIMIT 1`;
+        return `UPDATE ${plan.target} SET ${assignments.join(",")} ${oneRowText(plan, before, large)}`;
       },
       plan.cascades,
     );

@@ -174,6 +174,7 @@ export function planTable(
       matches: () => ` = ${literal}`,
       introducer: "",
       comparison: null,
+      isDocument: false,
       image: { sql: nameLiteral(column), literal: constant, select: nameLiteral(column), selected: constant },
     });
     targetOf.push(byName.get(column.toLowerCase()));
