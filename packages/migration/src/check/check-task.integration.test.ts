@@ -119,6 +119,25 @@ describe.each([
     ]);
   });
 
+  test("so do routes, filters and exclusions that match nothing, except wildcards that exclude", async () => {
+    const ignoreTables = ["ord", "odr", "tmp_*"].map((table) => ({ schema: "shop_2", table }));
+    const blockAllowList = { ...only("shop_2"), ignoreDbs: ["mysql", "shop, crm", "old_*"], ignoreTables };
+    const filters = ["shopp", ""].map((schemaPattern) => ({
+      schemaPattern,
+      tablePattern: "",
+      events: ["delete"],
+      sqlPatterns: [],
+      action: "Ignore" as const,
+    }));
+    const problems = await problemsOf(subtask({ ...unfiltered, blockAllowList, filters, routes: [route("odr*")] }));
+    expect(problems.join().match(/[\w-]+: "[^"]*" matches no \w+/g)).toEqual([
+      'ignore-dbs: "shop, crm" matches no database',
+      'ignore-tables: "shop_2.odr" matches no table',
+      expect.stringMatching(/^routes: .*odr\*" matches no table/),
+      'filters: "shopp" matches no database',
+    ]);
+  });
+
   test("tables that are merged without shard-mode get a warning", async () => {
     const task = subtask({ blockAllowList: only("shop*"), routes: [route("ord")] });
     expect((await problemsOf(task)).join()).toContain("2 tables are merged into `target_db`.`merged`: without `shard-mode`");

@@ -12,6 +12,7 @@ import {
 import type { DbConfig, SubtaskConfig, TableFilterRules } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
+import { compilePattern } from "../filter/core/name-pattern.ts";
 import { createOnlineTables } from "../filter/core/online-ddl.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { type Grants, parseGrants } from "./core/grants.ts";
@@ -77,10 +78,23 @@ export async function readSource(subtask: SubtaskConfig, connection: Connection,
   return { subtask, connection, tables, shadowTables, grants: await readGrants(connection, signal) };
 }
 
-/** Describes the entries of `do-dbs` and `do-tables` that select nothing that the account can see. */
+/** Describes the entries of lists, the routes and the filters that select nothing that the account can see. */
 export async function unmatchedEntries({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<string[]> {
   const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA", signal);
-  const { doDbs, doTables } = subtask.blockAllowList;
+  const { doDbs, doTables, ignoreDbs, ignoreTables } = subtask.blockAllowList;
+  // A wildcard that excludes may be meant for names to come.
+  const ignored = [
+    ...ignoreDbs.map((schema) => ({ key: "ignore-dbs", schema, table: "" })),
+    ...ignoreTables.map((entry) => ({ key: "ignore-tables", ...entry })),
+  ].filter(({ schema, table }) => !/[*?[~]/.test(schema + table));
+  const rules = [
+    ...ignored,
+    ...subtask.routes.map((rule) => ({ key: "routes", schema: rule.schemaPattern, table: rule.tablePattern })),
+    ...subtask.filters.map((rule) => ({ key: "filters", schema: rule.schemaPattern || "*", table: rule.tablePattern })),
+  ];
+  const all = rules.every(({ table }) => table === "")
+    ? []
+    : (await connection.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES", signal)).rows;
   const only = (entry: Partial<TableFilterRules>) =>
     createTableFilter({ doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [], ...entry }, subtask);
   return [
@@ -92,6 +106,12 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
       const filter = only({ doTables: [pattern] });
       const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
       return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
+    }),
+    ...rules.flatMap(({ key, schema, table }) => {
+      const [schemas, names] = [compilePattern(schema, subtask.caseSensitive), compilePattern(table, subtask.caseSensitive)];
+      if (!rows.some(([name]) => schemas.matches(name ?? ""))) return `${key}: "${schema}" matches no database`;
+      const isMatched = table === "" || table === "*" || all.some(([of, name]) => schemas.matches(of ?? "") && names.matches(name ?? ""));
+      return isMatched ? [] : `${key}: "${schema}.${table}" matches no table`;
     }),
   ];
 }

@@ -29,6 +29,14 @@ export function checkRoute(rule: RouteRule, where: string): void {
 }
 
 export function checkAllowList(rules: TableFilterRules, where: string): void {
+  for (const [key, entries] of [
+    ["do-tables", rules.doTables],
+    ["ignore-tables", rules.ignoreTables],
+  ] as const)
+    for (const [index, { schema }] of entries.entries())
+      at(`${where}.${key}[${index}]`, () => {
+        if (schema === "") throw new RangeError('`db-name` is required; "*" stands for all databases');
+      });
   withPatterns(where, () => createTableFilter(rules, { caseSensitive: false }));
 }
 

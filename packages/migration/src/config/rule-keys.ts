@@ -57,7 +57,7 @@ export const filterKeys = block({
 export type FilterShape = (typeof filterKeys.schema)["static"];
 
 const tablePattern = block({
-  schema: text("db-name", "", "database pattern"),
+  schema: text("db-name", "", "database pattern; required"),
   table: text("tbl-name", "", "table pattern; all by default"),
 });
 

@@ -67,6 +67,11 @@ describe("task.yaml", () => {
     expect(parseTask(task(lists, ", block-allow-list: shop")).warnings).toEqual([]);
   });
 
+  test.each(["do-tables", "ignore-tables"])("an entry of %s needs a database", (key) => {
+    const lists = `block-allow-list:\n  b:\n    ${key}:\n      - {db-name: shop}\n      - {tbl-name: orders}`;
+    expect(() => admit(task(lists, ", block-allow-list: b"))).toThrow(/`db-name` is required.*pay.yaml:10: /);
+  });
+
   test("instances may be merged", () => {
     const yaml = task("  - <<: *one\n    source-id: s-2\nroutes: {r: {schema-pattern: a, target-schema: b}}", ", route-rules: [r]").replace(
       "- {",

@@ -3,8 +3,6 @@
  *
  *   `~^ord_\d+$`  a regular expression          `ord_*`  anything after the prefix (only at the end)
  *   `ord_?`       one character                 `ord_[0-4]`, `ord_[!5-9]`  one character of a range, or outside of it
- *
- * The empty pattern of a schema matches every name.
  */
 import { RE2JS } from "re2js";
 

@@ -137,7 +137,7 @@ export function taskFileCommands(
             await leader.apply({ kind: "updateSubtasks", subtasks: [{ source: subtask.sourceId, task: task.name, toml }] });
           sources.push({ result: can.success === true, msg: can.msg ?? "", source: subtask.sourceId, worker });
         }
-        return { result: true, msg: "", sources, checkResult: check.text };
+        return { result: true, msg: task.warnings.join("; "), sources, checkResult: check.text };
       },
       { sources: [], checkResult: "" },
       taskError,
@@ -146,7 +146,7 @@ export function taskFileCommands(
     CheckTask: answering(
       async (request, signal) => {
         const leader = await context.leader();
-        const { ready } = admit(leader, request);
+        const { task, ready } = admit(leader, request);
         const count = (field: string) => (request[field] === undefined ? 10 : Number(request[field]));
         const outcome = await parts.checkTask(ready, {
           errorCount: count("errCnt"),
@@ -155,7 +155,7 @@ export function taskFileCommands(
           started: startedSubtasks(leader.state),
           signal,
         });
-        return { result: outcome.passed, msg: outcome.text };
+        return { result: outcome.passed, msg: [...task.warnings, outcome.text].join("; ") };
       },
       {},
       taskError,
