@@ -147,7 +147,7 @@ export const configErrors = {
   onlineDdlMixed: config(
     20049,
     (sql: string) => `rename pair matches shadow-table-rules or trash-table-rules on one side only: ${sql}`,
-    "Please check the `shadow-table-rules` and `trash-table-rules` setting in the task file.",
+    "Please check the `shadow-table-rules` and `trash-table-rules` setting in the task file. If you swapped the tables by hand, use `binlog replace` with the ALTER TABLE that the tool ran.",
     { level: "high" },
   ),
   openapiTaskExists: config(

@@ -189,6 +189,20 @@ describe("an online schema change", () => {
       expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
     });
 
+    test("stops the task if the old table is renamed back by a statement of its own", async () => {
+      const logged = toolRun("ADD n INT").replace("DROP TABLE _t_old", "RENAME TABLE t TO bad; RENAME TABLE _t_old TO t");
+      await expect(replicate(logged)).rejects.toThrow(/code=36061.*undoes an online schema change/s);
+    });
+
+    test("stops the task if the table has been renamed away before the swap, until the target has it again", async () => {
+      const logged = toolRun("ADD n INT").replace(/RENAME .*/, "RENAME TABLE t TO kept; RENAME TABLE _t_new TO t");
+      const config = { ...(await prepare(source, target, { copied, logged })), shardMode };
+      await expect(catchUp(config)).rejects.toThrow(/code=36061.*the target has no t to alter/s);
+      await target.sql("CREATE TABLE d.t LIKE d.kept; INSERT d.t SELECT * FROM d.kept");
+      await catchUp(config);
+      expect(await expectEqual(source, target, "d")).toBe(2);
+    });
+
     test.each([
       ["the target fills a column by its own clock", toolRun("ADD seen DATETIME DEFAULT NOW()")],
       ["it makes a generated column plain", `ALTER TABLE t ADD g INT AS (id) STORED; ${toolRun("MODIFY g INT").replace("*", "id, at")}`],
@@ -216,6 +230,10 @@ describe("an online schema change", () => {
       [
         "rows change during the run",
         toolRun("ADD n INT").replace("RENAME", "DELETE FROM t; INSERT t VALUES (2, NULL); REPLACE _t_new (id) VALUES (2); RENAME"),
+      ],
+      [
+        "gh-ost swaps in two steps",
+        ghostRun("ADD n INT").replace(/RENAME [^;]*/, `ALTER ${ghost} t RENAME _t_del; ALTER ${ghost} _t_gho RENAME t`),
       ],
       ["the user fills and swaps a table of such a name", `${own}; RENAME TABLE t TO _t_old, _t_new TO t`],
       ["the tool's usual name is taken", `${own}; ${toolRun("ADD n INT").replaceAll("_t_new", "__t_new")}`],

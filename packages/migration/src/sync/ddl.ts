@@ -54,7 +54,7 @@ import {
 } from "./shared-tables.ts";
 import { realRenames } from "./temporary-renames.ts";
 import { TimeZones } from "./time-zones.ts";
-import { ToolRuns } from "./tool-runs.ts";
+import { isSignedRetreat, ToolRuns } from "./tool-runs.ts";
 import { isDroppedForSwap } from "./tool-steps.ts";
 import { isCompressedByDefault, sessionEngine } from "./unlogged-options.ts";
 
@@ -362,6 +362,7 @@ export class DdlHandler {
   #way(outline: StatementOutline, names: readonly PlaceName[], logged: LoggedDdl): DdlWay {
     const { tables, online, flavor, target, sourceVersion } = this.#options;
     const { event, sqlMode } = logged;
+    if (online !== null && isSignedRetreat(online, outline, event)) return { kind: "rebuilt", why: "it begins the swap of gh-ost" };
     const differsByVersion = dependsOnVersion(event, { flavor, sqlMode }, sourceVersion, commentVersion(target.serverVersion));
     return ddlWay(outline, {
       names,

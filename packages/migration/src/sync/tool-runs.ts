@@ -1,6 +1,7 @@
 /** Notices when gh-ost or pt-online-schema-change is at work, and keeps what it did from the beginning. */
 import { type DdlStatement, mapTables, printStatement, type QueryEvent, type StatementOutline, schemaOfName } from "@skein/mysql";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
+import { renamesOf } from "./core/rename-evidence.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 
 export interface ToolRunsOptions {
@@ -25,6 +26,11 @@ export function isToolTrigger({ what, names }: StatementOutline, sql: string, sh
 /** Whether the statement is gh-ost's creation of a table. */
 export function isSignedCreate({ what }: StatementOutline, sql: string): boolean {
   return what.startsWith("create table") && signature.test(sql);
+}
+
+/** Whether the statement is the first of gh-ost's `--cut-over=two-step`, in which the real table makes room for the shadow. */
+export function isSignedRetreat(online: OnlineDdl, outline: StatementOutline, { schema, sql }: QueryEvent): boolean {
+  return signature.test(sql) && renamesOf(outline, schema).some(({ from, to }) => online.isToolRename(from.schema, from.name, to.name));
 }
 
 export class ToolRuns {
@@ -64,6 +70,7 @@ export class ToolRuns {
       }
       return;
     }
+    if (isSignedRetreat(online, outline, event)) return;
     if (/^(?:truncate|alter) table$/.test(outline.what)) for (const record of online.bypass(schema, name)) await save(record, false);
     const { kind, realTable } = online.classify(name);
     const isCreate = outline.what.startsWith("create table");

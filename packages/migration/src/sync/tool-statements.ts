@@ -21,7 +21,7 @@ import { checkToolValues, type ToolValuesOptions } from "./tool-values.ts";
 
 /** Throws if a rename that involves a tool's tables is no swap that can be followed. */
 export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, event: QueryEvent): void {
-  if (statement.kind !== "renameTables" || options.online === null) return;
+  if (options.online === null) return;
   const place = ({ schema, name }: { readonly schema?: string; readonly name: string }) => ({
     schema: schema ?? event.schema,
     table: name,
@@ -31,7 +31,8 @@ export function checkSwap(options: DdlHandlerOptions, statement: DdlStatement, e
   const isTools = renames.some(
     ({ from, to }) => online.isToolTable(from.schema, from.table) || online.isToolRename(from.schema, from.table, to.table),
   );
-  if (isTools && renames.some(({ from }) => tables.isWanted(from.schema, from.table))) online.checkSwap(renames, event.sql.slice(0, 500));
+  if (isTools && renames.some(({ from, to }) => [from, to].some(({ schema, table }) => tables.isWanted(schema, table))))
+    online.checkSwap(renames, event.sql.slice(0, 500));
 }
 
 /** Call before the ALTERs that a tool has run on its shadow table run on the real one. */
@@ -85,7 +86,7 @@ export function toolAction(options: DdlHandlerOptions, statement: DdlStatement):
     (rename !== undefined && online.isToolRename(first.schema, rename.from.name, rename.to.name));
   if (!isTools) return { kind: "passThrough" };
   const place = { schema: first.schema, table: first.name };
-  if (rename !== undefined && statement.kind === "renameTables") {
+  if (rename !== undefined && (statement.kind !== "alterTable" || statement.changes.length === 1)) {
     return online.handle({
       kind: "rename",
       ...place,

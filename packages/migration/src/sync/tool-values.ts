@@ -39,10 +39,15 @@ export async function checkToolValues(options: ToolValuesOptions, swap: ToolSwap
   await beforeExecute();
 
   const present = await tables.presentTargetDefinition(to.schema, to.table, signal);
+  if (present === null) {
+    const problem = `the rows of the tool's table ${shadow.name} are not replicated, and the target has no ${table.name} to alter in its place`;
+    const advice = "give that name to the table that the tool copied, or to a copy of it, in the target; then resume";
+    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; ${advice}`));
+  }
   // Either may already have the change: the tracked one if it was read from the source, the target's by another shard.
   const known = [await tables.track(table.schema, table.name, signal), present];
   const changes = known.flatMap((before) => (before === null ? [] : (changeOf(options, before, swap, event) ?? [])));
-  const isThere = (column: string) => present?.columns.some((one) => one.name.toLowerCase() === column.toLowerCase()) === true;
+  const isThere = (column: string) => present.columns.some((one) => one.name.toLowerCase() === column.toLowerCase());
   // An earlier run may have altered the table, and another shard may have dropped a column.
   const affected = ({ rows }: ToolDifference) =>
     rows === undefined || (rows.isErased && steps.isRepeat) || !rows.columns.every(isThere) ? there : `${there} WHERE ${rows.condition}`;

@@ -263,17 +263,26 @@ export class OnlineDdl {
    */
   checkSwap(renames: readonly { readonly from: TableName; readonly to: TableName }[], sql: string): void {
     for (const out of renames) {
-      const back = renames.find(({ to }) => to.schema === out.from.schema && to.table === out.from.table);
-      if (back === undefined) continue;
-      if (this.#tables.classify(back.from.table).kind === "trash" && this.isToolTable(back.from.schema, back.from.table)) {
-        const problem = `it undoes an online schema change, but the target has no ${back.from.table} to go back to`;
-        const advice = "use `binlog replace` with an ALTER TABLE that undoes the change, then `validation repair --all-rows`";
+      if (this.#undoes(out.from, out.to)) {
+        const problem = `it undoes an online schema change, but the target has no ${out.from.table} to go back to`;
+        const advice = "use `binlog replace` with statements that undo the change, then `validation repair --all-rows`";
         throw dmErrors.ddlJob([sql], new Error(`${problem}; ${advice}`));
       }
+    }
+    for (const out of renames) {
+      const back = renames.find(({ to }) => to.schema === out.from.schema && to.table === out.from.table);
+      if (back === undefined) continue;
       const isShadow = this.#tables.classify(back.from.table).kind === "shadow";
       const isTrash = this.#tables.classify(out.to.table).kind === "trash";
       if (isShadow !== isTrash) throw dmErrors.onlineDdlMixed([sql]);
     }
+  }
+
+  /** While the shadow is there, the swap has not happened and the target's table is the old one. */
+  #undoes(from: TableName, to: TableName): boolean {
+    const { kind, realTable } = this.#tables.classify(from.table);
+    if (kind !== "trash" || !this.isToolTable(from.schema, from.table) || from.schema !== to.schema) return false;
+    return realTable.replace(/^_+|_\d{14}$/g, "") === to.table.replace(/^_+/, "") && !this.hasShadow(to.schema, to.table);
   }
 
   /** After the statements of an `execute` are done. */
