@@ -322,6 +322,13 @@ export const unitErrors = {
     "Please run `validation repair --all-rows` for the table, and remove the filter if its tables often replace others.",
     { level: "medium" },
   ),
+  newMerge: syncUnit(
+    36177,
+    (table: string, other: string, target: string) =>
+      `the new table ${table} shares ${target} with ${other}, and the task has no shard-mode`,
+    "If you want them merged, please set `shard-mode`. Otherwise route or ignore one of them, and copy the other again.",
+    { level: "medium" },
+  ),
   rowsInDoubt: syncUnit(
     36173,
     (table: string, reason: string) => `rows of ${table} may differ in the target: ${reason}`,

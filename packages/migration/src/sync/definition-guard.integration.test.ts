@@ -281,7 +281,7 @@ test("a new table whose name a route has given to another is a warning", async (
   const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
   const routes = [{ schemaPattern: "d", tablePattern: "t", targetSchema: "d", targetTable: "u", ...noExtracts }];
   await target.sql("RENAME TABLE d.t TO d.u");
-  expect(await warningsOf({ ...config, routes })).toMatchObject([{ code: 36173, detail: expect.stringContaining("with `d`.`t`") }]);
+  expect(await warningsOf({ ...config, routes })).toMatchObject([{ code: 36177, detail: expect.stringContaining("with `d`.`t`") }]);
 });
 
 test.each([

@@ -102,6 +102,31 @@ test.each([
   expect(await mergedWarnings(shardMode, logged)).toEqual(codes);
 });
 
+test.each([
+  ["ADD FOREIGN KEY (id) REFERENCES p (id)", []],
+  ["ADD FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE", [36173]],
+  ["DROP FOREIGN KEY plain", []],
+  ["DROP FOREIGN KEY follows", [36173]],
+])("without shard-mode, one shard's %s gives the doubts %j", async (change, codes) => {
+  const keys = `CONSTRAINT plain FOREIGN KEY (a) REFERENCES p (id), CONSTRAINT follows FOREIGN KEY (b) REFERENCES p (id) ON DELETE SET NULL`;
+  const config = await prepare(source, target, {
+    copied: `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE s (id INT PRIMARY KEY, a INT, b INT, ${keys})`,
+    logged: `CREATE TABLE s2 LIKE s; ALTER TABLE s ${change}`,
+  });
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "s?", targetTable: "s" }];
+  expect((await doubtsOf({ ...config, routes })).map(({ code }) => code).filter((code) => code !== 26107)).toEqual(codes);
+});
+
+test("without shard-mode, a new table that meets one of another schema in the target is a warning", async () => {
+  await source.sql("DROP DATABASE IF EXISTS e");
+  const logged = "CREATE DATABASE e; CREATE TABLE e.u LIKE t; CREATE TABLE e.t LIKE t";
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged });
+  expect(await warningsOf({ ...config, routes: [intoD] })).toMatchObject([
+    { code: 36177, detail: expect.stringContaining("`e`.`t` shares") },
+  ]);
+  await source.sql("DROP DATABASE e");
+});
+
 test("in optimistic mode, shards may lack a column that has no default", async () => {
   const added = onBoth("ADD n INT NOT NULL", "INSERT s2 VALUES (2, 20200101)");
   expect(await mergedWarnings("optimistic", `${added}; ${onBoth("DROP at", "INSERT s1 VALUES (3, 3)")}`)).toEqual([]);

@@ -16,7 +16,7 @@ import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import { hasRows } from "../live/servers.ts";
 import { shardName, tableName } from "../shard/core/group.ts";
-import { refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
+import { changesCascades, refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
@@ -61,8 +61,8 @@ export async function refuseOtherExtracts(
 }
 
 /**
- * Throws 36151 if the ALTER would destroy or change the values of another source table, and warns if it may fill a new column wrongly.
- * `statements` is null if the text does not parse.
+ * Throws 36151 if the ALTER would destroy or change the values of another source table, and warns if it may fill a new column wrongly
+ * or change its cascades. `statements` is null if the text does not parse.
  */
 export async function refuseSharedAlter(
   options: DdlHandlerOptions,
@@ -80,9 +80,14 @@ export async function refuseSharedAlter(
   const session = sessionFacts(event, collationNames);
   const loss = parts === undefined ? "cannot be parsed, and may change values" : valueLoss(parts, there, flavor, session);
   const uneven = unevenColumns(parts ?? [], there, flavor, session);
-  const merged = loss === null && uneven.length === 0 ? null : await firstMerged(options, [table], event, signal);
+  const movesCascades = changesCascades(parts ?? [], there);
+  const merged = loss === null && uneven.length === 0 && !movesCascades ? null : await firstMerged(options, [table], event, signal);
   if (merged === null) return;
   if (loss !== null) throw dmErrors.shardValuesMixed([merged.shard, loss, merged.target]);
+  if (movesCascades) {
+    const reason = `a cascading foreign key was added to or dropped from ${merged.target} for all its shards at once`;
+    definitions.warnOfRows(reason, () => dmErrors.rowsInDoubt([merged.shard, reason]));
+  }
   for (const { name, reason } of uneven)
     definitions.warnOfRows(`${merged.target} ${name} ${reason}`, () =>
       dmErrors.shardValues([quoteIdentifier(name), merged.target, reason]),
@@ -102,29 +107,22 @@ export async function warnOfLeftovers(
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);
-  await warnOfTakenName(options, table, route, signal);
+  await warnOfNewMerge(options, table, route, signal);
   const isFilled = await hasRows(target, bytesOf(name), signal).catch(nullWhenClosed);
   if (isFilled === true && !(await isMerged(options, table, event, signal)))
     definitions.warnOfRows(`${name} had rows`, () => dmErrors.leftoverRows([name]));
 }
 
-/** A route that renames one table is not meant as a merge with a table that has the new name in the source too. */
-async function warnOfTakenName(options: DdlHandlerOptions, table: PlaceName, route: Route, signal: AbortSignal): Promise<void> {
+/** The prechecks see only the merges that exist at the start. A route that gives one name to a pattern asks for later ones too. */
+async function warnOfNewMerge(options: DdlHandlerOptions, table: PlaceName, route: Route, signal: AbortSignal): Promise<void> {
   const { shards, router, taskTables, definitions } = options;
-  const { names, isComplete } = router.sourcesOf(table.schema, route);
-  if (shards !== null || !isComplete || names.length < 2) return;
-  const other = (await taskTables(signal)).find(
-    (each) =>
-      each.isOwnSource &&
-      each.schema === table.schema &&
-      each.table !== table.name &&
-      tableName(each.route) === tableName(route) &&
-      [each.table, table.name].includes(route.table),
-  );
+  if (shards !== null || !router.sourcesOf(table.schema, route).isComplete) return;
+  const target = tableName(route);
+  const isSelf = (each: TaskTable) => each.isOwnSource && each.schema === table.schema && each.table === table.name;
+  const other = (await taskTables(signal)).find((each) => !isSelf(each) && tableName(each.route) === target);
   if (other === undefined) return;
-  const name = quoteTable(table.schema, table.name);
-  const reason = `a route makes it share ${tableName(route)} with ${quoteTable(other.schema, other.table)}`;
-  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+  const names = [quoteTable(table.schema, table.name), `${quoteTable(other.schema, other.table)} of ${other.source}`, target] as const;
+  definitions.warnOfRows(`${target} is merged`, () => dmErrors.newMerge([...names]));
 }
 
 /** Adding a column that the target has already is skipped, so its rows keep values that the source's need not get. */

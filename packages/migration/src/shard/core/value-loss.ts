@@ -12,6 +12,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 import { dropsDuplicates, followsRow, retiredBy } from "./change.ts";
 import { columnOf, fillsAlike, hasKey, holds, nameOf, readsClock } from "./structure.ts";
 
@@ -59,6 +60,20 @@ export function unevenColumns(
     return fillsAlike(spelled(column, target, flavor, session) ?? there, there)
       ? []
       : [{ name, reason: "the target already has it with another default" }];
+  });
+}
+
+/** Whether the ALTER starts or ends a cascade in the target, where it also acts on the rows of shards that have yet to run it. */
+export function changesCascades(parts: readonly DdlStatement[], { foreignKeys }: TableDefinition): boolean {
+  const cascades = (key?: { readonly onDelete?: string | undefined; readonly onUpdate?: string | undefined }) =>
+    isCascading([key?.onDelete, key?.onUpdate]);
+  const clauses = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
+  return clauses.some((clause) => {
+    if (clause.kind === "addForeignKey") return cascades(clause.foreignKey.references);
+    if (clause.kind !== "dropForeignKey" && clause.kind !== "dropConstraint") return false;
+    const named = foreignKeys.find(({ name }) => name.toLowerCase() === clause.name.toLowerCase());
+    // Generated names begin with the table's, and differ between families.
+    return named === undefined ? clause.kind === "dropForeignKey" && foreignKeys.some(cascades) : cascades(named);
   });
 }
 
