@@ -11,7 +11,35 @@ const login =
 const startAgain =
   "The source has purged logs that the task still needs, so it cannot resume from here. Copy again: `stop-task`, then `start-task --remove-meta`; rows that the source has deleted meanwhile must be removed from the target first.";
 
+const otherColumn =
+  "The target does not take this generated column. Please create the table there yourself with a plain column instead, which gets the source's values, then `resume-task`; for an ALTER, use `binlog replace`.";
+const otherType =
+  "The target lacks this type. Please create the table there yourself with another one, such as BLOB, then `resume-task`; for an ALTER, use `binlog replace`.";
+
+/** Refusals after which the user is asked to make or change the target's table. */
+const tableSteps: ReadonlyMap<number, string> = new Map([
+  [
+    1115,
+    "The target lacks this charset. Please convert the table or database to utf8mb4 in the source, or leave it out of the task, and start again with `--remove-meta`.",
+  ],
+  [
+    1416,
+    "A geometry is empty, as MariaDB leaves it in a new NOT NULL column, and no server accepts that. Please change the target's column to LONGBLOB until the source has filled it, then `resume-task`.",
+  ],
+  [1901, otherColumn],
+  [3102, otherColumn],
+  [3763, otherColumn],
+  [
+    3819,
+    "A row breaks a check, as the '' does that MariaDB leaves in a new JSON NOT NULL column. Please drop the check in the target with `ALTER TABLE … DROP CHECK`, then `resume-task`.",
+  ],
+  [4161, otherType],
+]);
+
+export const asksForOtherTable = (errno: number): boolean => tableSteps.has(errno);
+
 const steps: ReadonlyMap<number, string> = new Map([
+  ...tableSteps,
   [1005, "Please check the server's error for why the table cannot be created (disk space, privileges), fix it, then `resume-task`."],
   [1021, makeRoom],
   [1044, grant],
@@ -28,6 +56,10 @@ const steps: ReadonlyMap<number, string> = new Map([
   [1205, "Please look for the session that holds the lock, then `resume-task`."],
   [1227, grant],
   [1236, startAgain],
+  [
+    1235,
+    "The target lacks this feature. Please create the table there yourself without it, then `resume-task`; for an ALTER, use `binlog replace`.",
+  ],
   [1290, "Please make the server writable (`read_only`), then `resume-task`."],
   [1785, "Please convert the table in the target with `ALTER TABLE … ENGINE=InnoDB`, then `resume-task`."],
   [1836, "Please make the server writable (`read_only`), then `resume-task`."],

@@ -3,7 +3,7 @@ import { type Connection, quoteTable } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
+import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
@@ -27,6 +27,7 @@ export async function structureProblems(
   const prepared = new Set<string>();
   const schemas: RoutedSchema[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
+  const version = commentVersion(target.serverVersion);
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
     const { subtask, connection, tables } = source;
@@ -65,11 +66,11 @@ export async function structureProblems(
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
       ];
       // A task that continues may have finished its copy.
-      if (there === null && (isFresh || continues) && dialect !== connection.flavor)
-        problems.push(...creationProblems(own.definition, dialect, isFresh ? "fail" : "warn"));
+      if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))
+        problems.push(...creationProblems(own.definition, { dialect, version }, isFresh ? "fail" : "warn"));
       const columns = extracted.map(({ column }) => column);
       problems.push(
-        ...tableProblems(own.definition, charsets, target.isTiDB),
+        ...tableProblems(own.definition, charsets, target.isTiDB, isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn"),
         ...risks.map(warning),
         ...targetProblems(own.definition, there, { schema, table }, columns),
       );

@@ -126,6 +126,7 @@ export async function prepareTargetTable(
       const { sql, notes } = targetCreateTable(withExtracted({ ...definition, schema: route.schema, name: route.table }, route), {
         dialect: dialectOf(target),
         collations: target.collations,
+        version: commentVersion(target.serverVersion),
       });
       for (const note of notes) options.log?.warn("the statement differs in the target", { note, table: textOf(name) });
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
@@ -290,7 +291,7 @@ export async function targetHasStricterKey(target: Target, source: TableDefiniti
   return found === null ? getsStricterKey(source, dialect, target.collations) : hasStricterKey(source, found.definition, dialect);
 }
 
-async function readTargetTable(
+export async function readTargetTable(
   target: Target,
   route: Route,
   signal: AbortSignal,

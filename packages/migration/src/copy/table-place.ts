@@ -1,12 +1,23 @@
 /** A table in the target as the copy leaves it: made, finished, or taken out again. Each step is written down beside the rows. */
+import { isCodedError } from "@skein/base";
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
+import { asksForOtherTable } from "../next-step.ts";
+import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
-import { createSchema, explainDuplicate, finishTargetTable, prepareTargetTable, type TargetTablePlace, targetName } from "./structures.ts";
+import {
+  createSchema,
+  explainDuplicate,
+  finishTargetTable,
+  prepareTargetTable,
+  readTargetTable,
+  type TargetTablePlace,
+  targetName,
+} from "./structures.ts";
 
 const rowsRemovedAtOnce = 50_000;
 
@@ -19,7 +30,7 @@ export async function finishTable(run: CopyRun, table: CopyTable, high: Position
   move(table, { kind: "finish" });
 }
 
-/** The error to report for a failed write. A table whose key the user is asked to change must not be dropped when the copy resumes. */
+/** The error to report for a failed write. A table that the user is asked to change must not be dropped when the copy resumes. */
 export async function failedWrite(
   run: CopyRun,
   table: CopyTable,
@@ -29,7 +40,9 @@ export async function failedWrite(
 ): Promise<unknown> {
   const error = explainDuplicate(cause, place);
   const { isTargetOurs, definition } = table.row;
-  if (dmErrors.stricterKey.is(error) && isTargetOurs && definition !== null) {
+  const isToChange =
+    dmErrors.stricterKey.is(error) || dmErrors.valueNotInMysql.is(error) || asksForOtherTable(refusalIn(error)?.errno ?? 0);
+  if (isToChange && isTargetOurs && definition !== null) {
     await finishTargetTable(run.target, definition, table.route, { isOurs: true, nextNumber: 0n }, signal);
     await saveRow(run, table, { isTargetOurs: false });
   }
@@ -50,7 +63,9 @@ export async function makePlace(
   const isIndexReferenced = source.definition.indexes.some(
     ({ kind, parts }) => kind === "index" && run.referenced.has(referenceKey(table.schema, table.table, parts[0]?.column)),
   );
-  return await prepareTargetTable(run.target, source, table.route, signal, {
+  // If another family refuses an index on a generated column, it must say so before the rows are copied.
+  const mayBeRefused = run.flavor !== run.target.flavor && source.definition.columns.some(({ generated }) => generated !== undefined);
+  const preparing = prepareTargetTable(run.target, source, table.route, signal, {
     flavor: run.flavor,
     router: run.router,
     isJsonExact: run.isJsonExact,
@@ -58,9 +73,15 @@ export async function makePlace(
     floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
     referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
     // Other writers to the target table would wait for the index, or finish before it exists.
-    lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced,
+    lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced && !mayBeRefused,
     // Recorded first, so that after a crash the next worker knows it may drop the table if the source's has changed.
     beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
+  });
+  return await preparing.catch(async (error: unknown) => {
+    // The user may create it now, and a resumed copy must not drop that.
+    if (isCodedError(error) && table.row.isTargetOurs && (await readTargetTable(run.target, table.route, signal)) === null)
+      await saveRow(run, table, { isTargetOurs: false });
+    throw error;
   });
 }
 

@@ -6,6 +6,8 @@ import { checkTask } from "../check/check-task.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { openSource } from "../copy/source.ts";
+import { asCodedError } from "../errors.ts";
+import { withNextStep } from "../next-step.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
@@ -494,6 +496,48 @@ test("tables that MySQL cannot have fail the precheck by name, unless the target
     expect.stringMatching(/44020.*table `d`.`n`: .* the sequence in the default of column id/),
     expect.stringMatching(/44020.*table `d`.`p`: .* the period span/),
   ]);
+});
+
+test("a charset or a type that the target lacks fails the precheck by name", async () => {
+  const logged = "CREATE TABLE g (id INT PRIMARY KEY, s CHAR(2) CHARSET gb18030); CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(2))";
+  const failures = async (target: DatabaseServer) => {
+    const config = await prepare(mysql9, target, { copied: "DO 0", logged });
+    const { report } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+    return report.results
+      .flatMap(({ errors = [] }) => errors)
+      .flatMap(({ severity, short_error }) => (severity === "fail" ? short_error : []));
+  };
+  expect(await failures(mariadb11)).toEqual([expect.stringContaining("ALTER TABLE `d`.`g` CONVERT TO")]);
+  expect(await failures(mysql8)).toEqual([expect.stringMatching(/44020.*table `d`.`v`: .* the type vector/)]);
+});
+
+test.each([
+  {
+    advice: "DROP CHECK",
+    pair: () => [mariadb10, mysql9] as const,
+    copied: "CREATE TABLE t (id INT); INSERT t VALUES (1); ALTER TABLE t ADD j JSON NOT NULL",
+    remedy: "ALTER TABLE d.t DROP CHECK t_chk_1",
+  },
+  {
+    advice: "LONGBLOB",
+    pair: () => [mariadb10, mariadb11] as const,
+    copied: "CREATE TABLE t (id INT); INSERT t VALUES (1); ALTER TABLE t ADD g POINT NOT NULL",
+    remedy: "ALTER TABLE d.t MODIFY g LONGBLOB NOT NULL",
+  },
+  {
+    advice: "plain column",
+    pair: () => [mysql8, mariadb10] as const,
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, c CHAR(5), n INT AS (LENGTH(c)), KEY (n)); INSERT t (id, c) VALUES (1, 'a')",
+    remedy: "CREATE TABLE d.t (id INT PRIMARY KEY, c CHAR(5), n INT)",
+  },
+])("a copy that stops with the advice $advice resumes once that is followed", async ({ advice, pair, copied, remedy }) => {
+  const [source, target] = pair();
+  const error = await prepare(source, target, { copied, logged: "DO 0" }).catch((thrown: unknown) => withNextStep(asCodedError(thrown)));
+  expect(error).toMatchObject({ detail: expect.stringContaining("`d`.`t`"), workaround: expect.stringContaining(advice) });
+  await target.sql(remedy);
+  await using copy = createCopyUnit(world, testSubtask(source, target, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  expect(await target.sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
 });
 
 describe.each([

@@ -350,7 +350,7 @@ class FencedTarget implements Target {
         this.#drop(runner); // its session settings are those of one statement
       }
     };
-    return await this.#retried(run, options, () => true);
+    return await this.#retried(run, options, () => true, sql);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -365,6 +365,8 @@ class FencedTarget implements Target {
     run: (connection: Connection, mark: CommitMark, signal: AbortSignal) => Promise<T>,
     options: TransactionOptions,
     repeat: () => boolean,
+    /** Named for a failure that is not one statement's. */
+    subject = "a transaction of the task",
   ): Promise<T> {
     const signal = AbortSignal.any([options.signal ?? this.#options.signal, this.#closed.signal]);
     using _place = await this.#places.acquire(signal);
@@ -390,7 +392,7 @@ class FencedTarget implements Target {
             }
           } else if (!repeat()) throw dmErrors.databaseInvalidConnection([], error.cause);
         }
-        const statement = error instanceof StatementFailure ? error.statement : "BEGIN";
+        const statement = error instanceof StatementFailure ? error.statement : subject;
         const cause: unknown = error instanceof StatementFailure || error instanceof UnknownOutcome ? error.cause : error;
         await this.#waitForRetry(cause, tries, backoff, signal, statement);
       }

@@ -26,15 +26,20 @@ function isRowKey(table: TableDefinition, index: IndexDefinition): boolean {
   });
 }
 
-/** Problems of a single table. `charsets` lists those that the target supports. */
-export function tableProblems(table: TableDefinition, charsets: ReadonlySet<string>, isTiDB = false): CheckProblem[] {
+/** Problems of a single table. `charsets` lists those that the target supports, and only those can it convert text from. */
+export function tableProblems(
+  table: TableDefinition,
+  charsets: ReadonlySet<string>,
+  isTiDB = false,
+  severity: CheckProblem["severity"] = "warn",
+): CheckProblem[] {
   const problems: CheckProblem[] = [];
   const isKnown = (charset: string) => charsets.has(charset) || (charset === "utf8mb3" && charsets.has("utf8"));
   for (const charset of new Set(table.columns.map(({ type }) => type.charset ?? ""))) {
     if (charset !== "" && !isKnown(charset)) {
       problems.push({
-        severity: "warn",
-        short_error: `table ${quoted(table)} has columns of charset ${charset}, which the target does not support`,
+        severity,
+        short_error: `table ${quoted(table)} has columns of charset ${charset}, which the target does not support; in the source, run ALTER TABLE ${quoted(table)} CONVERT TO CHARACTER SET utf8mb4, or leave it out of the task`,
       });
     }
   }
@@ -50,10 +55,14 @@ export function tableProblems(table: TableDefinition, charsets: ReadonlySet<stri
   return problems;
 }
 
-/** For a table that the copy has to create in a target of another family. */
-export function creationProblems(table: TableDefinition, dialect: DdlDialect, severity: CheckProblem["severity"]): CheckProblem[] {
+/** For a table that the copy has to create in a target of another family or version. */
+export function creationProblems(
+  table: TableDefinition,
+  target: { readonly dialect: DdlDialect; readonly version: number },
+  severity: CheckProblem["severity"],
+): CheckProblem[] {
   try {
-    targetCreateTable(table, { dialect });
+    targetCreateTable(table, target);
     return [];
   } catch (error) {
     if (!ddlErrors.noEqual.is(error)) throw error;
