@@ -36,7 +36,7 @@ export const databaseKeys = block({
     ...part(
       "session",
       Type.Record(Type.String(), Type.String(), { default: {} }),
-      "session variables; Skein sets `foreign_key_checks`, `time_zone`, `autocommit` and the connection's character set itself",
+      "session variables; Skein sets `sql_mode`, `foreign_key_checks`, `time_zone`, `autocommit` and the connection's character set itself",
     ),
     api: { path: "session" },
   },

@@ -498,6 +498,13 @@ test("tables that MySQL cannot have fail the precheck by name, unless the target
   ]);
 });
 
+test("an sql_mode in the target's session changes no value", async () => {
+  const logged = "SET sql_mode = 'ALLOW_INVALID_DATES'; INSERT t VALUES (1, '1980-00-00'), (2, '2020-02-30')";
+  const config = await prepare(mariadb10, mariadb11, { copied: "CREATE TABLE t (id INT PRIMARY KEY, d DATE)", logged });
+  await catchUp({ ...config, to: { ...config.to, session: { sql_mode: "ANSI_QUOTES,NO_ZERO_IN_DATE,NO_ZERO_DATE" } } });
+  expect(await expectEqual(mariadb10, mariadb11, "d")).toBe(2);
+});
+
 test("a charset or a type that the target lacks fails the precheck by name", async () => {
   const logged = "CREATE TABLE g (id INT PRIMARY KEY, s CHAR(2) CHARSET gb18030); CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(2))";
   const failures = async (target: DatabaseServer) => {

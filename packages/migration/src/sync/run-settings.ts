@@ -33,8 +33,9 @@ export function targetConfig(config: SubtaskConfig, connections: number): Target
     sourceId: config.sourceId,
     metaSchema: config.metaSchema,
     connectionsMax: Math.max(2, connections),
+    session: config.to.session,
     // Accept whatever the source accepted. Tables that are narrower in the target use strict mode separately.
-    session: { sql_mode: lenientMode, ...config.to.session },
+    sqlMode: lenientMode,
   };
 }
 

@@ -37,8 +37,10 @@ export interface TargetConfig {
   readonly metaSchema: string;
   /** Worker connections. Two more are used for control and for fencing DDL. */
   readonly connectionsMax: number;
-  /** Session variables of the user, over those that the target needs for exactness. */
+  /** Session variables of the user. Those that exactness depends on are overridden. */
   readonly session?: Readonly<Record<string, string>>;
+  /** Default: strict. */
+  readonly sqlMode?: string;
   /** Attempts per transaction on lock timeouts, deadlocks and lost connections. Default 100. */
   readonly retryCountMax?: number;
   /** Longest wait between two tries. Default 3 s. */
@@ -513,7 +515,7 @@ class FencedTarget implements Target {
         ...(this.flavor === "mariadb" ? { check_constraint_checks: "0" } : {}),
         ...this.#config.session,
         ...fixedSession,
-        sql_mode: `${this.#config.session?.["sql_mode"] ?? strictMode},NO_AUTO_VALUE_ON_ZERO`.replace(/^,/, ""),
+        sql_mode: this.#config.sqlMode ?? strictMode,
         time_zone: "+00:00",
         // Tables and rows arrive in any order. Replication turns the checks on for the changes that must cascade.
         foreign_key_checks: "0",
