@@ -1,9 +1,11 @@
-import { nodeWorld } from "@skein/base";
+import { nodeWorld, Secret } from "@skein/base";
 import { startMariadb } from "@skein/servers";
 import { expect, test } from "vitest";
 import { testSubtask } from "../testing/subtask.ts";
 import { settleScope } from "./changed-scope.ts";
+import { splitTables } from "./core/scopes.ts";
 import { connect } from "./servers.ts";
+import { surveyAdded } from "./survey.ts";
 
 test("a table that comes into a stopped task is added if it is empty in the target, and has a warning until then", async () => {
   const [world, { signal }] = [nodeWorld(), new AbortController()];
@@ -37,4 +39,11 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   for (const _ of ["first", "again"]) expect(await startWith("a", "b")).toEqual({ isAdding: true, codes: [] });
   mode = "incremental";
   await expect(startWith("a", "b")).rejects.toMatchObject({ code: 36181 });
+
+  await server.sql(`CREATE TABLE d.p (id INT PRIMARY KEY); CREATE TABLE d.c (id INT REFERENCES d.p (id) ON DELETE CASCADE);
+    CREATE USER reader IDENTIFIED BY 'reader'; GRANT SELECT ON *.* TO reader`);
+  await using reader = await connect(world, { ...task.from, user: "reader", password: new Secret("reader") }, signal);
+  const withoutChild = { ...task, blockAllowList: { ...task.blockAllowList, ignoreTables: [{ schema: "d", table: "c" }] } };
+  const survey = surveyAdded({ source: reader, target: connection, config: task, signal }, splitTables([withoutChild], task));
+  await expect(survey, "an account that may only read sees a cascade too").rejects.toMatchObject({ code: 38152 });
 });

@@ -1,9 +1,11 @@
 /** Which of the source's tables an update adds, and whether their history can be copied correctly. */
 import { type Connection, quoteTable, quoteText } from "@skein/mysql";
+import { readTables } from "../check/source-facts.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import type { Route } from "../filter/core/router.ts";
 import type { TableSelection } from "../filter/core/table-selection.ts";
+import { isCascading } from "../sync/core/foreign-key-roles.ts";
 import type { Split } from "./core/scopes.ts";
 import { addedIdPrefix } from "./saved-scopes.ts";
 import { hasRows, metaName, rowsIfThere } from "./servers.ts";
@@ -16,6 +18,8 @@ export interface Servers {
 }
 
 export interface RoutedTable {
+  readonly schema: string;
+  readonly table: string;
   /** Quoted names. */
   readonly from: string;
   readonly to: string;
@@ -27,7 +31,7 @@ export async function tablesOf({ source, signal }: Servers, { filter, router }: 
   return ((await rowsIfThere(source, sql, signal)) ?? []).flatMap(([schema = "", table = ""]) => {
     if (!filter.tableAllowed(schema, table)) return [];
     const route = router.route(schema, table);
-    return [{ from: quoteTable(schema, table), to: quoteTable(route.schema, route.table), route }];
+    return [{ schema, table, from: quoteTable(schema, table), to: quoteTable(route.schema, route.table), route }];
   });
 }
 
@@ -69,15 +73,18 @@ function hasOtherSource({ target, config, signal }: Servers, { schema, table }: 
 }
 
 /** The target repeats cascades, which is correct only while both tables are at the same position. */
-async function refuseCascades({ source, signal }: Servers, { kept, added }: Split): Promise<void> {
-  const sql =
-    "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS " +
-    "WHERE DELETE_RULE NOT IN ('RESTRICT', 'NO ACTION') OR UPDATE_RULE NOT IN ('RESTRICT', 'NO ACTION')";
-  for (const [schema = "", table = "", parentSchema = "", parent = ""] of (await rowsIfThere(source, sql, signal)) ?? []) {
-    const ends: [string, string][] = [
-      [schema, table],
-      [parentSchema, parent],
-    ];
+async function refuseCascades(servers: Servers, { kept, added }: Split): Promise<void> {
+  const names = [...(await tablesOf(servers, added)), ...(await tablesOf(servers, kept))];
+  // MariaDB's information_schema shows no foreign keys to an account that may only read.
+  const cascades = (await readTables(servers.source, names, servers.signal)).flatMap(({ schema, table, definition }) =>
+    (definition?.foreignKeys ?? [])
+      .filter(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))
+      .map(({ referencedSchema, referencedTable }): [string, string][] => [
+        [schema, table],
+        [referencedSchema ?? schema, referencedTable],
+      ]),
+  );
+  for (const ends of cascades) {
     const [one, other] = [added, kept].map(({ filter }) => ends.find((end) => filter.tableAllowed(...end)));
     if (one !== undefined && other !== undefined) throw dmErrors.addedTableCascades([quoteTable(...one), quoteTable(...other)]);
   }
