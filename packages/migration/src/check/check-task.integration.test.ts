@@ -8,6 +8,7 @@ import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
+import { saveScope } from "../live/saved-scopes.ts";
 import { checkTask } from "./check-task.ts";
 
 const world = nodeWorld();
@@ -181,6 +182,22 @@ describe.each([
     await server.sql("TRUNCATE target_db.once");
     expect(await codes("all")).toEqual(["26116"]);
     expect(await codes("all", true)).toEqual([]);
+    await using target = await openConnection(world, endpointOf(task.to), { mode: "text" });
+    await saveScope(target, { ...task, blockAllowList: only("shop") }, "used_scope", new AbortController().signal);
+    expect(await codes("all")).toEqual([]);
+  });
+
+  test("indexes that an abandoned copy has not built are named, unless that copy continues", async () => {
+    await server.sql("CREATE DATABASE half; CREATE TABLE half.t (id INT PRIMARY KEY, v INT, KEY k (v)); INSERT half.t VALUES (1, 1)");
+    const task = subtask({ name: "half", blockAllowList: only("half"), routes: [{ ...route("t", "half"), targetTable: "half" }] });
+    await using copy = createCopyUnit(world, task, { worker: "w" });
+    await copy.run(new AbortController().signal);
+    await server.sql("ALTER TABLE target_db.half DROP KEY k; UPDATE dm_meta.half_copy_table SET state = 'copying'");
+    const text = async (removesMeta: boolean) => (await checkTask(world, [task], { removesMeta })).text;
+    expect(await text(true)).toContain("run ALTER TABLE `target_db`.`half` ADD KEY `k` (`v`)");
+    expect(await text(false)).not.toContain("lacks indexes");
+    await server.sql("ALTER TABLE target_db.half ADD KEY other (v)");
+    expect(await text(true)).not.toContain("lacks indexes");
   });
 
   test("a misspelt table gets a warning", async () => {

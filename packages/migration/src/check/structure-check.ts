@@ -7,11 +7,11 @@ import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from ".
 import { createFilterRisks } from "./core/filter-risks.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
-import { creationProblems, tableProblems, targetProblems } from "./core/structure.ts";
+import { creationProblems, indexProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
-import { earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
+import { earlierCopyRisks, halfCopiedTables, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -43,6 +43,7 @@ export async function structureProblems(
       routed.map(({ route }) => route),
       signal,
     );
+    const halfCopied = continues ? await halfCopiedTables(source, target, signal) : null;
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = replicates && (await logsCascades(connection, signal));
@@ -68,6 +69,8 @@ export async function structureProblems(
       // A task that continues may have finished its copy.
       if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))
         problems.push(...creationProblems(own.definition, { dialect, version }, isFresh ? "fail" : "warn"));
+      if (there !== null && isFresh && halfCopied?.has(quoteTable(own.schema, own.table)) !== true)
+        problems.push(...indexProblems(own.definition, there, dialect));
       const columns = extracted.map(({ column }) => column);
       problems.push(
         ...tableProblems(own.definition, charsets, target.isTiDB, isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn"),

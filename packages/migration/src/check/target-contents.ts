@@ -4,7 +4,8 @@ import { type Connection, MysqlServerError, quoteTable, quoteText } from "@skein
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
-import { hasRows } from "../live/servers.ts";
+import { loadScopes } from "../live/saved-scopes.ts";
+import { hasRows, metaName } from "../live/servers.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import type { Source } from "./source-facts.ts";
 
@@ -58,13 +59,23 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   );
   const copied = new Set(filled.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
   for (const server of [connection, target]) await limitLockWaits(server, signal);
+  // A table that the task has run without is copied when it comes back.
+  const used = (await hasRecord("used_scope")) ? (await loadScopes(target, subtask, "used_scope", signal)).map(selectionOf) : [];
   const risks: CodedError[] = [];
   for (const { schema, table, route } of routedTables(origin)) {
+    if (used.some(({ filter }) => !filter.tableAllowed(schema, table))) continue;
     const [from, to] = [quoteTable(schema, table), quoteTable(route.schema, route.table)];
     if (copied.has(from) && (await hasRowsIfTold(target, to, signal)) === false && (await hasRowsIfTold(connection, from, signal)) === true)
       risks.push(dmErrors.emptiedTable([to]));
   }
   return risks;
+}
+
+/** The quoted source tables whose copy has begun and will add their indexes at its end. */
+export async function halfCopiedTables({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<Set<string>> {
+  const own = `id = ${quoteText(subtask.sourceId)} AND target_is_ours = 1 AND state <> 'finished'`;
+  const rows = await rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, "copy_table")} WHERE ${own}`, signal);
+  return new Set(rows.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
 }
 
 /** Tables that one of the other tasks already replicates from the same source to the same place. */

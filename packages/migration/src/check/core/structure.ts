@@ -7,6 +7,7 @@ import {
   type TableDefinition,
   targetCreateTable,
 } from "@skein/mysql";
+import { addIndexes } from "../../copy/core/late-indexes.ts";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 import type { CheckProblem } from "./report.ts";
 
@@ -129,6 +130,23 @@ export function targetProblems(
   return problems;
 }
 
+/** For a table that the copy finds in the target. One that an abandoned copy has made lacks the indexes that were to be built last. */
+export function indexProblems(source: TableDefinition, existing: TableDefinition, dialect: DdlDialect): CheckProblem[] {
+  const there = new Set(existing.indexes.map(partsOf));
+  // MariaDB has no index on an expression.
+  const isMissing = (index: IndexDefinition) =>
+    !there.has(partsOf(index)) && (dialect !== "mariadb" || index.parts.every(({ column }) => column !== null));
+  const indexes = source.indexes.filter((index) => index.kind !== "index" || isMissing(index));
+  const alter = addIndexes(existing, { ...source, indexes }, existing, dialect);
+  if (alter === null) return [];
+  return [
+    {
+      severity: "warn",
+      short_error: `${quoted(existing)} lacks indexes of ${quoted(source)}, and the copy adds none to an existing table; run ${alter}`,
+    },
+  ];
+}
+
 const textOf = (value: string | null | undefined) => value ?? "";
 
 /** CHAR drops trailing spaces and BINARY pads with zeros, even if they are long enough. */
@@ -142,9 +160,11 @@ function hasOwnValue(column: ColumnDefinition): boolean {
 }
 
 function keysOf(table: TableDefinition): string[] {
-  return table.indexes
-    .filter(({ kind }) => kind === "primary" || kind === "unique")
-    .map(({ parts }) => parts.map(({ column, expression }) => (column ?? expression ?? "").toLowerCase()).join(", "));
+  return table.indexes.filter(({ kind }) => kind === "primary" || kind === "unique").map(partsOf);
+}
+
+function partsOf({ parts }: IndexDefinition): string {
+  return parts.map(({ column, expression }) => (column ?? expression ?? "").toLowerCase()).join(", ");
 }
 
 /** Tables that a route merges must be alike; in optimistic mode, one may have columns that another lacks. */
