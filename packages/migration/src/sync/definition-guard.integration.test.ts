@@ -276,6 +276,15 @@ test.each([
   expect(await warningsOf(config)).toContainEqual(expect.objectContaining({ code: 36173, detail: expect.stringContaining("skipped") }));
 });
 
+test("a table that is replaced, and that a filter keeps from being dropped, is reported", async () => {
+  const history = {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",
+    logged: "CREATE OR REPLACE TABLE t (id INT PRIMARY KEY)",
+  };
+  const config = await prepare(source, target, history);
+  expect(await warningsOf({ ...config, filters: [filter("*", "drop table")] })).toMatchObject([{ code: 36156 }]);
+});
+
 test("a new table whose name a route has given to another is a warning", async () => {
   const config = await prepare(source, target, { copied: "CREATE TABLE t (id INT PRIMARY KEY)", logged: "CREATE TABLE u LIKE t" });
   const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };

@@ -3,7 +3,7 @@ import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
-import { check } from "./testing/history.ts";
+import { catchUp, check, prepare } from "./testing/history.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 test.each([
@@ -37,7 +37,7 @@ test.each([
   },
 );
 
-test("rows from before an ALTER of an ENUM and a SET are read only if the target has their first members", async () => {
+test("rows from before an ALTER are not misread by a table that was made by hand in the target", async () => {
   await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
   await using target = await startMariadb(world);
   const copied = "CREATE TABLE t (id INT PRIMARY KEY, e ENUM('new','paid'), s SET('a','b'))";
@@ -45,4 +45,14 @@ test("rows from before an ALTER of an ENUM and a SET are read only if the target
     ALTER TABLE t MODIFY e ENUM('new','paid','void'), MODIFY s SET('a','b','c'); INSERT t VALUES (2, 'void', 'c')`;
   await check(source, target, { copied, logged });
   await check(source, target, { prepared: copied.replace("'new','paid'", "'paid','new'"), copied, logged, stopsWith: 44007 });
+  const signed = {
+    prepared: "CREATE TABLE t (id INT PRIMARY KEY, w INT, v INT)",
+    copied: "CREATE TABLE t (id INT PRIMARY KEY, v INT UNSIGNED, w INT)",
+  };
+  const [add, insert] = ["ALTER TABLE t ADD z INT", "INSERT t (id, v, w) VALUES (1, 10, 20)"];
+  for (const steps of [`${insert}; ${add}`, `${add}; ${insert}`]) {
+    await catchUp(await prepare(source, target, { ...signed, logged: steps }));
+    expect(await target.sql("SELECT v, w FROM d.t")).toEqual([{ v: "10", w: "20" }]);
+  }
+  await check(source, target, { ...signed, logged: `${insert.replace("10", "4000000000")}; ${add}`, stopsWith: 10006 });
 });

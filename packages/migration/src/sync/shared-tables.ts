@@ -23,7 +23,7 @@ import { sessionFacts } from "./core/ddl-session.ts";
 import type { Rename } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { isLetPass } from "./logged-ddl.ts";
+import { isLetPass, type LoggedDdl } from "./logged-ddl.ts";
 import { nullWhenClosed } from "./read-back.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
@@ -94,16 +94,12 @@ export async function refuseSharedAlter(
     );
 }
 
-/** A table that the source creates may have rows in the target already, as after a trial run. */
-export async function warnOfLeftovers(
-  options: DdlHandlerOptions,
-  { what, orReplace }: StatementOutline,
-  table: PlaceName,
-  event: QueryEvent,
-  signal: AbortSignal,
-): Promise<void> {
+/** A table that the source creates may have rows in the target already, as after a trial run or a DROP that a filter ignored. */
+export async function warnOfLeftovers(options: DdlHandlerOptions, logged: LoggedDdl, table: PlaceName, signal: AbortSignal): Promise<void> {
   const { tables, router, target, definitions } = options;
-  if (!what.startsWith("create table") || orReplace || !tables.isWanted(table.schema, table.name)) return;
+  const { outline, event } = logged;
+  if (outline?.what.startsWith("create table") !== true || !tables.isWanted(table.schema, table.name)) return;
+  if (logged.unfiltered([table]).length === 0 || (outline.orReplace && logged.isLetPass())) return;
   const route = router.route(table.schema, table.name);
   if ((await tables.targetDefinition(route.schema, route.table, signal).catch(nullWhenClosed)) === null) return;
   const name = tableName(route);

@@ -43,6 +43,7 @@ import {
 import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
+import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -186,7 +187,7 @@ export class Tables {
     const known = this.#known(schema, table);
     const now = renamed ?? { schema, name: table };
     const present = known === null ? await this.#fromSource(now.schema, now.name, signal) : null;
-    const target = known === null ? await this.#likeTarget(schema, table, signal) : null;
+    const target = known === null ? await this.#pastTarget(schema, table, renamed === null ? present : null, signal) : null;
     const definition =
       known ??
       (target !== null ? withSourceCharsets(target, await this.#asItWas(present, target, signal)) : renamed === null ? present : null);
@@ -231,7 +232,8 @@ export class Tables {
 
   /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
   async #guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const [there, present] = [await this.#likeTarget(schema, table, signal), await this.#fromSource(schema, table, signal)];
+    const present = await this.#fromSource(schema, table, signal);
+    const there = await this.#pastTarget(schema, table, present, signal);
     if (there === null || present === null) return null;
     const target = withSourceJson(there, present);
     if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
@@ -361,7 +363,7 @@ export class Tables {
       return tracked;
     }
     const present = await this.#fromSource(schema, table, signal);
-    const target = await this.#likeTarget(schema, table, signal);
+    const target = await this.#pastTarget(schema, table, present, signal);
     const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, signal);
     const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(present, target, signal);
     const definition = firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
@@ -393,6 +395,15 @@ export class Tables {
     }
     tracker.setTable(definition);
     this.#unsaved.set(keyOf(definition.schema, definition.name), definition);
+  }
+
+  /** The target's table as a guess at the source's earlier one. */
+  async #pastTarget(schema: string, table: string, present: TableDefinition | null, signal: AbortSignal): Promise<TableDefinition | null> {
+    const target = await this.#likeTarget(schema, table, signal);
+    // Spares most tables the search of the binlog.
+    if (target === null || present === null || withLayoutOf(target, present, new Set()) === target) return target;
+    const touched = touchedColumns(target, await this.#options.pending.list(signal));
+    return touched === null ? target : withLayoutOf(target, present, touched);
   }
 
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
