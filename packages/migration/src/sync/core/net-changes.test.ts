@@ -182,6 +182,23 @@ describe("statements", () => {
     ]);
   });
 
+  test("a row that is inserted into one shard and deleted from another takes the place of the old one", () => {
+    const columns = "(id INT NOT NULL, v INT, PRIMARY KEY (id))";
+    const [live, archive] = [
+      plan(`CREATE TABLE live ${columns}`, `CREATE TABLE t ${columns}`),
+      plan(`CREATE TABLE old ${columns}`, `CREATE TABLE t ${columns}`),
+    ];
+    const changes = new NetChanges();
+    changes.insert(archive, [1, 9], false);
+    changes.update(live, [1, 1], [1, 2], false);
+    expect(statementsOf(planBatch(changes, limits))).toEqual(["INSERT INTO `s`.`t` (`id`,`v`) VALUES (1,9)"]);
+    changes.delete(live, [1, 2], false);
+    expect(statementsOf(planBatch(changes, limits))).toEqual([
+      "DELETE FROM `s`.`t` WHERE `id` IN (1)",
+      "INSERT INTO `s`.`t` (`id`,`v`) VALUES (1,9)",
+    ]);
+  });
+
   test("a statement ends at its limits of rows and bytes", () => {
     const changes = new NetChanges();
     for (let id = 0; id < 7; id++) changes.insert(simple, [id, "v", 0], false);

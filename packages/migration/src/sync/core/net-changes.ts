@@ -180,8 +180,10 @@ export class NetChanges {
       return this.#put(to, plan, after, isSafe);
     }
     const entry = entries.get(to);
-    if (entry !== undefined) entry.after = { row: after, plan };
-    else entries.set(to, { before: { row: before, plan }, after: { row: after, plan }, image: after, plan });
+    if (entry === undefined) entries.set(to, { before: { row: before, plan }, after: { row: after, plan }, image: after, plan });
+    // The other shard's insert collides in the target, unless this one gives the key up.
+    else if (entry.before === null && isOtherShards(entry, plan)) this.#hasSharedKeys = true;
+    else entry.after = { row: after, plan };
   }
 
   addPartial(plan: TablePlan, { before, after, needsOrder }: PartialChange, isSafe: boolean): void {
@@ -237,7 +239,7 @@ export class NetChanges {
     const entries = this.#table(plan, isSafe);
     const entry = entries.get(key);
     if (entry === undefined) entries.set(key, { before: null, after: { row, plan }, image: row, plan });
-    else if (entry.after === null || entry.after.plan.sourceKey === plan.sourceKey) entry.after = { row, plan };
+    else if (!isOtherShards(entry, plan)) entry.after = { row, plan };
     else {
       // Merging the two would lose a row without the target ever seeing the duplicate.
       this.#hasSharedKeys = true;
@@ -249,6 +251,12 @@ export class NetChanges {
   #remove(entries: Map<string | number, Entry>, key: string | number, plan: TablePlan, row: Row): void {
     const entry = entries.get(key);
     if (entry === undefined) entries.set(key, { before: { row, plan }, after: null, image: row, plan });
-    else entry.after = null;
+    else if (!isOtherShards(entry, plan)) entry.after = null;
+    // The row has moved to another shard, whose copy takes the place of this one.
+    else entries.set(key, { ...entry, before: entry.before ?? { row, plan } });
   }
+}
+
+function isOtherShards({ after }: Entry, plan: TablePlan): boolean {
+  return after !== null && after.plan !== plan && after.plan.sourceKey !== plan.sourceKey;
 }
