@@ -3,7 +3,7 @@ import { dmErrors } from "../errors.ts";
 import { compileExpression } from "../expression/core/compile.ts";
 import { ExpressionError } from "../expression/core/parse.ts";
 import { createEventFilter, unknownEvents } from "../filter/core/event-filter.ts";
-import { PatternError } from "../filter/core/name-pattern.ts";
+import { PatternError, safeRegExp } from "../filter/core/name-pattern.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { at } from "./place.ts";
@@ -26,6 +26,15 @@ export function checkRoute(rule: RouteRule, where: string): void {
       if (value === "") throw new RangeError("is required");
     });
   withPatterns(where, () => createRouter([rule], { caseSensitive: false, sourceId: "" }));
+  for (const [name, extraction] of [
+    ["extract-table", rule.extractTable],
+    ["extract-schema", rule.extractSchema],
+    ["extract-source", rule.extractSource],
+  ] as const)
+    at(`${where}.${name}`, () => {
+      if (extraction !== null && safeRegExp(extraction.regexp).groupCount === 0)
+        throw new RangeError(`${JSON.stringify(extraction.regexp)} has no group; put the part that is the value in parentheses`);
+    });
 }
 
 export function checkAllowList(rules: TableFilterRules, where: string): void {

@@ -72,6 +72,11 @@ describe("task.yaml", () => {
     expect(() => admit(task(lists, ", block-allow-list: b"))).toThrow(/`db-name` is required.*pay.yaml:10: /);
   });
 
+  test("an extraction needs a group", () => {
+    const routes = "routes: {r: {schema-pattern: a, target-schema: b, extract-table: {table-regexp: 't_.*', target-column: c}}}";
+    expect(() => admit(task(routes, ", route-rules: [r]"))).toThrow(/routes.r.extract-table: "t_\.\*" has no group/);
+  });
+
   test("instances may be merged", () => {
     const yaml = task("  - <<: *one\n    source-id: s-2\nroutes: {r: {schema-pattern: a, target-schema: b}}", ", route-rules: [r]").replace(
       "- {",

@@ -41,7 +41,7 @@ import { type Change, describeChange, dropsDuplicates } from "./core/change.ts";
 import { type Request, type Run, type StatementPlace, type TableRef, tableName } from "./core/group.ts";
 import type { Cause } from "./core/holds.ts";
 import { asModify, dropPart, type Part, partsOf, refOf, withoutMethod } from "./core/parts.ts";
-import { addedClockColumns, rezonedColumns, structureOf } from "./core/structure.ts";
+import { addedClockColumns, columnOf, fillsAlike, nameOf, readsClock, rezonedColumns, structureOf } from "./core/structure.ts";
 import type { SourceShards } from "./source-shards.ts";
 
 export interface ShardDdlOptions extends DdlHandlerOptions {
@@ -274,7 +274,7 @@ export class ShardDdl {
   }
 
   async #alter(part: TablePart, turn: Turn): Promise<DdlOutcome> {
-    const { tables, tracker } = this.#options;
+    const { tables, tracker, shards, definitions } = this.#options;
     const { schema, table } = part.table;
     const before = await tables.track(schema, table, this.#logged.signal);
     if (before === null) return await this.#plainly(part, turn);
@@ -291,10 +291,31 @@ export class ShardDdl {
       tracker.setTable(before);
     }
     if (!turn.isSkipped) await this.#warnOfTimes(part.table, before, after);
+    const refilled = turn.isSkipped ? [] : await this.#refilledColumns(part.table, before, after);
     const request: Request = { kind: "alter", before: structureOf(before), after: structureOf(after), changes };
-    return await this.#ask(part, request, turn, {
+    const outcome = await this.#ask(part, request, turn, {
       track: () => this.#keep({ kind: "tableAltered", table: after, before }),
       run: (run, isMerged) => this.#runAlter(part, run, { ...turn, isWhole: turn.isWhole && (!isMerged || this.#isUniform(run)) }, before),
+    });
+    // A shard that waits may get another statement from the operator.
+    if (shards.holds.standing(shards.holdKey(part.table), this.#logged.place) === "held") return outcome;
+    const target = tableName(shards.targetOf(part.table));
+    const reason = "the target already had it with another default when a shard added it";
+    for (const name of refilled)
+      definitions.warnOfRows(`${target} ${name} ${reason}`, () => dmErrors.shardValues([quoteIdentifier(name), target, reason]));
+    return outcome;
+  }
+
+  /** A shard that joined late has got the target's present default in the columns that it lacks. */
+  async #refilledColumns(table: TableRef, before: TableDefinition, after: TableDefinition): Promise<string[]> {
+    const { shards, tables } = this.#options;
+    const added = after.columns.filter((column) => column.generated === undefined && columnOf(before, nameOf(column)) === undefined);
+    if (added.length === 0 || !(await shards.isMerged(table))) return [];
+    const to = shards.targetOf(table);
+    const target = await tables.presentTargetDefinition(to.schema, to.table, this.#logged.signal);
+    return added.flatMap((column) => {
+      const there = target === null ? undefined : columnOf(target, nameOf(column));
+      return there === undefined || readsClock(column) || fillsAlike(column, there) ? [] : column.name;
     });
   }
 

@@ -262,7 +262,14 @@ async function warningsOf(
   const other = await show(target, { schema: route.schema, name: route.table }, signal);
   if (other === null) return [dmErrors.definitionDiffers([table, [`${quoteTable(route.schema, route.table)} is missing or unreadable`]])];
   const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-  const there = { ...other.definition, columns: other.definition.columns.filter((column) => !added.has(column.name.toLowerCase())) };
+  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
+  const there = {
+    ...other.definition,
+    columns: other.definition.columns.filter((column) => isOwn(column.name)),
+    indexes: other.definition.indexes
+      .map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }))
+      .filter(({ parts }) => parts.length > 0),
+  };
   const differences = definitionDifferences(own.definition, there, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
   differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
   if (differences.length === 0) differences.push(...floatDifferences(own, other));

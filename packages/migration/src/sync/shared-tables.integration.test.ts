@@ -127,6 +127,28 @@ test("without shard-mode, a new table that meets one of another schema in the ta
   await source.sql("DROP DATABASE e");
 });
 
+test("a late shard that adds a column whose default has changed since is a warning", async () => {
+  const changes = ["ADD n INT DEFAULT 1", "ALTER n SET DEFAULT 2"];
+  const logged = ["CREATE TABLE s1 (id INT PRIMARY KEY); CREATE TABLE s2 LIKE s1", ...changes.map((change) => onBoth(change))].join("; ");
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "s?", targetTable: "s" }];
+  const config = { ...(await prepare(source, target, { copied: "", logged })), routes, shardMode: "pessimistic" as const };
+  expect(await warningsOf(config)).toEqual([]);
+  const history = changes.map((change) => `ALTER TABLE s3 ${change}`).join("; ");
+  await source.sql(`USE d; CREATE TABLE s3 (id INT PRIMARY KEY); INSERT s3 VALUES (3); ${history}`);
+  expect(await doubtsOf(config)).toMatchObject([{ code: 36170 }]);
+});
+
+test("a key of the target may include an extracted column", async () => {
+  const config = await prepare(source, target, {
+    prepared: "CREATE TABLE s (id INT, shard CHAR(1), PRIMARY KEY (id, shard), KEY (shard))",
+    copied: "",
+    logged: "CREATE TABLE s1 (id INT PRIMARY KEY); INSERT s1 VALUES (1)",
+  });
+  const extractTable = { regexp: "s(.)", column: "shard" };
+  const routes = [{ ...merged, schemaPattern: "d", tablePattern: "s?", targetTable: "s", extractTable }];
+  expect(await warningsOf({ ...config, routes })).toEqual([]);
+});
+
 test("in optimistic mode, shards may lack a column that has no default", async () => {
   const added = onBoth("ADD n INT NOT NULL", "INSERT s2 VALUES (2, 20200101)");
   expect(await mergedWarnings("optimistic", `${added}; ${onBoth("DROP at", "INSERT s1 VALUES (3, 3)")}`)).toEqual([]);
