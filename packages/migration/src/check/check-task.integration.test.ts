@@ -195,7 +195,7 @@ describe.each([
     await server.sql("ALTER TABLE target_db.half DROP KEY k; UPDATE dm_meta.half_copy_table SET state = 'copying'");
     const text = async (removesMeta: boolean) => (await checkTask(world, [task], { removesMeta })).text;
     expect(await text(true)).toContain("run ALTER TABLE `target_db`.`half` ADD KEY `k` (`v`)");
-    expect(await text(false)).not.toContain("lacks indexes");
+    expect(await text(false)).not.toMatch(/lacks indexes|code=26113/);
     await server.sql("ALTER TABLE target_db.half ADD KEY other (v)");
     expect(await text(true)).not.toContain("lacks indexes");
   });

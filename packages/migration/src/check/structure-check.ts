@@ -11,7 +11,7 @@ import { creationProblems, indexProblems, tableProblems, targetProblems } from "
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
-import { earlierCopyRisks, halfCopiedTables, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
+import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
 
@@ -25,6 +25,7 @@ export async function structureProblems(
   const problems: CheckProblem[] = [];
   const written = new Set<string>();
   const prepared = new Set<string>();
+  const continued = new Set<string>();
   const schemas: RoutedSchema[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const version = commentVersion(target.serverVersion);
@@ -43,7 +44,7 @@ export async function structureProblems(
       routed.map(({ route }) => route),
       signal,
     );
-    const halfCopied = continues ? await halfCopiedTables(source, target, signal) : null;
+    const begun = continues ? await begunTables(source, target, signal) : null;
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = replicates && (await logsCascades(connection, signal));
@@ -60,6 +61,8 @@ export async function structureProblems(
       const there = existing[index]?.definition ?? null;
       written.add(quoteTable(schema, table));
       if (there !== null) prepared.add(quoteTable(schema, table));
+      const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
+      if (isBegun) continued.add(quoteTable(schema, table));
       const risks = [
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
@@ -69,8 +72,7 @@ export async function structureProblems(
       // A task that continues may have finished its copy.
       if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))
         problems.push(...creationProblems(own.definition, { dialect, version }, isFresh ? "fail" : "warn"));
-      if (there !== null && isFresh && halfCopied?.has(quoteTable(own.schema, own.table)) !== true)
-        problems.push(...indexProblems(own.definition, there, dialect));
+      if (there !== null && isFresh && !isBegun) problems.push(...indexProblems(own.definition, there, dialect));
       const columns = extracted.map(({ column }) => column);
       problems.push(
         ...tableProblems(own.definition, charsets, target.isTiDB, isFresh && !subtask.mode.startsWith("load") ? "fail" : "warn"),
@@ -85,7 +87,7 @@ export async function structureProblems(
   const contents = [...triggers];
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
-    contents.push(...(await leftoverRisks(target, prepared, signal)));
+    contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));
   contents.push(...(await schemaRisks(target, schemas, fold, signal)));
   // First, since the report shows only the first warnings.
   return [...contents.map(warning), ...problems];

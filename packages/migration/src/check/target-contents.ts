@@ -71,10 +71,18 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   return risks;
 }
 
-/** The quoted source tables whose copy has begun and will add their indexes at its end. */
-export async function halfCopiedTables({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<Set<string>> {
-  const own = `id = ${quoteText(subtask.sourceId)} AND target_is_ours = 1 AND state <> 'finished'`;
-  const rows = await rowsOrNone(target, `SELECT cp_schema, cp_table FROM ${metaName(subtask, "copy_table")} WHERE ${own}`, signal);
+/** The quoted source tables of which an earlier run has made or written something. Their rows and missing indexes are its own. */
+export async function begunTables({ subtask }: Source, target: Connection, signal: AbortSignal): Promise<Set<string>> {
+  const select = (suffix: string, condition: string) =>
+    rowsOrNone(
+      target,
+      `SELECT cp_schema, cp_table FROM ${metaName(subtask, suffix)} WHERE id = ${quoteText(subtask.sourceId)} AND ${condition}`,
+      signal,
+    );
+  const rows = [
+    ...(await select("copy_table", "(target_is_ours = 1 OR state <> 'waiting')")),
+    ...(await select("loader_checkpoint", "`offset` > 0")),
+  ];
   return new Set(rows.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
 }
 

@@ -85,6 +85,8 @@ export interface TableReading {
   useLoad: boolean;
   /** Its rows must not replace another shard's. */
   isProtected: boolean;
+  /** It is known to share a row with another shard, which has been reported. */
+  isFolded?: boolean;
   /** Null if prepared statements are not used. */
   readonly prepared: PreparedShape | null;
 }

@@ -36,7 +36,7 @@ import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tabl
 import { listTables, lowWatermark } from "./source.ts";
 import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys, targetName } from "./structures.ts";
-import { createEmptySchemas, forgetTable } from "./table-place.ts";
+import { createEmptySchemas, forgetEmptiedTables, forgetTable } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 
 export interface CopyUnitOptions {
@@ -234,6 +234,7 @@ class CopyUnit implements Unit {
     let end: Position | null = null;
     for (let round = 0; ; round++) {
       await this.#register(run, control, asked, signal);
+      if (round === 0) await forgetEmptiedTables(run, signal);
       if (end !== null && config.mode !== "full") {
         const { filter } = this.#options.selection ?? selectionOf(config);
         await parkReplacedTables(run, { connection: await control.get(), begin: this.#begin ?? end, filter }, signal);

@@ -26,7 +26,9 @@ export async function listDump(folder: DumpFolder): Promise<ReadonlyMap<string, 
   const sizes = await folder.list();
   if (sizes === null) throw refusal(`the folder ${folder.path} of the dump doesn't exist`);
   if (!sizes.has("metadata")) throw refusal(`${folder.path}/metadata doesn't exist: the dump is incomplete`);
-  const other = sizes.keys().find((name) => /\.(?:csv|parquet|(?:sql|csv)\.(?:gz|gzip|zst|zstd|snappy))$/.test(name));
+  // A backup or a checksum beside its file does no harm.
+  const isPacked = (name: string) => /\.sql\.\w+$/.test(name) && !name.endsWith(".sql") && !sizes.has(name.replace(/\.\w+$/, ""));
+  const other = sizes.keys().find((name) => isPacked(name) || /\.(?:csv|parquet|(?:sql|csv)\.(?:gz|gzip|zst|zstd|snappy))$/.test(name));
   if (other !== undefined) throw refusal(`${folder.path}/${other} cannot be loaded: dump files must be uncompressed SQL`);
   return sizes;
 }

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rename, rm } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
@@ -79,6 +79,48 @@ describe.each([
       await load.run(never);
     }
     expect(await rowsOf(target, "d.keyless")).toHaveLength(3);
+  });
+
+  const loadAll = async () => {
+    await using unit = createLoadUnit(world, config({ mode: "load" }), { worker: "w" });
+    await unit.run(never);
+  };
+  const dumpAnew = async () => {
+    await using unit = createDumpUnit(world, config({ mode: "dump" }, "-T d.keyless"));
+    await unit.run(never);
+    await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
+  };
+
+  test("are loaded again into a table that has lost its rows", async () => {
+    await dumpAnew();
+    await loadAll();
+    await target.sql("DROP DATABASE d");
+    await loadAll();
+    expect(await rowsOf(target, "d.keyless")).toHaveLength(3);
+  });
+
+  test.each([
+    ["missing", (file: string) => rm(file), "Data files: 0"],
+    ["empty", (file: string) => writeFile(file, ""), "with 0 bytes"],
+    ["compressed", (file: string) => rename(file, `${file}.xz`), "uncompressed"],
+  ])("are refused if one is %s", async (_name, spoil, cause) => {
+    await dumpAnew();
+    await spoil(join(folder, "dump", "d.keyless.0000000000000.sql"));
+    await expect(loadAll()).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining(cause) });
+  });
+
+  test("of another tool leave out the placeholders of views, and warn of FLOAT columns", async () => {
+    await dumpAnew();
+    const files = {
+      metadata: "Started dump at: 2026-01-01 00:00:00\n",
+      "d.v-schema.sql": "CREATE TABLE v (a INT);",
+      "d.v-schema-view.sql": "DROP TABLE v; CREATE VIEW v AS SELECT 1 a;",
+      "d.f-schema.sql": "CREATE TABLE f (a FLOAT);",
+    };
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text);
+    await loadAll();
+    expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "f" }, { Tables_in_d: "keyless" }]);
+    expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });
 
   test("are refused once another dump has replaced them, during a load and when it resumes", async () => {

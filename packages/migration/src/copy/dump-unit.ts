@@ -13,7 +13,7 @@ import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { copyColumns } from "./core/columns.ts";
 import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
-import { dumpFileName, formatMetadata } from "./core/dump-files.ts";
+import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { askedTables, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
@@ -151,7 +151,8 @@ class DumpUnit implements Unit {
     await group.join();
     const after = snapshot.isExact ? null : await endOfLog(control, signal);
     // Last: a folder with metadata is a whole dump.
-    await folder.write("metadata", formatMetadata(started, timeText(clock.nowMs()), { position, after, landmark }));
+    const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, landmark });
+    await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
   }
 
   /** Undefined if the source has no binlog or the account may not read it: a dump needs neither. */

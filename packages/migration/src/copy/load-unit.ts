@@ -4,7 +4,15 @@
  */
 
 import { TaskGroup, type World } from "@skein/base";
-import { formatPosition, type Position, parseCreateTable, quoteByteString, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import {
+  formatPosition,
+  type Position,
+  parseCreateTable,
+  quoteByteString,
+  quoteIdentifier,
+  quoteTable,
+  type TableDefinition,
+} from "@skein/mysql";
 import { isUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -15,17 +23,28 @@ import { protectsShards } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
-import { type DumpMetadata, parseDumpFileName, parseMetadata } from "./core/dump-files.ts";
+import { type DumpMetadata, isOwnDump, parseDumpFileName, parseMetadata, withoutViews } from "./core/dump-files.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
-import { claimOffsets, createCheckpointTable, type LoadedDump, openLoadedDump, saveDump, saveOffset, wasLoaded } from "./loaded-dump.ts";
+import { emptiedTables } from "./emptied-tables.ts";
+import {
+  claimOffsets,
+  createCheckpointTable,
+  type LoadedDump,
+  openLoadedDump,
+  removeOffsets,
+  saveDump,
+  saveOffset,
+  wasLoaded,
+} from "./loaded-dump.ts";
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertRefusal, listedColumns } from "./refuse-values.ts";
@@ -204,16 +223,20 @@ class LoadUnit implements Unit {
     this.#position = metadata?.position ?? null;
     const done = await claimOffsets(target, checkpoint, dump, signal);
 
-    const tables = await this.#structures(folder, [...sizes.keys()], target, flavor, signal);
+    const tables = await this.#structures(folder, withoutViews([...sizes.keys()]), target, flavor, signal);
     const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (parseDumpFileName(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
-    await claimPlans(
-      target,
-      [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) })),
-      {},
-      signal,
-    );
+    const planned = [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) }));
+    await claimPlans(target, planned, {}, signal);
     const store = createCopyStore(target, config, flavor);
+    const withRows = planned.filter(({ hasRows }) => hasRows);
+    const emptied = await emptiedTables(target, store, withRows, signal);
+    await saveAll(
+      target,
+      emptied.map((table) => removeOffsets(checkpoint, config.sourceId, table)),
+    );
+    const restarted = new Set(emptied.map(({ schema, table }) => `${schema}\0${table}`));
+    if (!isOwnDump(dump.metadata.toString("utf8"))) await this.#warnOfFloats(target, planned, signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const targets = [...byTarget.values()].flatMap((shards) =>
       shards.slice(0, 1).map(({ route }) => store.registerTarget(route.schema, route.table)),
@@ -231,7 +254,7 @@ class LoadUnit implements Unit {
         schema: file.schema,
         table: file.table,
         sizeBytes,
-        doneBytes: Math.min(sizeBytes, done.get(fileName) ?? 0),
+        doneBytes: restarted.has(`${file.schema}\0${file.table}`) ? 0 : Math.min(sizeBytes, done.get(fileName) ?? 0),
       });
     }
     const waiting = this.#files.filter((file) => file.doneBytes < file.sizeBytes);
@@ -258,6 +281,16 @@ class LoadUnit implements Unit {
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
     return true;
+  }
+
+  async #warnOfFloats(target: Target, tables: readonly LoadedTable[], signal: AbortSignal): Promise<void> {
+    for (const { schema, table, definition } of tables) {
+      if (!definition.columns.some(({ type }) => type.name === "float" && type.decimals === undefined)) continue;
+      const name = quoteTable(schema, table);
+      const error = dmErrors.rowsInDoubt([name, "other tools dump only six digits of a FLOAT"]);
+      await storeWarning(target, this.#config, `${name} digits`, error, signal);
+      this.#world.log.warn("rows may differ in the target", { task: this.#config.name, error });
+    }
   }
 
   #metadata(dump: LoadedDump, flavor: "mysql" | "mariadb"): DumpMetadata | null {

@@ -6,6 +6,7 @@ import { metaTableOptions, textLiteral, textOf } from "../target/core/meta-table
 import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import { saveAll } from "./copy-store.ts";
+import { missingData } from "./core/dump-files.ts";
 import { type DumpFolder, listDump, readWhole } from "./dump-folder.ts";
 
 const metadataBytesMax = 16 * 1024 * 1024;
@@ -63,6 +64,14 @@ export function saveOffset(
   return `REPLACE INTO ${checkpoint} (id, filename, cp_schema, cp_table, \`offset\`, end_pos) VALUES (${texts}, ${offset}, ${file.sizeBytes})`;
 }
 
+export function removeOffsets(
+  checkpoint: string,
+  sourceId: string,
+  { schema, table }: { readonly schema: string; readonly table: string },
+): string {
+  return `DELETE FROM ${checkpoint} WHERE id = ${textLiteral(sourceId)} AND cp_schema = ${textLiteral(schema)} AND cp_table = ${textLiteral(table)}`;
+}
+
 /** Records which dump is loaded, and returns the offsets that earlier runs reached in it. Throws 34030 if they loaded another. */
 export async function claimOffsets(
   target: Target,
@@ -85,6 +94,9 @@ export async function claimOffsets(
       ? files.every(({ name, sizeBytes }) => (dump.sizes.get(name) ?? sizeBytes) === sizeBytes)
       : known.table === hashOf(dump);
   if (!isSame) throw dmErrors.dumpReplaced([dump.folder.path]);
+  // Once the load has begun, the user may correct a row that stopped it.
+  const gap = files.length === 0 ? missingData(dump.metadata.toString("utf8"), dump.sizes) : null;
+  if (gap !== null) throw dmErrors.loadRun([], new Error(`${dump.folder.path} ${gap}`));
   if (known === undefined) await saveDump(target, checkpoint, dump, "begun");
   return new Map(files.map(({ name, offset }) => [name, offset]));
 }

@@ -88,10 +88,17 @@ test.each(["", "--consistency auto"])("equal rows and those of an earlier task a
   const dumper = { ...shard("a").dumper, extraArgs };
   await source.sql("INSERT b.t SELECT * FROM a.t WHERE id = 1501");
   for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
+  expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining('"code":36153') }]);
   await target.sql("DROP DATABASE dm_meta");
   await source.sql("UPDATE a.t SET v = 0 WHERE id < 1000; UPDATE b.t SET v = 0, id = id + 10000 WHERE id > 2000");
   for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
   expect(await merged()).toEqual(await shards());
+});
+
+test("a copy does not continue into a merged table that has lost the rows of several sources", async () => {
+  for (const id of ["a", "b"]) await copy(shard(id));
+  await target.sql("TRUNCATE merged.t; UPDATE dm_meta.t_copy_table SET state = 'copying' WHERE cp_table = 't'");
+  await expect(copy(shard("a"))).rejects.toMatchObject({ code: 34031 });
 });
 
 test("a unique value that moves within a shard while its copy is interrupted is no collision", async () => {

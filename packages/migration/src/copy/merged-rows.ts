@@ -18,6 +18,7 @@ import { addedIdPrefix } from "../live/saved-scopes.ts";
 import { inPortions, type KeyValues, keyCondition } from "../shard/core/key-values.ts";
 import { KeyCollisions, protectsShards, type RoutedShard } from "../shard/key-collisions.ts";
 import { textLiteral, textOf } from "../target/core/meta-tables.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
 import type { Target, TransactionOptions } from "../target/target.ts";
 import { duplicateIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, type TableReading } from "./copy-run.ts";
@@ -91,6 +92,14 @@ export async function writeAmongOthers(
     if (count === 0) return;
     const reason = doubt ?? (hasStrangers && absent.length > 0 ? `source ${absent.join(", ")} is no longer in the task` : null);
     if (reason !== null) throw collisionError(table, `${textOf(refusal.message)}; ${reason}`);
+    const sharers = reading.isFolded === true ? null : await collisions.sharers(table, key);
+    if (sharers !== null) {
+      const name = quoteTable(table.route.schema, table.route.table);
+      const warning = dmErrors.shardRowsFolded([name, sharers]);
+      await storeWarning(run.target, run.config, `${name} folded`, warning, signal);
+      run.world.log.warn("rows may differ in the target", { task: run.config.name, error: warning });
+      reading.isFolded = true;
+    }
     const { affectedRows } = await connection.execute(`DELETE FROM ${place.name} WHERE ${keyCondition(key)}`, signal);
     if (affectedRows !== count) throw new Overtaken();
   };

@@ -6,6 +6,7 @@ import type { TableFilter } from "../filter/core/table-filter.ts";
 import { asksForOtherTable } from "../next-step.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
+import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -118,6 +119,20 @@ export async function forgetTable(run: CopyRun, table: CopyTable, hasMoved: bool
   const removal = run.store.removeChunks(table.schema, table.table);
   await saveRow(run, table, { state: "waiting", low: null, high: null, definition: null, isTargetOurs }, [removal]);
   move(table, { kind: "park" });
+}
+
+/** For a copy that continues. A finished one is left as it is: its tables may have been emptied by replication. */
+export async function forgetEmptiedTables(run: CopyRun, signal: AbortSignal): Promise<void> {
+  if (run.tables.every(({ state }) => state.kind === "finished")) return;
+  const begun = run.tables.flatMap((of) => (of.row.definition === null ? [] : { ...of, of, hasRows: of.rows > 0 }));
+  for (const { of: table, row } of await emptiedTables(run.target, run.store, begun, signal)) {
+    // It may be the user's own by now, so it must not be dropped, and gets the missing indexes while it is empty.
+    await forgetTable(run, table, true);
+    table.rows = 0;
+    table.bytes = 0;
+    if (row.definition !== null)
+      await finishTargetTable(run.target, row.definition, table.route, { isOurs: row.isTargetOurs, nextNumber: 0n }, signal);
+  }
 }
 
 /** The source has no such table at `low`. */

@@ -37,6 +37,13 @@ export const shardErrors = {
     "Please make the shards' keys distinct, or create the target table with a key that includes a column from `extract-source` or `extract-table`. Then empty the target table and start again with `start-task --remove-meta`; resuming is not enough. To keep just one of the rows, set `on-duplicate-logical: replace`.",
     { needsResume: false, mayHeal: false },
   ),
+  shardRowsFolded: syncUnit(
+    36153,
+    (target: string, shards: string) =>
+      `${shards} have rows with the same key, which are one row in ${target}: a change or a delete in one shard takes the other's row too`,
+    "If those rows never change, or change in all shards alike, use `validation clear-warnings`. Otherwise please create the target table with a key that includes a column from `extract-source`, `extract-schema` or `extract-table`, and start again with `--remove-meta`.",
+    { level: "medium" },
+  ),
   shardTimes: syncUnit(
     36145,
     (column: string, target: string) =>

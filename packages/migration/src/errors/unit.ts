@@ -115,6 +115,12 @@ export const unitErrors = {
     () => "the full copy failed",
     "Please check the cause; the copy resumes from its last chunk after `resume-task`.",
   ),
+  mergedTableEmptied: loadUnit(
+    34031,
+    (table: string) => `merged table ${table} has lost the rows that several sources had copied into it`,
+    "Please use `stop-task`, empty the task's tables in the target, and use `start-task --remove-meta`.",
+    { needsResume: false, mayHeal: false },
+  ),
   dumpReplaced: loadUnit(
     34030,
     (path: string) => `the dump in ${path} is not the one that the load began with: it was replaced or removed`,

@@ -86,6 +86,26 @@ export class KeyCollisions implements Disposable {
     return { hasStrangers: true, doubt };
   }
 
+  /** The names of `shard` and of another one that has a row with one of the values; null if none is known to. */
+  async sharers(shard: RoutedShard, key: KeyValues): Promise<string | null> {
+    const subtasks = await this.subtasks().catch((error: unknown) => {
+      if (metastoreErrors.unavailable.is(error)) return [];
+      throw error;
+    });
+    for (const subtask of subtasks) {
+      try {
+        for (const other of await this.#shardsOf(subtask)) {
+          const isItself = addressOf(subtask) === addressOf(this.#config) && isSameTable(other, shard);
+          if (isItself || !isSameTable(other.route, shard.route) || (await this.#select(subtask, other, key)).rows.length === 0) continue;
+          return this.#names(shard, subtask, other).toSorted().join(" and ");
+        }
+      } catch (error) {
+        this.#doubt(subtask, error);
+      }
+    }
+    return null;
+  }
+
   async subtasks(): Promise<readonly SubtaskConfig[]> {
     return (this.#subtasks ??= await this.#readSubtasks());
   }
@@ -95,15 +115,13 @@ export class KeyCollisions implements Disposable {
   }
 
   async #refuseIn(subtask: SubtaskConfig, shard: RoutedShard, key: KeyValues, own: ResultSet): Promise<void> {
-    const isSameTable = (one: TableRef, other: TableRef) => one.schema === other.schema && one.table === other.table;
     for (const other of await this.#shardsOf(subtask)) {
       if (!isSameTable(other.route, shard.route)) continue;
       const [row] = rowsNotIn(await this.#select(subtask, other, key), own);
       if (row === undefined) continue;
       // The shard's own row may have changed since it was read.
       if (addressOf(subtask) === addressOf(this.#config) && isSameTable(other, shard)) continue;
-      const first = this.#subtasks?.find((each) => addressOf(each) === addressOf(this.#config)) ?? this.#config;
-      const names = [shardName({ ...shard, source: first.sourceId }), shardName({ ...other, source: subtask.sourceId })];
+      const names = this.#names(shard, subtask, other);
       const shown = shownKey(key, row);
       // Under a collation, equal keys may print differently.
       const hasRow = own.rows.some((each) => shownKey(key, each).toLowerCase() === shown.toLowerCase());
@@ -114,6 +132,11 @@ export class KeyCollisions implements Disposable {
           : `${names[0]} had a row with ${shown}, and ${names[1]} has one`,
       ]);
     }
+  }
+
+  #names(shard: RoutedShard, subtask: SubtaskConfig, other: RoutedShard): string[] {
+    const first = this.#subtasks?.find((each) => addressOf(each) === addressOf(this.#config)) ?? this.#config;
+    return [shardName({ ...shard, source: first.sourceId }), shardName({ ...other, source: subtask.sourceId })];
   }
 
   async #shardsOf(subtask: SubtaskConfig): Promise<readonly RoutedShard[]> {
@@ -141,6 +164,8 @@ export class KeyCollisions implements Disposable {
     throw error;
   }
 }
+
+const isSameTable = (one: TableRef, other: TableRef) => one.schema === other.schema && one.table === other.table;
 
 /** Tables that `update-task` adds run under an id of their own, so a source is recognised by its server. */
 export const addressOf = ({ from }: SubtaskConfig) => `${from.host}:${from.port}`;

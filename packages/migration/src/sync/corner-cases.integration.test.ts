@@ -8,6 +8,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { endpointOf } from "../endpoint.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb } from "./testing/corner-histories.ts";
 import { catchUp, check, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
@@ -490,6 +491,34 @@ describe("a task that is started again with other settings", () => {
     await dumpAndLoad(mariadb, other, twoRows);
     await other.sql(unfinish);
     await expect(catchUp(testSubtask(mariadb, other))).rejects.toMatchObject({ code: 36181 });
+  });
+
+  test.each([
+    "TRUNCATE d.t; TRUNCATE d.u; ALTER TABLE d.t DROP KEY a",
+    "DROP DATABASE d",
+    "CREATE OR REPLACE TABLE d.t (k BIGINT PRIMARY KEY, a INT)",
+  ])("copies tables again after %s in the middle of the copy", async (change) => {
+    const copied = "CREATE TABLE t (k INT PRIMARY KEY, a INT, KEY (a)); INSERT t VALUES (1, 1); CREATE TABLE u SELECT * FROM t";
+    const config = await prepare(mariadb, other, { copied, logged: "DO 0" });
+    await other.sql(`UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'; ${change}`);
+    await copyWith({ ...config, mode: "full" });
+    expect(await expectEqual(mariadb, other, "d")).toBe(2);
+    expect(await other.sql("SHOW INDEX FROM d.t")).toHaveLength(2);
+    expect(JSON.stringify(await other.sql("SHOW CREATE TABLE d.t")).includes("bigint")).toBe(change.includes("BIGINT"));
+  });
+
+  test("after a load, warns of tables that the dump lacks, or that needed a snapshot", async () => {
+    await dumpAndLoad(mariadb, other, `${twoRows}; CREATE TABLE loose (a INT); CREATE TABLE unseen (a INT PRIMARY KEY)`);
+    await other.sql(`DELETE FROM dm_meta.task_copy_table WHERE cp_table = 'unseen';
+      UPDATE dm_meta.task_copy_table SET high_pos = high_pos + 1 WHERE cp_table <> ''`);
+    await mariadb.sql("CREATE TABLE d.late (a INT PRIMARY KEY); RENAME TABLE d.late TO d.later; CREATE TABLE d.late LIKE d.t");
+    const config = testSubtask(mariadb, other, { mode: "load&sync" });
+    await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+    await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
+    expect((await listWarnings(connection, config, never)).map(({ warning }) => warning.detail)).toEqual([
+      expect.stringMatching(/`loose`.*not a snapshot/),
+      expect.stringMatching(/`unseen`.*the dump lacks it/),
+    ]);
   });
 
   test("becomes incremental only after it has passed the copy", async () => {

@@ -37,6 +37,7 @@ import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
+import { warnOfDumpGaps } from "./dump-gaps.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
 import { LogHistory } from "./log-history.ts";
@@ -284,6 +285,8 @@ class Syncer implements SyncUnit {
     });
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
     const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal), this.#options.relay);
+    if (config.mode === "load&sync" && copy !== null && stored.global === null)
+      await warnOfDumpGaps({ source, history, filter, copy, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
     const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
     const operators = this.#operators;

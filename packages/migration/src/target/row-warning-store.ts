@@ -3,6 +3,7 @@ import { CodedError, type CodedErrorFields, hexDigest } from "@skein/base";
 import type { Pool } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
+import type { Target } from "./target.ts";
 import { isMissingTable } from "./target-errors.ts";
 
 export type WarningPlace = Pick<SubtaskConfig, "metaSchema" | "name" | "sourceId">;
@@ -37,6 +38,15 @@ export function warningStatement(place: WarningPlace, key: string, warning: Code
   const fields: CodedErrorFields = { code, class: warning.class, scope, level, detail, rawCause, workaround };
   return `REPLACE INTO ${table} (id, digest, warning) VALUES (${id}, ${digest}, ${textLiteral(JSON.stringify({ key, ...fields }))})`;
 }
+
+/** For the copy and a load, which leave it to replication to show. */
+export const storeWarning = (
+  target: Pick<Target, "ensure">,
+  place: WarningPlace,
+  key: string,
+  warning: CodedError,
+  signal: AbortSignal,
+): Promise<void> => target.ensure([createRowWarningTable(place), warningStatement(place, key, warning)], signal);
 
 /** Oldest first. `target` is in "bytes" mode. */
 export async function listWarnings(target: Queries, place: WarningPlace, signal: AbortSignal): Promise<StoredWarning[]> {

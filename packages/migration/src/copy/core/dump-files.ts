@@ -55,6 +55,29 @@ export function parseDumpFileName(name: string): DumpFile | null {
   return { kind: "data", schema: unescapeFileName(data[1] as string), table: unescapeFileName(data[2] as string), number: data[3] ?? "" };
 }
 
+/** Other tools write a placeholder table for each view. */
+export function withoutViews(names: readonly string[]): string[] {
+  const placeholders = new Set(names.flatMap((name) => (name.endsWith("-schema-view.sql") ? name.replace(/-view\.sql$/, ".sql") : [])));
+  return names.filter((name) => !placeholders.has(name));
+}
+
+const dataLine = /^Data files: \d+ with \d+ bytes$/m;
+
+/** The line of `metadata` that tells whether a folder has arrived whole. */
+export function dataSummary(sizes: ReadonlyMap<string, number>): string {
+  const data = [...sizes].filter(([name]) => parseDumpFileName(name)?.kind === "data");
+  return `Data files: ${data.length} with ${data.reduce((sum, [, bytes]) => sum + bytes, 0)} bytes`;
+}
+
+/** Null if the files are those that `metadata` counts, or if it counts none. */
+export function missingData(metadata: string, sizes: ReadonlyMap<string, number>): string | null {
+  const [written, found] = [dataLine.exec(metadata)?.[0], dataSummary(sizes)];
+  if (written === undefined || written === found) return null;
+  return `has "${found}", but its metadata says "${written}"; transfer the dump again, or correct that line if you have changed the files`;
+}
+
+export const isOwnDump = (metadata: string): boolean => dataLine.test(metadata) || /^Binlog of .* created at /m.test(metadata);
+
 export interface DumpMetadata {
   readonly position: Position;
   /** Set if the dump is not a consistent snapshot: rows may be as new as this. */

@@ -1,0 +1,62 @@
+/** What replication cannot make up for after a load. Only now is the source at hand to be compared with the dump. */
+import { type Connection, comparePositions, outlineStatement, type Position, quoteTable, sqlModeNames } from "@skein/mysql";
+import { hasRowKey } from "../check/core/structure.ts";
+import { needsOneMoment } from "../copy/core/row-rules.ts";
+import { listTables } from "../copy/source.ts";
+import { dmErrors } from "../errors.ts";
+import type { TableFilter } from "../filter/core/table-filter.ts";
+import { isCascading } from "./core/foreign-key-roles.ts";
+import { renamesOf } from "./core/rename-evidence.ts";
+import { concernedNames } from "./core/written-statement.ts";
+import type { LogHistory } from "./log-history.ts";
+import type { RowWarnings } from "./row-warnings.ts";
+import { commentVersion } from "./server-defaults.ts";
+import type { CopyWatermarks } from "./tables.ts";
+
+export interface DumpGapFacts {
+  readonly source: Connection;
+  readonly history: Pick<LogHistory, "since">;
+  readonly filter: TableFilter;
+  readonly copy: CopyWatermarks;
+  readonly start: Position;
+  readonly warnings: RowWarnings;
+}
+
+export async function warnOfDumpGaps(facts: DumpGapFacts, signal: AbortSignal): Promise<void> {
+  const warn = (table: string, reason: string) => facts.warnings.raise(`${table} ${reason}`, () => dmErrors.rowsInDoubt([table, reason]));
+  for (const { schema, table } of facts.copy.tables ?? []) {
+    const loaded = facts.copy.table(schema, table);
+    if (loaded?.definition == null || comparePositions(loaded.low, loaded.high) === 0) continue;
+    const { definition } = loaded;
+    const cascades = definition.foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]));
+    if (cascades || needsOneMoment(definition, hasRowKey(definition)))
+      warn(
+        quoteTable(schema, table),
+        "the dump is not a snapshot, and changes during it cannot be repeated without a key or with cascades",
+      );
+  }
+  for (const table of await undumpedTables(facts, signal)) warn(table, "the dump lacks it, so it gets only later changes");
+}
+
+/** Quoted names. Those that have come to be since the dump get all their rows from the binlog. */
+async function undumpedTables({ source, history, filter, copy, start }: DumpGapFacts, signal: AbortSignal): Promise<Iterable<string>> {
+  const { flavor } = source;
+  const lacking = (await listTables(source, signal))
+    .filter(({ schema, table, kind }) => kind !== "sequence" && filter.tableAllowed(schema, table) && copy.table(schema, table) === null)
+    .map(({ schema, table }) => quoteTable(schema, table));
+  // The statement may spell a name in another case than the server lists it.
+  const open = new Map(lacking.map((name) => [name.toLowerCase(), name]));
+  if (open.size === 0) return [];
+  for await (const event of history.since({ ...start, gtidSet: null }, signal)) {
+    if (event.kind !== "query") continue;
+    const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
+    const outline = outlineStatement(event.sql, { flavor, version: commentVersion(source.serverVersion), sqlMode });
+    if (outline === null) continue;
+    // MySQL logs IF NOT EXISTS even if the table exists.
+    const creates = outline.what.startsWith("create table") && !(outline.ifExists && flavor === "mysql");
+    const made = creates ? concernedNames(outline, event.schema).slice(0, 1) : renamesOf(outline, event.schema).map(({ to }) => to);
+    for (const { schema, name } of made) open.delete(quoteTable(schema, name).toLowerCase());
+    if (open.size === 0) break;
+  }
+  return open.values();
+}
