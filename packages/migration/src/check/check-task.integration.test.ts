@@ -182,6 +182,9 @@ describe.each([
     await server.sql("TRUNCATE target_db.once");
     expect(await codes("all")).toEqual(["26116"]);
     expect(await codes("all", true)).toEqual([]);
+    await server.sql(`RENAME TABLE dm_meta.once_copy_chunk TO dm_meta.once_loader_checkpoint;
+      ALTER TABLE dm_meta.once_loader_checkpoint CHANGE row_count \`offset\` BIGINT; CREATE TABLE dm_meta.once_syncer_checkpoint SELECT 's' id`);
+    expect(await codes("all"), "also after a load").toEqual(["26116"]);
     await using target = await openConnection(world, endpointOf(task.to), { mode: "text" });
     await saveScope(target, { ...task, blockAllowList: only("shop") }, "used_scope", new AbortController().signal);
     expect(await codes("all")).toEqual([]);
@@ -258,6 +261,12 @@ describe.each([
     expect((await problemsOf(dump(""))).join("\n")).not.toContain("RELOAD");
     expect((await problemsOf(dump("--consistency flush"))).join("\n")).toContain("lack of RELOAD global (*.*) privilege; ");
     expect((await problemsOf(dump("--consistency lock"))).join("\n")).toContain("lack of LOCK TABLES privilege: {`shop`.*}; ");
+  });
+
+  test("a table without a key and without transactions needs LOCK TABLES", async () => {
+    await server.sql("CREATE DATABASE plain; CREATE TABLE plain.t (a INT) ENGINE=MEMORY");
+    const task = subtask({ blockAllowList: only("plain") }, { user: "repl", password: "repl" });
+    expect((await problemsOf(task)).join()).toContain("lack of LOCK TABLES privilege: {`plain`.*}; ");
   });
 
   test("schemas that the binlog leaves out fail", async () => {

@@ -396,7 +396,7 @@ async function dumpPrivilegeProblems(
   const { consistency } = parseExtraArguments(subtask.dumper.extraArgs);
   const rowImage = doesSync(subtask) ? await leanestRowImage(connection, signal) : "FULL";
   const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsCascades(connection, signal) };
-  const lacking = lackingForCopy(grants, facts);
+  const lacking = lackingForCopy(grants, { ...facts, isDump: subtask.mode === "dump" });
   if (lacking.length > 0) return fail(lacking.join(""));
   // Servers do not list the tables that an account has no privilege on.
   const areListed = (names: readonly string[]) => names.length > 0 && names.every((name) => /^[^*?~[]+$/.test(name));

@@ -52,11 +52,11 @@ export async function earlierCopyRisks(origin: Source, target: Connection, signa
   const states = await rowsOrNone(target, `SELECT DISTINCT state FROM ${meta("copy_table")} WHERE ${own} AND cp_table <> ''`, signal);
   if (states.length === 0 || states.some(([state]) => state !== "finished" && state !== "gone")) return [];
   if (mode === "full") return [dmErrors.copyFinished([sourceId])];
-  const filled = await rowsOrNone(
-    target,
-    `SELECT DISTINCT cp_schema, cp_table FROM ${meta("copy_chunk")} WHERE ${own} AND row_count > 0`,
-    signal,
-  );
+  const select = (suffix: string, condition: string) =>
+    rowsOrNone(target, `SELECT DISTINCT cp_schema, cp_table FROM ${meta(suffix)} WHERE ${own} AND ${condition}`, signal);
+  // Until replication has a checkpoint, a load fills an emptied table again.
+  const loaded = (await hasRecord("syncer_checkpoint")) ? await select("loader_checkpoint", "`offset` > 0") : [];
+  const filled = [...(await select("copy_chunk", "row_count > 0")), ...loaded];
   const copied = new Set(filled.map(([schema, table]) => quoteTable(schema ?? "", table ?? "")));
   for (const server of [connection, target]) await limitLockWaits(server, signal);
   // A table that the task has run without is copied when it comes back.

@@ -91,6 +91,18 @@ describe.each([
     await target.sql("DROP DATABASE IF EXISTS d; DROP DATABASE IF EXISTS dm_meta");
   };
 
+  test("record that rows of an engine without snapshots may be newer than the others", async () => {
+    await source.sql("CREATE DATABASE m; CREATE TABLE m.plain (a INT) ENGINE=MyISAM; CREATE TABLE m.t (a INT)");
+    const write = async () => void (await source.sql("INSERT m.plain VALUES (1)"));
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T m.plain,m.t"), write);
+    await dump.run(never);
+    await source.sql("DROP DATABASE m");
+    await target.sql("DROP DATABASE IF EXISTS dm_meta");
+    await loadAll();
+    const later = "SELECT cp_table FROM dm_meta.t_copy_table WHERE high_pos > low_pos";
+    expect(await target.sql(later)).toEqual([{ cp_table: "plain" }]);
+  });
+
   test("are loaded again into a table that has lost its rows", async () => {
     await dumpAnew();
     await loadAll();

@@ -17,6 +17,7 @@ import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts"
 import { createRowEncoder } from "./core/encode-rows.ts";
 import { askedTables, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
+import { ignoresSnapshots } from "./core/row-rules.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
@@ -49,6 +50,7 @@ class DumpUnit implements Unit {
   readonly #cut = new AbortController();
   #ended: Promise<void> = Promise.resolve();
   #tables: readonly SourceTable[] = [];
+  #hasOtherEngines = false;
   #completed = 0;
   #rows = 0;
   #bytes = 0;
@@ -150,8 +152,9 @@ class DumpUnit implements Unit {
     }
     await group.join();
     const after = snapshot.isExact ? null : await endOfLog(control, signal);
+    const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? await endOfLog(control, signal) : undefined;
     // Last: a folder with metadata is a whole dump.
-    const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, landmark });
+    const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
     await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);
   }
 
@@ -182,6 +185,7 @@ class DumpUnit implements Unit {
     const create = withReferenceSystems(exact, await referenceSystems(connection, source, signal));
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
+    this.#hasOtherEngines ||= kind === "table" && ignoresSnapshots(source.definition);
     const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));
     if ("missing" in columns) return;
     const where = asked.where || this.#config.dumper.where;

@@ -31,7 +31,7 @@ import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, isOwnDump, parseDumpFileName, parseMetadata, withoutViews } from "./core/dump-files.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
-import { orderOfKinds, tableKind } from "./core/row-rules.ts";
+import { ignoresSnapshots, orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
 import { type DumpFolder, readWhole } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -454,10 +454,12 @@ class LoadUnit implements Unit {
   ): Promise<void> {
     const store = createCopyStore(target, this.#config, flavor);
     const at = { state: "finished" as const, low: metadata.position, high: metadata.after ?? metadata.position };
+    const highOf = (definition: TableDefinition) =>
+      tableKind(definition) === "table" && ignoresSnapshots(definition) ? (metadata.afterOtherEngines ?? at.high) : at.high;
     const statements = [
       store.saveTable({ schema: "", table: "", ...at, definition: null, landmark: metadata.landmark, isTargetOurs: false }),
       ...[...tables.values()].map(({ schema, table, definition, place }) =>
-        store.saveTable({ schema, table, ...at, definition, isTargetOurs: place.isNew }),
+        store.saveTable({ schema, table, ...at, high: highOf(definition), definition, isTargetOurs: place.isNew }),
       ),
     ];
     await saveAll(target, statements);

@@ -97,7 +97,7 @@ export const unitErrors = {
   dumpGlobalLock: dumpUnit(
     32004,
     () => "Couldn't acquire global lock",
-    "Please check upstream privileges about `FLUSH TABLES WITH READ LOCK` or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
+    "Please check that the source's account has `RELOAD`, and `LOCK TABLES` for tables of other engines than InnoDB, or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
     { mayHeal: false },
   ),
   loadOtherWorker: functional(
@@ -237,10 +237,10 @@ export const unitErrors = {
     "Please `stop-task`, and start it with its former `task-mode`, routes and `where`. Or empty its tables in the target, and use `start-task --remove-meta`.",
     { mayHeal: false, needsResume: false },
   ),
-  gapAfterCopy: syncUnit(
+  gapBeforeStart: syncUnit(
     36183,
-    (copied: string, start: string) =>
-      `the task's copy was made at ${copied}, but replication began at ${start}, so changes in between are missing`,
+    (known: string, start: string) =>
+      `the task's copy or checkpoint is at ${known}, but replication began at ${start}, so changes in between are missing`,
     "Please run `validation repair --all-rows`. To replicate after a `full` task, start it again with `task-mode: all`.",
     { level: "medium" },
   ),

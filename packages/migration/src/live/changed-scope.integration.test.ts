@@ -30,6 +30,7 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [] });
   mode = "incremental";
   expect(await startWith("a")).toEqual({ isAdding: false, codes: [] });
+  expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
   mode = "all";
   expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
   await server.sql("TRUNCATE dm_meta.edit_used_scope");

@@ -20,12 +20,11 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const former = await loadFormer();
   const used = await loadScopes(target, config, "used_scope", signal);
   const others = used.filter((scope) => scopeText(scope) !== scopeText(config));
-  if (config.mode === "incremental") {
-    if (former.length > 0) throw dmErrors.progressUnfit(["tables that were added to the task do not have their history yet"]);
-    // It never copies, but a later run in the former mode must know which tables were left out meanwhile.
-    if (used.length > 0 && others.length === used.length) await saveScope(target, config, "used_scope", signal);
-    return { former, warnings: [] };
-  }
+  const isIncremental = config.mode === "incremental";
+  if (isIncremental && former.length > 0)
+    throw dmErrors.progressUnfit(["tables that were added to the task do not have their history yet"]);
+  // Without an earlier copy, the history of all tables is the user's affair.
+  if (isIncremental && used.length === 0) return { former, warnings: [] };
   if (used.length > 0 && others.length === 0) return { former, warnings: [] };
 
   const split = splitTables(others, config);
@@ -48,7 +47,8 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
 
 /** Why the added tables cannot be copied now; null if they can. */
 async function obstacleTo(servers: Servers, split: Split): Promise<string | null> {
-  const { shardMode, until } = servers.config;
+  const { mode, shardMode, until } = servers.config;
+  if (mode === "incremental") return "`task-mode: incremental` copies nothing";
   if (shardMode !== "") return "a task with `shard-mode` cannot add tables";
   if (until !== undefined) return "the task has an --until";
   try {

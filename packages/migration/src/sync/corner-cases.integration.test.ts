@@ -521,6 +521,14 @@ describe("a task that is started again with other settings", () => {
     ]);
   });
 
+  test("warns if its `meta` lies after the copy", async () => {
+    const config = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
+    await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
+    const { file, offset } = await currentPosition(connection);
+    const meta = { binlogName: file, binlogPos: offset, binlogGtid: "" };
+    expect(await warningsOf({ ...config, meta })).toMatchObject([{ code: 36183 }]);
+  });
+
   test("becomes incremental only after it has passed the copy", async () => {
     const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
     const config = { ...incremental, mode: "all" as const };

@@ -32,7 +32,7 @@ export async function warnOfDumpGaps(facts: DumpGapFacts, signal: AbortSignal): 
     if (cascades || needsOneMoment(definition, hasRowKey(definition)))
       warn(
         quoteTable(schema, table),
-        "the dump is not a snapshot, and changes during it cannot be repeated without a key or with cascades",
+        "its dump is not a snapshot, and changes during it cannot be repeated without a key or with cascades",
       );
   }
   for (const table of await undumpedTables(facts, signal)) warn(table, "the dump lacks it, so it gets only later changes");

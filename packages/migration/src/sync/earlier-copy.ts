@@ -6,7 +6,7 @@ import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { Target } from "../target/target.ts";
 import type { RowWarnings } from "./row-warnings.ts";
-import { hasStartPosition, isAtStartTime, type StartPointFacts, watermarksOf } from "./start-point.ts";
+import { isAtStartTime, type StartPointFacts, watermarksOf } from "./start-point.ts";
 
 export interface EarlierCopyFacts extends Pick<StartPointFacts, "config" | "order" | "flavor" | "options" | "copy" | "stored"> {
   readonly target: Target;
@@ -22,6 +22,10 @@ export async function checkEarlierCopy(facts: EarlierCopyFacts, signal: AbortSig
   const hasOtherMode = copy === null && (stored?.mode ?? config.mode) !== config.mode;
   if (hasOtherMode && stored?.mode === "incremental") return warnings.raise("no copy", () => dmErrors.copySkipped([config.sourceId]));
   const dropsWatermarks = hasOtherMode && !isAnew;
+  const warnOfGap = (known: Position) => {
+    if (!order.reaches(known, start)) warnings.raise("gap", () => dmErrors.gapBeforeStart([formatPosition(known), formatPosition(start)]));
+  };
+  if (stored !== null && isAnew) warnOfGap(stored.position);
   if (stored !== null && !dropsWatermarks) return;
   const state = await loadCopyState(target, config, flavor, signal);
   if (dropsWatermarks) {
@@ -32,6 +36,5 @@ export async function checkEarlierCopy(facts: EarlierCopyFacts, signal: AbortSig
   if (open !== undefined) throw dmErrors.progressUnfit([`the copy of ${quoteTable(open.schema, open.table)} is not finished`]);
   if (copy !== null) return;
   if (await isHalfLoaded(target, signal)) throw dmErrors.progressUnfit(["the load of a dump is not finished"]);
-  if (state !== null && !isAnew && !hasStartPosition(config) && !order.reaches(state.lowest, start))
-    warnings.raise("gap", () => dmErrors.gapAfterCopy([formatPosition(state.lowest), formatPosition(start)]));
+  if (state !== null) warnOfGap(state.lowest);
 }

@@ -3,7 +3,7 @@ import { quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysq
 import { chunkKey } from "../../copy/core/chunk-plan.ts";
 import type { Consistency } from "../../copy/core/extra-args.ts";
 import { isLoggedInPart } from "../../copy/core/row-image.ts";
-import { needsOneMoment } from "../../copy/core/row-rules.ts";
+import { ignoresSnapshots, needsOneMoment, tableKind } from "../../copy/core/row-rules.ts";
 import type { Grants } from "./grants.ts";
 
 const namesMax = 20;
@@ -16,11 +16,16 @@ interface CopyFacts {
   readonly logsCascades: boolean;
   /** `binlog_row_image`; FULL by default. */
   readonly rowImage?: string;
+  /** The rows go to files. */
+  readonly isDump?: boolean;
   readonly tables: readonly { readonly schema: string; readonly table: string; readonly definition: TableDefinition | null }[];
 }
 
 /** One sentence per problem; empty if the account may copy. */
-export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascades, rowImage = "FULL", tables }: CopyFacts): string[] {
+export function lackingForCopy(
+  grants: Grants,
+  { flavor, consistency, logsCascades, rowImage = "FULL", isDump = false, tables }: CopyFacts,
+): string[] {
   const lacking: string[] = [];
   const unreadable = tables.filter(({ schema, table }) => !grants.has("SELECT", schema, table));
   if (unreadable.length > 0)
@@ -35,9 +40,13 @@ export function lackingForCopy(grants: Grants, { flavor, consistency, logsCascad
   const schemas = [...new Set(ofOneMoment.map(({ schema }) => schema))].filter((schema) => !grants.has("LOCK TABLES", schema));
   // MariaDB reports the positions of snapshots, and can do without a lock.
   const doesWithoutLock = flavor === "mariadb" && (consistency === null || consistency === "auto");
-  if (consistency === "lock") {
-    if (schemas.length > 0) lacking.push(`lack of LOCK TABLES privilege: {${listed(schemas.map((schema) => `\`${schema}\`.*`))}}; `);
-  } else if (!mayFlush && !doesWithoutLock && (consistency === "flush" || schemas.length > 0)) {
+  // The copy locks tables of engines without snapshots for as long as it reads them, which no global lock may replace.
+  const isLocked = ({ definition }: CopyFacts["tables"][number]) =>
+    !isDump && definition !== null && tableKind(definition) === "table" && ignoresSnapshots(definition);
+  const locked =
+    consistency === "lock" ? schemas : schemas.filter((schema) => ofOneMoment.some((one) => one.schema === schema && isLocked(one)));
+  if (locked.length > 0) lacking.push(`lack of LOCK TABLES privilege: {${listed(locked.map((schema) => `\`${schema}\`.*`))}}; `);
+  if (consistency !== "lock" && !mayFlush && !doesWithoutLock && (consistency === "flush" || schemas.length > 0)) {
     lacking.push("lack of RELOAD global (*.*) privilege; ");
   }
   return lacking;

@@ -82,6 +82,8 @@ export interface DumpMetadata {
   readonly position: Position;
   /** Set if the dump is not a consistent snapshot: rows may be as new as this. */
   readonly after: Position | null;
+  /** Set if it is one, but has tables whose engine knows none: their rows may be as new as this. */
+  readonly afterOtherEngines?: Position | undefined;
   /** Of the binlog file at `position`. Other tools do not record it. */
   readonly landmark?: Landmark | undefined;
 }
@@ -90,15 +92,18 @@ function statusBlock(title: string, { file, offset, gtidSet }: Position): string
   return `${title}\n\tLog: ${file}\n\tPos: ${offset}\n\tGTID:${gtidSet?.toString() ?? ""}\n`;
 }
 
+const otherEnginesTitle = "SHOW MASTER STATUS: /* AFTER TABLES WITHOUT TRANSACTIONS */";
+
 /** It repeats the position, so that it does not apply to one that was edited. */
 const originHead = ({ file, offset }: Position): string => `Binlog of ${file}:${offset} created at `;
 
 /** Times as `2024-01-31 23:59:59`. */
-export function formatMetadata(started: string, finished: string, { position, after, landmark }: DumpMetadata): string {
+export function formatMetadata(started: string, finished: string, { position, after, afterOtherEngines, landmark }: DumpMetadata): string {
   const second = after === null ? "" : `\n${statusBlock("SHOW MASTER STATUS: /* AFTER CONNECTION POOL ESTABLISHED */", after)}`;
+  const third = afterOtherEngines === undefined ? "" : `\n${statusBlock(otherEnginesTitle, afterOtherEngines)}`;
   // Last, where other readers have stopped.
   const origin = landmark === undefined ? "" : `${originHead(position)}${landmark.createdSeconds} on server ${landmark.owner}\n`;
-  return `Started dump at: ${started}\n${statusBlock("SHOW MASTER STATUS:", position)}${second}\nFinished dump at: ${finished}\n${origin}`;
+  return `Started dump at: ${started}\n${statusBlock("SHOW MASTER STATUS:", position)}${second}${third}\nFinished dump at: ${finished}\n${origin}`;
 }
 
 /** Null if it contains no location. Throws a RangeError if it is not a metadata file. */
@@ -134,6 +139,7 @@ export function parseMetadata(text: string, flavor: "mysql" | "mariadb"): DumpMe
   if (position === undefined) return null;
   const after = second !== undefined && (titles[1] as string).includes("AFTER CONNECTION POOL") ? second : null;
   const [, seconds, owner] = /^(\d+) on server (\S+)/.exec(text.split(originHead(position))[1] ?? "") ?? [];
-  if (owner === undefined) return { position, after };
-  return { position, after, landmark: { owner, file: position.file, sizeBytes: position.offset, createdSeconds: Number(seconds) } };
+  const positions = { position, after, afterOtherEngines: blocks[titles.indexOf(otherEnginesTitle)] };
+  if (owner === undefined) return positions;
+  return { ...positions, landmark: { owner, file: position.file, sizeBytes: position.offset, createdSeconds: Number(seconds) } };
 }
