@@ -1,4 +1,6 @@
 /** Where a task's dump files are: on the worker's disk or in an object store. */
+import { isUrl } from "../config/object-url.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 
 export interface DumpFolder extends Disposable {
@@ -18,6 +20,28 @@ export interface DumpFolder extends Disposable {
 export interface DumpWriter extends AsyncDisposable {
   append(data: Uint8Array): Promise<void>;
   finish(): Promise<void>;
+}
+
+const ownerFile = "source-id";
+const ownerBytesMax = 1024;
+
+/**
+ * Empties the folder for a new dump. The path of a local one does not name the source, so workers on one machine may be given the same.
+ * The result throws if another source has taken it since.
+ */
+export async function claimFolder(
+  folder: DumpFolder,
+  { sourceId, loader }: Pick<SubtaskConfig, "sourceId" | "loader">,
+): Promise<() => Promise<void>> {
+  const refuseOther = async () => {
+    if ((await folder.list())?.has(ownerFile) !== true) return;
+    const owner = (await readWhole(folder, ownerFile, ownerBytesMax)).toString("utf8");
+    if (owner !== sourceId) throw dmErrors.dumpFolderShared([folder.path, owner]);
+  };
+  await refuseOther();
+  await folder.remove();
+  if (!isUrl(loader.dir)) await folder.write(ownerFile, sourceId);
+  return refuseOther;
 }
 
 /** The files of a dump. Throws unless it is complete and all its rows can be loaded. */

@@ -103,6 +103,24 @@ describe.each([
     expect(await target.sql(later)).toEqual([{ cp_table: "plain" }]);
   });
 
+  test("are not written if tables change their names before they are read", async () => {
+    await source.sql("CREATE DATABASE w; CREATE TABLE w.a (a INT); CREATE TABLE w.b (a INT)");
+    let swapped: Promise<unknown> | undefined;
+    const swap = async () => void (await (swapped ??= source.sql("RENAME TABLE w.a TO w.x, w.b TO w.a, w.x TO w.b")));
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T w.a,w.b"), swap);
+    await expect(dump.run(never)).rejects.toMatchObject({ code: 32001, detail: expect.stringContaining("`w`.`a` was renamed") });
+    await source.sql("DROP DATABASE w");
+  });
+
+  test("are not overwritten by another source, nor loaded by a task that has none of their tables", async () => {
+    await dumpAnew();
+    await using dump = createDumpUnit(world, config({ mode: "dump", sourceId: "other" }));
+    await expect(dump.run(never)).rejects.toMatchObject({ code: 32030 });
+    const blockAllowList = { ...config({}).blockAllowList, doDbs: ["none"] };
+    await using load = createLoadUnit(world, config({ mode: "load", blockAllowList }), { worker: "w" });
+    await expect(load.run(never)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("none of the tables") });
+  });
+
   test("are loaded again into a table that has lost its rows", async () => {
     await dumpAnew();
     await loadAll();

@@ -18,7 +18,8 @@ import { createRowEncoder } from "./core/encode-rows.ts";
 import { askedTables, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
-import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
+import { refuseChangedTables } from "./dump-changes.ts";
+import { claimFolder, type DumpFolder, type DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { openSnapshot } from "./snapshot.ts";
@@ -113,7 +114,7 @@ class DumpUnit implements Unit {
     } catch (error) {
       throw dmErrors.dumpRun([(error as Error).message], error);
     }
-    await folder.remove();
+    const confirmOwner = await claimFolder(folder, this.#config);
     const started = timeText(clock.nowMs());
     const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
     await using control = await openSource(this.#world, this.#config.from, signal);
@@ -151,8 +152,13 @@ class DumpUnit implements Unit {
       });
     }
     await group.join();
-    const after = snapshot.isExact ? null : await endOfLog(control, signal);
-    const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? await endOfLog(control, signal) : undefined;
+    await confirmOwner();
+    const end = await endOfLog(control, signal);
+    // Without a landmark, the account may not read the binlog.
+    if (landmark !== undefined)
+      await refuseChangedTables(this.#world, this.#config.from, control, { tables: this.#tables, start: position, end }, signal);
+    const after = snapshot.isExact ? null : end;
+    const afterOtherEngines = snapshot.isExact && this.#hasOtherEngines ? end : undefined;
     // Last: a folder with metadata is a whole dump.
     const metadata = formatMetadata(started, timeText(clock.nowMs()), { position, after, afterOtherEngines, landmark });
     await folder.write("metadata", `${metadata}${dataSummary((await folder.list()) ?? new Map())}\n`);

@@ -346,6 +346,8 @@ class LoadUnit implements Unit {
       const text = target.flavor === "mariadb" ? textOf(create) : textOf(create).replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
       found.push({ schema, table, create: text, definition: parseCreateTable(text, { schema, flavor }) });
     }
+    if (config.mode === "load" && found.length === 0 && definitions.length > 0)
+      throw dmErrors.loadRun([], new Error(`the task's block-allow-list has none of the tables in ${folder.path}`));
     const order = ({ definition }: { readonly definition: TableDefinition }) => orderOfKinds[tableKind(definition)];
     const tables = new Map<string, LoadedTable>();
     for (const source of found.toSorted((a, b) => order(a) - order(b))) {

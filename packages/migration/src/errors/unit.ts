@@ -100,6 +100,12 @@ export const unitErrors = {
     "Please check that the source's account has `RELOAD`, and `LOCK TABLES` for tables of other engines than InnoDB, or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
     { mayHeal: false },
   ),
+  dumpFolderShared: dumpUnit(
+    32030,
+    (path: string, source: string) => `the folder ${path} is also used for the dump of source ${source}, and one would overwrite the other`,
+    "Please give each source a `loaders` entry with its own `dir`, remove this folder, and start the task again.",
+    { needsResume: false, mayHeal: false },
+  ),
   loadOtherWorker: functional(
     34017,
     (previous: string, current: string) => `different worker in load stage, previous worker: ${previous}, current worker: ${current}`,
