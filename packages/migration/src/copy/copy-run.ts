@@ -62,6 +62,8 @@ export interface CopyTable {
   bytes: number;
   /** How often its structure changed under the copy. */
   restarts: number;
+  /** The target's table as its rows are written for; set when its copy begins or continues. */
+  place?: TargetTablePlace;
   /** How its rows are read and written; null until it is read in chunks. */
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null if they may be read at any time. */

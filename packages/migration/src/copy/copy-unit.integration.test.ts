@@ -215,6 +215,25 @@ describe.each([
     expect(await rowsOf(target, "d.big")).toEqual(await rowsOf(source, "d.big"));
   });
 
+  test("begins a table again that is converted in the target under the copy, and keeps that change", async () => {
+    await clean(source, target);
+    const rows = Array.from({ length: 3000 }, (_, id) => `(${id}, 'Müller')`);
+    await source.sql(
+      `CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v VARCHAR(9)) CHARSET latin1; INSERT d.t VALUES ${rows.join()}`,
+    );
+    let altering: Promise<unknown> | undefined;
+    const pace = async (): Promise<void> => {
+      const status = unit.status();
+      if (status.kind === "Load" && status.load.finishedRows > 0)
+        await (altering ??= target.sql("ALTER TABLE d.t CONVERT TO CHARACTER SET utf8mb4"));
+    };
+    const usual = subtask(source, target);
+    const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
+    await using unit = createCopyUnit(world, config, { worker: "w1", chunkBytes: 5000, pace });
+    await unit.run(never);
+    expect(await target.sql("SELECT HEX(v) v, COUNT(*) n FROM d.t GROUP BY 1")).toEqual([{ v: "4DC3BC6C6C6572", n: "3000" }]);
+  });
+
   test("a consistent snapshot when it is asked for", async () => {
     await clean(source, target);
     await source.sql(

@@ -23,7 +23,7 @@ import { definitionDifferences } from "../target/core/definition-differences.ts"
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
-import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
+import { holdsAllValues, lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
@@ -282,6 +282,25 @@ function withExtracted(table: TableDefinition, route: Route): TableDefinition {
 export function explainDuplicate(error: unknown, place: TargetTablePlace): unknown {
   const refusal = place.hasStricterKey && !dmErrors.shardKeysCollide.is(error) ? duplicateIn(error) : null;
   return refusal === null ? error : dmErrors.stricterKey([textOf(place.name), textOf(refusal.message)], refusal);
+}
+
+/** Whether the table has been altered so that rows which were written for `place` may have been cut, garbled or replaced. */
+export async function hasLeftPlace(
+  target: Target,
+  source: TableDefinition,
+  route: Route,
+  place: TargetTablePlace,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const now = (await readTargetTable(target, route, signal))?.definition;
+  if (now === undefined) return true;
+  if (!place.hasStricterKey && hasStricterKey(source, now, dialectOf(target))) return true;
+  return place.definition.columns.some(({ name, type, nullable }) => {
+    const there = now.columns.find((column) => column.name === name);
+    return (
+      there !== undefined && (there.type.charset !== type.charset || !holdsAllValues(type, there.type) || (nullable && !there.nullable))
+    );
+  });
 }
 
 /** Also for a table that the copy has yet to create. */

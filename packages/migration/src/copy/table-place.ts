@@ -40,14 +40,18 @@ export async function failedWrite(
   signal: AbortSignal,
 ): Promise<unknown> {
   const error = explainDuplicate(cause, place);
-  const { isTargetOurs, definition } = table.row;
   const isToChange =
     dmErrors.stricterKey.is(error) || dmErrors.valueNotInMysql.is(error) || asksForOtherTable(refusalIn(error)?.errno ?? 0);
-  if (isToChange && isTargetOurs && definition !== null) {
-    await finishTargetTable(run.target, definition, table.route, { isOurs: true, nextNumber: 0n }, signal);
-    await saveRow(run, table, { isTargetOurs: false });
-  }
+  if (isToChange) await leaveToUser(run, table, signal);
   return error;
+}
+
+/** From now on the copy neither drops the table nor adds indexes to it. */
+export async function leaveToUser(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
+  const { isTargetOurs, definition } = table.row;
+  if (!isTargetOurs || definition === null) return;
+  await finishTargetTable(run.target, definition, table.route, { isOurs: true, nextNumber: 0n }, signal);
+  await saveRow(run, table, { isTargetOurs: false });
 }
 
 /** The target table, created if missing. */
@@ -78,12 +82,13 @@ export async function makePlace(
     // Recorded first, so that after a crash the next worker knows it may drop the table if the source's has changed.
     beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
   });
-  return await preparing.catch(async (error: unknown) => {
+  table.place = await preparing.catch(async (error: unknown) => {
     // The user may create it now, and a resumed copy must not drop that.
     if (isCodedError(error) && table.row.isTargetOurs && (await readTargetTable(run.target, table.route, signal)) === null)
       await saveRow(run, table, { isTargetOurs: false });
     throw error;
   });
+  return table.place;
 }
 
 /** Removes a table's rows from the target so that its copy can restart. */

@@ -9,8 +9,8 @@ import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
 import { endOfLog, lowWatermark, readDefinition, type SourceDefinition, sourceTable } from "./source.ts";
 import { retried, type SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
-import { prepareTargetTable } from "./structures.ts";
-import { clearTable, finishTable, makePlace, markGone } from "./table-place.ts";
+import { hasLeftPlace, prepareTargetTable } from "./structures.ts";
+import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./table-place.ts";
 import { planReading } from "./table-reading.ts";
 import { copyWhole } from "./whole-table.ts";
 
@@ -30,6 +30,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
     if (isSame && key !== null && table.row.high === null) {
       const done = await run.store.chunks(schema, name, signal);
       const place = await prepareTargetTable(run.target, before, table.route, signal, run);
+      table.place = place;
       table.reading = planReading(run, table, before.text, key, place);
       return move(table, { kind: "readInChunks", left: remainingStretches(done) });
     }
@@ -133,7 +134,11 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
     }),
     signal,
   );
-  if (!isBroken && (snapshot !== null || now?.text === table.reading?.text)) {
+  const { place, row } = table;
+  const isAltered =
+    place !== undefined && row.definition !== null && (await hasLeftPlace(run.target, row.definition, table.route, place, signal));
+  if (isAltered) await leaveToUser(run, table, signal);
+  if (!isBroken && !isAltered && (snapshot !== null || now?.text === table.reading?.text)) {
     await refuseLostDigits(run, table, await link.get(), signal);
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;
     return await finishTable(run, table, position, now?.create ?? "", signal);
