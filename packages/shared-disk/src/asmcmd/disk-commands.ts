@@ -3,9 +3,10 @@ import { posix } from "node:path";
 import { causeText } from "@skein/base";
 import type { Tool } from "../config/tool.ts";
 import { type DiskLabel, writeLabel } from "../dcr/disk-label.ts";
+import { DiskSet } from "../dcr/disk-set.ts";
 import { dcrErrors } from "../dcr/errors.ts";
 import { findDisks } from "../dcr/find-disks.ts";
-import { type FoundDisk, type Header, inspectDisk, SystemDisk } from "../dcr/system-disk.ts";
+import { type FoundDisk, inspectDisk, SystemDisk } from "../dcr/system-disk.ts";
 import { errors } from "../errors.ts";
 import { refuseIfInUse } from "./offline.ts";
 
@@ -51,17 +52,13 @@ export async function listDisks(tool: Tool, folders: readonly string[]): Promise
   for (const folder of folders) if ((await tool.world.disk.stat(folder))?.kind !== "folder") throw errors.notFound(folder);
   const disks = await findDisks(tool, folders);
   for (const { path, label, header } of disks) {
-    const isCurrent = header !== null && !disks.some((other) => replaces(other.header, header));
+    const isCurrent = header !== null && !disks.some((other) => DiskSet.replaces(other.header, header));
     if (label === null) tool.say(`[${path}]: NORMAL DISK`);
     else
       tool.say(
         `[${path}]: ${isCurrent || label.group ? "USED" : "UNUSED"} ASMDISK, name:[${label.name}], type:[${label.kind}], size:[${label.sizeMb}M]`,
       );
   }
-}
-
-function replaces(newer: Header | null, older: Header): boolean {
-  return newer?.setId === older.setId && newer.index === older.index && newer.incarnation > older.incarnation;
 }
 
 /** A disk of a disk group is live while the cluster in its folder runs. */

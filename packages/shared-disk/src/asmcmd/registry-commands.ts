@@ -25,7 +25,7 @@ export async function readConfigFile(tool: Tool, path: string): Promise<ConfigFi
 export async function exportRegistry(tool: Tool, disks: readonly string[], path: string): Promise<void> {
   await using registry = await Registry.open(tool, disks, "any");
   const state = await registry.latestState();
-  if (registry.disks.present.length <= registry.disks.count / 2)
+  if (!registry.disks.hasMajority)
     tool.say(
       text(
         "[WARNING]most DCRV disks are missing, so the export may lack the last changes; check its list of nodes",

@@ -63,6 +63,15 @@ export class DiskSet implements AsyncDisposable {
     return [...this.#copies.values()].map(({ header }) => header);
   }
 
+  get hasMajority(): boolean {
+    return this.#isMajority(this.#copies.size);
+  }
+
+  /** Whether a disk has taken the place of another, which no set uses any more. */
+  static replaces(newer: Header | null, older: Header): boolean {
+    return newer?.setId === older.setId && newer.index === older.index && newer.incarnation > older.incarnation;
+  }
+
   /** Looks at the disks again. An open disk may still take records although a new process would not recognize it. */
   async problem(): Promise<DscError | null> {
     if (this.count === 1) {
@@ -108,7 +117,7 @@ export class DiskSet implements AsyncDisposable {
     const hasMajority = Promise.withResolvers<void>();
     let failure: string | undefined;
     const attempt = async (copy: Copy) => {
-      if (results.push(await call(copy.disk)) > this.count / 2) hasMajority.resolve();
+      if (this.#isMajority(results.push(await call(copy.disk)))) hasMajority.resolve();
     };
     for (const copy of this.#copies.values().filter(({ overdue }) => overdue === 0)) {
       const ended = attempt(copy).catch((error: unknown) => (failure = `${copy.disk.path}: ${causeText(error)}`));
@@ -135,6 +144,10 @@ export class DiskSet implements AsyncDisposable {
     }
   }
 
+  #isMajority(diskCount: number): boolean {
+    return diskCount > this.count / 2;
+  }
+
   #absence(): string {
     const late = [...this.#copies.values()].filter(({ overdue }) => overdue > 0).map(({ disk }) => disk.path);
     return late.length > 0 ? `${late.join(", ")}: no answer` : "missing";
@@ -144,7 +157,8 @@ export class DiskSet implements AsyncDisposable {
   #degrade(usableCount: number, reason: string): void {
     if (!this.#isDegraded) this.#tool.world.log.warn("a DCR or voting disk cannot be used", { reason });
     this.#isDegraded = true;
-    if (usableCount <= (this.#quorum === "any" ? 0 : this.count / 2)) throw dcrErrors.noMajority(usableCount, this.count, reason);
+    if (this.#quorum === "any" ? usableCount === 0 : !this.#isMajority(usableCount))
+      throw dcrErrors.noMajority(usableCount, this.count, reason);
   }
 
   /** An idle set has not followed replacements, and a lost disk may read as empty rather than fail. */
@@ -182,7 +196,8 @@ export class DiskSet implements AsyncDisposable {
   }
 
   async #adopt(path: string, header: Header): Promise<void> {
-    if (header.incarnation <= (this.#copies.get(header.index)?.header.incarnation ?? -1)) return;
+    const held = this.#copies.get(header.index)?.header;
+    if (held !== undefined && !DiskSet.replaces(header, held)) return;
     const disk = await SystemDisk.open(this.#tool, path);
     this.#drop(header.index);
     this.#copies.set(header.index, { disk, header, overdue: 0 });
