@@ -139,6 +139,17 @@ describe.each([
     ]);
   });
 
+  test("the servers judge the task file's own SQL", async () => {
+    const usual = subtask({ ...unfiltered, blockAllowList: only("shop_2") });
+    const problems = (where: string, sourceQuery: string) => {
+      const throttle = { sourceThreadsRunningMax: 0, targetThreadsRunningMax: 0, sourceQuery, targetQuery: "" };
+      return problemsOf({ ...usual, dumper: { ...usual.dumper, where }, throttle });
+    };
+    expect(await problems("id > 1", "SELECT 0")).toEqual([]);
+    expect(await problems("idd > 1", "")).toEqual([expect.stringMatching(/^fail .*`where`.*`ord`.*idd/)]);
+    expect(await problems("", "SELEC 1")).toEqual([expect.stringMatching(/^warn .*`source-query`/)]);
+  });
+
   test("tables that are merged without shard-mode get a warning", async () => {
     const task = subtask({ blockAllowList: only("shop*"), routes: [route("ord")] });
     expect((await problemsOf(task)).join()).toContain("2 tables are merged into `target_db`.`merged`: without `shard-mode`");

@@ -25,6 +25,7 @@ import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
+import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
@@ -458,12 +459,14 @@ function structureItems(
         "Follow the advice of each problem. If a table has no key, add a primary key or a NOT NULL unique key, or it replicates more slowly.",
       run: async () => {
         const isFresh = doesLoad(first.subtask) && (removesMeta || !(await hasCheckpoint(first.subtask, target, signal)));
+        const isCopying = doesDump(first.subtask) && (isFresh || first.subtask.mode === "dump");
         const continues = doesLoad(first.subtask) && !removesMeta;
         const problems = await structureProblems(sources, target, { isFresh, continues, replicates: doesSync(first.subtask) }, signal);
         for (const [name, { length }] of shardMode === "" && doesSync(first.subtask) ? groups : [])
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const overlaps = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
+        for (const source of sources) problems.unshift(...(await ownSqlProblems(source, target, isCopying, signal)));
         return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];
       },
     },
