@@ -194,6 +194,7 @@ export const unitErrors = {
     36061,
     (sql: string) => `cannot replicate the schema change ${sql}`,
     "Please check the cause; `binlog skip` or `binlog replace` handles a DDL that the target refuses.",
+    { mayHeal: false },
   ),
   optimisticShardDdl: syncUnit(
     36062,

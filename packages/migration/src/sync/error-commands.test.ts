@@ -1,6 +1,7 @@
-import { parsePosition, type QueryEvent } from "@skein/mysql";
+import { MysqlConnectionError, parsePosition, type QueryEvent } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { dmErrors } from "../errors.ts";
+import { asCodedError, dmErrors } from "../errors.ts";
+import { isResumable } from "../worker/core/auto-resume.ts";
 import { Operators } from "./core/operators.ts";
 import { runOperatorCommand, withPlace } from "./error-commands.ts";
 
@@ -34,4 +35,11 @@ test("the advice to skip a shard's statement names its task, source and position
   const statement = { start: at(100), event: { sql: "TRUNCATE t1", end: at(200) } as QueryEvent };
   const error = withPlace(dmErrors.shardRowsMixed(["empty", "t1", "t"]), statement, { name: "my $& task", sourceId: "a" });
   expect(error).toMatchObject({ workaround: expect.stringContaining("`dmctl binlog skip 'my $& task' -s a -b mysql-bin.000001:100`") });
+});
+
+test("a statement that cannot be replicated waits for an operator, and one that lost its server does not", () => {
+  const statement = { start: at(100), event: { sql: "TRUNCATE t", end: at(200) } as QueryEvent };
+  const resumes = (error: unknown) => isResumable(asCodedError(withPlace(error, statement, { name: "t", sourceId: "a" })));
+  expect(resumes(dmErrors.ddlJob(["TRUNCATE t"]))).toBe(false);
+  expect(resumes(new MysqlConnectionError("closed", { host: "h", port: 1 }, "the server has gone"))).toBe(true);
 });

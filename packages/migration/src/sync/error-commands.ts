@@ -2,7 +2,7 @@
 import { isCodedError, type World } from "@skein/base";
 import { formatPosition, type Position, parseStatements, type QueryEvent, statementSchema, statementTables } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import { asCodedError, dmErrors, handlingOf } from "../errors.ts";
+import { asCodedError, dmErrors, handlingOf, isServerFault } from "../errors.ts";
 import { binlogWords } from "../shard/core/verdict.ts";
 import { Operators, operatorPosition } from "./core/operators.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -78,6 +78,9 @@ function checkSqls(sqls: readonly string[], flavor: "mysql" | "mariadb"): void {
 
 /** With the place in the binlog, so that the operator can name it. */
 export function withPlace(error: unknown, current: StatementAtHand | null, subtask: Pick<SubtaskConfig, "name" | "sourceId">): unknown {
+  // Unlike 36061, this is tried again.
+  if (current !== null && !isCodedError(error) && isServerFault(error))
+    return withPlace(dmErrors.databaseDriver([], error), current, subtask);
   if (!isCodedError(error)) return current === null ? asCodedError(error) : dmErrors.ddlJob([current.event.sql.slice(0, 500)], error);
   if (current === null) return error;
   const place = (position: Position) => `[position: ${formatPosition(position)}, gtid-set: ${position.gtidSet?.toString() ?? ""}]`;
