@@ -112,7 +112,7 @@ export const commonErrors = {
   definitionDiffers: check(
     26107,
     (table: string, differences: readonly string[]) => `the definition of ${table} differs in the target: ${differences.join("; ")}`,
-    "Unless that is intended, please alter the table in the target before you switch over.",
+    "Unless that is intended, please pause the task, alter the table in the target, and resume. If a cascading foreign key was missing, also run `validation repair --all-rows`.",
   ),
   charsetDependentColumn: check(
     26108,
@@ -141,7 +141,7 @@ export const commonErrors = {
     26111,
     (table: string, parent: string) =>
       `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
-    "Please add the parent table to the task.",
+    "Please add the parent table to the task, then run `validation repair --all-rows` for the cascades that were missed.",
   ),
   filterGap: check(
     26131,

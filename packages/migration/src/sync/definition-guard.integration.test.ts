@@ -1,7 +1,8 @@
+import { type Logger, nodeWorld, silentLogger, unlessAborted, type World } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
-import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 let source: DatabaseServer;
 let target: DatabaseServer;
@@ -274,6 +275,40 @@ test.each([
   await source.sql(`USE d; ${logged}`);
   await target.sql(`USE d; ${ahead}`);
   expect(await warningsOf(config)).toContainEqual(expect.objectContaining({ code: 36173, detail: expect.stringContaining("skipped") }));
+});
+
+test.each([
+  ["ALTER TABLE t CONVERT TO CHARSET utf8mb4", "INSERT t VALUES (2, 1, 'Müller')"],
+  ["ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE", "DELETE FROM p"],
+])("%s in the target is noticed, and reported if rows were written since", async (alter, change) => {
+  const copied = `CREATE TABLE p (id INT PRIMARY KEY, v INT);
+    CREATE TABLE t (id INT PRIMARY KEY, p INT, s VARCHAR(9), FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE) CHARSET latin1`;
+  const prepared = copied.replace(/, FOREIGN.*CASCADE/, "");
+  const config = await prepare(source, target, { prepared, copied, logged: "DO 0" });
+  const noticed = Promise.withResolvers<void>();
+  const log: Logger = {
+    ...silentLogger,
+    info: (message) => message.includes("altered in the target") && noticed.resolve(),
+    with: () => log,
+  };
+  const looking = Promise.withResolvers<void>();
+  const sleep: World["clock"]["sleep"] = (ms, signal) =>
+    ms < 1000 ? world.clock.sleep(ms, signal) : unlessAborted(looking.promise, signal ?? never).then(() => world.clock.sleep(100, signal));
+  const running = start(config, "w1", { ...nodeWorld({ log }), clock: { ...world.clock, sleep } });
+  try {
+    await synced(running, config);
+    await source.sql("USE d; INSERT p VALUES (1, 1); INSERT t VALUES (1, 1, 'a')");
+    await vi.waitFor(() => expectEqual(source, target, "d"), 30_000);
+    await target.sql(`USE d; ${alter}`);
+    looking.resolve();
+    await noticed.promise;
+    await source.sql(`USE d; ${change}`);
+    await synced(running, config);
+    await expectEqual(source, target, "d");
+    expect(await comparedWarnings(running)).toContainEqual(expect.objectContaining({ code: 36173 }));
+  } finally {
+    await running.kill();
+  }
 });
 
 test("a table that is replaced, and that a filter keeps from being dropped, is reported", async () => {

@@ -14,7 +14,7 @@ import {
 } from "@skein/mysql";
 import type { Router } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
-import { refusalIn } from "../target/target-errors.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -137,12 +137,6 @@ export class ReadBack {
       foreignKeys,
     };
   }
-}
-
-/** A MERGE table without its parts is there, and no server reads or writes it. */
-export function nullWhenClosed(error: unknown): null {
-  if (refusalIn(error) !== null) return null;
-  throw error;
 }
 
 /** Whether values that fit one fit the other, and read the same. */

@@ -19,12 +19,12 @@ import { shardName, tableName } from "../shard/core/group.ts";
 import { changesCascades, refilledColumns, unevenColumns, valueLoss } from "../shard/core/value-loss.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
 import { sessionFacts } from "./core/ddl-session.ts";
 import type { Rename } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { isLetPass, type LoggedDdl } from "./logged-ddl.ts";
-import { nullWhenClosed } from "./read-back.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
 export async function refuseSharedRemoval(

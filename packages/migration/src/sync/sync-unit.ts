@@ -12,7 +12,7 @@
  */
 
 import { type Logger, TaskGroup, type World } from "@skein/base";
-import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position } from "@skein/mysql";
+import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position, quoteTable } from "@skein/mysql";
 import { createFilterRisks } from "../check/core/filter-risks.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -36,6 +36,7 @@ import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
+import type { PlaceName } from "./core/written-statement.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
 import { warnOfDumpGaps } from "./dump-gaps.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
@@ -58,6 +59,7 @@ import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 import { defaultZone } from "./time-zones.ts";
 import { watchCommits } from "./watch-commits.ts";
+import { watchPlans } from "./watch-plans.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
@@ -99,6 +101,8 @@ export function createSyncUnit(options: SyncUnitOptions): SyncUnit {
 
 /** Ends the group once the reader stops at a transaction boundary. */
 const endOfWork = new DOMException("replication has come to its end", "AbortError");
+
+const alteredInTarget = "it or a cascading foreign key to it was altered in the target while its rows were written";
 
 class Syncer implements SyncUnit {
   readonly kind = "Sync";
@@ -214,7 +218,7 @@ class Syncer implements SyncUnit {
     return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#selection().router }, command, signal);
   }
 
-  /** Returns true if the stream has to start again from its checkpoint, which is how it goes back for released shards. */
+  /** Returns true if the stream has to start again from its checkpoint, which is how it goes back for released shards, and gets new plans. */
   async #run(startOptions: StartOptions, signal: AbortSignal): Promise<boolean> {
     const { world, worker, copy, gate = (stream) => stream } = this.#options;
     const config = this.#config;
@@ -418,7 +422,6 @@ class Syncer implements SyncUnit {
       const rowGuard = new RowGuard({ world, log, config, subtasks, altered, warnings, target, router, tables, hasApplied, pace });
       beside.push((s) => rowGuard.watch(s));
     }
-    if (shards === null) return await this.#work(reader, beside, signal).then(() => false);
     const { transactions } = this.#progress;
     let wasStopped = false;
     const stream = {
@@ -430,6 +433,26 @@ class Syncer implements SyncUnit {
         reader.stop();
       },
     };
+    let outdated: readonly PlaceName[] = [];
+    const report = (found: readonly PlaceName[]) => {
+      if (statements.current !== null || !stream.mayGoBack()) return;
+      log.info("replication starts again, since tables were altered in the target", { tables: found.map(({ name }) => name) });
+      outdated = found;
+      for (const table of found) altered?.add(tables.writtenTo(table), true);
+      stream.stop();
+    };
+    const isQuiet = () => applier.isIdle && !applier.isBuilding && !applier.isPartial;
+    beside.push((s) => watchPlans({ clock: world.clock, log, tables, isQuiet, report }, s));
+    if (shards === null) {
+      await this.#work(reader, beside, signal);
+      // With shards, the statements of other sources look the same, and are safe.
+      for (const { schema, name } of outdated.flatMap((table) => tables.writtenTo(table))) {
+        const table = quoteTable(schema, name);
+        warnings.raise(`${table} ${alteredInTarget}`, () => dmErrors.rowsInDoubt([table, alteredInTarget]));
+      }
+      await warnings.saveNew(target, signal);
+      return !this.#isStopAsked && wasStopped;
+    }
     await this.#work(reader, [...beside, (s) => shards.watch(stream, s)], signal);
     if (config.until !== undefined) await shards.untilReleased(() => this.#isStopAsked, signal);
     return !this.#isStopAsked && ((await shards.goBack(store, signal)) || wasStopped);

@@ -31,7 +31,7 @@ import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
-import { isMissingTable } from "../target/target-errors.ts";
+import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
 import {
   firstStructure,
   lacksCharset,
@@ -42,6 +42,7 @@ import {
 } from "./core/first-structure.ts";
 import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
+import { outdatesPlans } from "./core/outdates-plans.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
 import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -129,6 +130,11 @@ export class Tables {
   /** For the target's tables, by `keyOf`; null until queried after the last DDL. */
   #roles: ((key: string) => ForeignKeyRole) | null = null;
 
+  #logsCascades: boolean | null = null;
+  /** The tables that rows were read for, each with the last `markWritten` before that. */
+  readonly #written = new Map<TableState, number>();
+  #mark = 0;
+
   constructor(options: TablesOptions) {
     this.#options = options;
   }
@@ -137,7 +143,9 @@ export class Tables {
   cached(map: TableMap, at: EventPlace): TableState | undefined {
     const state = this.#states.get(keyOf(map.schema, map.table));
     if (state === undefined || (state.map !== map && state.map.fingerprint !== map.fingerprint)) return undefined;
-    return state.copiedUntil !== null && this.#options.order.isCovered(at, state.copiedUntil) ? undefined : state;
+    if (state.copiedUntil !== null && this.#options.order.isCovered(at, state.copiedUntil)) return undefined;
+    this.#written.set(state, this.#mark);
+    return state;
   }
 
   /** `loggedSeconds`: when its rows were logged, by the source's clock. */
@@ -146,6 +154,7 @@ export class Tables {
     const isMigrated = this.isWanted(schema, table) && !(await this.#isOmittedSequence(map, signal));
     const state = isMigrated ? await this.#resolveWanted(map, loggedSeconds, signal) : skipped(map);
     this.#states.set(keyOf(schema, table), state);
+    this.#written.set(state, this.#mark);
     return state;
   }
 
@@ -254,6 +263,38 @@ export class Tables {
     this.#states.clear();
     this.#targets.clear();
     this.#roles = null;
+    this.#written.clear();
+  }
+
+  /** The target's tables that have changed there in a way that their plans do not expect. */
+  async outdated(signal: AbortSignal): Promise<PlaceName[]> {
+    const roles = this.#roles;
+    const present = roles === null ? null : await this.#readRoles(signal);
+    const found: [string, TableDefinition][] = [];
+    for (const [key, was] of new Map(this.#targets)) {
+      if (was === null) continue;
+      const now = await this.#readTarget(was.schema, was.name, signal).catch(nullWhenClosed);
+      if (roles?.(key) !== present?.(key) || (now !== null && outdatesPlans(was, now))) found.push([key, was]);
+    }
+    // A statement of the source may have run meanwhile.
+    return found.filter(([key, was]) => this.#targets.get(key) === was).map(([, { schema, name }]) => ({ schema, name }));
+  }
+
+  /** The source's tables that go to this one, if rows were read for them that `forgetWritten` has not cleared. */
+  writtenTo(target: PlaceName): PlaceName[] {
+    return [...this.#written.keys()].flatMap(({ schema, table, rows }) => {
+      const route = rows === null ? null : this.#options.router.route(schema, table);
+      return route?.schema === target.schema && route.table === target.name ? { schema, name: table } : [];
+    });
+  }
+
+  markWritten(): number {
+    return this.#mark++;
+  }
+
+  /** The rows that were read before the mark were written by plans that fit. */
+  forgetWritten(mark: number): void {
+    for (const [state, last] of this.#written) if (last <= mark) this.#written.delete(state);
   }
 
   /** Reads it again, since another source may have changed the table. */
@@ -266,16 +307,20 @@ export class Tables {
     const key = keyOf(schema, table);
     const known = this.#targets.get(key);
     if (known !== undefined) return known;
-    const { target } = this.#options;
-    let definition: TableDefinition | null = null;
-    try {
-      const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
-      if (text !== null) definition = parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
-    } catch (error) {
-      if (!isMissingTable(error)) throw error;
-    }
+    const definition = await this.#readTarget(schema, table, signal);
     this.#targets.set(key, definition);
     return definition;
+  }
+
+  async #readTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const { target } = this.#options;
+    try {
+      const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
+      return text === null ? null : parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
+    } catch (error) {
+      if (isMissingTable(error)) return null;
+      throw error;
+    }
   }
 
   /** Sequences are created only in MariaDB targets, but their counters are logged as rows. */
@@ -336,7 +381,8 @@ export class Tables {
   }
 
   async #readRoles(signal: AbortSignal): Promise<(key: string) => ForeignKeyRole> {
-    if (await logsCascades(await this.#options.source(), signal)) return () => "none";
+    this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
+    if (this.#logsCascades) return () => "none";
     const { rows } = await this.#options.target.query(
       "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
       signal,

@@ -40,3 +40,9 @@ export function isMissingTable(error: unknown): boolean {
   const errno = refusalIn(error)?.errno;
   return errno === unknownTable || errno === unknownSchema;
 }
+
+/** A MERGE table without its parts is there, and no server reads or writes it. */
+export function nullWhenClosed(error: unknown): null {
+  if (refusalIn(error) !== null) return null;
+  throw error;
+}
