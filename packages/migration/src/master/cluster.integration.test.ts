@@ -165,6 +165,7 @@ describe("one master, two workers", () => {
       expect((await service[method]({ task: "name: t1\nfoo: 1\n" }))["msg"]).toMatch(
         /^\[code=20\d+:class=dm-master:scope=internal:level=medium\]/,
       );
+    expect((await service.CheckTask({ task: `${taskYaml()}\nremove-meta: true\n` }))["msg"]).toContain("is deprecated");
     // A source that the task does not have fails alone.
     for (const method of ["CheckTask", "StartTask"] as const)
       expect(await service[method]({ task: taskYaml(), startTime: "abc" })).toMatchObject({
