@@ -25,6 +25,8 @@ export interface LiveOptions extends CatalogOptions {
   readonly sharesTarget: boolean;
   /** After a scan, a table rests for this multiple of the time that it took. */
   readonly scanRestFactor: number;
+  /** Makes each scan a sample. */
+  readonly firstRows?: number | undefined;
   /** Awaited between the ranges of a scan, with the time that the last one took. */
   readonly rest?: (workedMs: number, signal: AbortSignal) => Promise<void>;
 }
@@ -176,10 +178,11 @@ export class LiveComparison {
   }
 
   async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
-    const { world, rest } = this.#options;
+    const { world, firstRows, rest } = this.#options;
     let startedMs = world.clock.monotonicMs();
     const { differences, isComplete } = await this.#comparer.scan(table, signal, {
       counts: (each) => this.#counts(table, ledger, each),
+      firstRows,
       betweenRanges: async () => {
         await rest?.(world.clock.monotonicMs() - startedMs, signal);
         startedMs = world.clock.monotonicMs();

@@ -2,7 +2,7 @@
 import { TaskGroup } from "@skein/base";
 import { type ByteString, parseTextRow } from "@skein/mysql";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
-import { type Condition, hasKey, inRange, nextBoundSql } from "./core/conditions.ts";
+import { allOf, type Condition, hasKey, inRange, nextBoundSql } from "./core/conditions.ts";
 import { type Difference, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
 import { Buckets, Tally } from "./core/tally.ts";
 import type { Servers } from "./servers.ts";
@@ -22,6 +22,8 @@ export interface CompareLimits {
 export interface ScanOptions {
   /** Other differences are not kept. */
   readonly counts?: (difference: Difference) => boolean;
+  /** Only about this many rows with the lowest keys, if the table has ranges. */
+  readonly firstRows?: number | undefined;
   readonly betweenRanges?: () => Promise<void>;
 }
 
@@ -42,17 +44,27 @@ export class RowComparer {
   }
 
   /** Every row, in ranges where the key allows, so that no statement runs for long. */
-  async scan(table: ComparedTable, signal: AbortSignal, { counts = () => true, betweenRanges }: ScanOptions = {}): Promise<Findings> {
+  async scan(
+    table: ComparedTable,
+    signal: AbortSignal,
+    { counts = () => true, firstRows, betweenRanges }: ScanOptions = {},
+  ): Promise<Findings> {
     const { rangeRowsMax, heldBytesMax } = this.#limits;
     const differences: Difference[] = [];
     let heldBytes = 0;
     let rangeRows = Math.min(firstRangeRows, rangeRowsMax);
     let after: TextRow | null = null;
+    let rowsLeft = firstRows ?? Number.POSITIVE_INFINITY;
+    // The ranges follow the target, which may lack most rows.
+    const caps: Condition[] = [];
+    for (const side of firstRows === undefined ? [] : table.sources)
+      caps.push(inRange(table, null, await this.#nextBound(table, side, null, rowsLeft, signal)));
     do {
       if (after !== null) await betweenRanges?.();
-      const upTo = await this.#nextBound(table, after, rangeRows, signal);
+      const upTo = await this.#nextBound(table, table.target, after, Math.min(rangeRows, rowsLeft), signal);
+      rowsLeft -= rangeRows;
       let rangeBytes = 1;
-      const found = await this.#compare(table, inRange(table, after, upTo), signal, (packet) => {
+      const found = await this.#compare(table, allOf([inRange(table, after, upTo), ...caps]), signal, (packet) => {
         rangeBytes += packet.length;
       });
       for (const difference of found.differences.filter(counts)) {
@@ -62,7 +74,7 @@ export class RowComparer {
       if (!found.isComplete || (heldBytes > heldBytesMax && upTo !== null)) return { differences, isComplete: false };
       rangeRows = Math.min(rangeRowsMax, Math.ceil((rangeRows * heldBytesMax) / 2 / rangeBytes));
       after = upTo;
-    } while (after !== null);
+    } while (after !== null && rowsLeft > 0);
     return { differences, isComplete: true };
   }
 
@@ -71,9 +83,9 @@ export class RowComparer {
     return this.#compare(table, hasKey(table, keys), signal, (packet) => void seen?.add(rowKey(table, parseRow(table, packet))));
   }
 
-  async #nextBound(table: ComparedTable, after: TextRow | null, rows: number, signal: AbortSignal): Promise<TextRow | null> {
+  async #nextBound(table: ComparedTable, side: Side, after: TextRow | null, rows: number, signal: AbortSignal): Promise<TextRow | null> {
     if (table.order.length === 0) return null;
-    const [bound = null] = (await this.#servers.target.pool.query(nextBoundSql(table, after, rows), signal)).rows;
+    const [bound = null] = (await this.#servers.at(side.server).pool.query(nextBoundSql(table, side, after, rows), signal)).rows;
     return JSON.stringify(bound) === JSON.stringify(after) ? null : bound;
   }
 

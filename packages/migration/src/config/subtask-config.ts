@@ -104,7 +104,7 @@ export interface SyncerConfig {
   readonly safeMode: boolean;
   readonly safeModeDurationMs: number;
   /** True if absent. */
-  readonly compareAfterDdl?: boolean;
+  readonly compareRows?: boolean;
 }
 
 export interface ValidatorConfig {

@@ -70,9 +70,9 @@ function safeModeMs(text: string): number {
 }
 
 export function syncerToShape(syncer: SyncerConfig): SyncerShape {
-  const { checkpointFlushIntervalMs, safeModeDurationMs: ms, compareAfterDdl = true, ...rest } = syncer;
+  const { checkpointFlushIntervalMs, safeModeDurationMs: ms, compareRows = true, ...rest } = syncer;
   const safeModeDuration = ms % 1_000 === 0 ? `${ms / 1_000}s` : formatDuration(ms);
-  return syncerKeys.write({ ...rest, compareAfterDdl, checkpointFlushInterval: checkpointFlushIntervalMs / 1_000, safeModeDuration });
+  return syncerKeys.write({ ...rest, compareRows, checkpointFlushInterval: checkpointFlushIntervalMs / 1_000, safeModeDuration });
 }
 
 export function validatorOf(shape: ValidatorShape, where: string): ValidatorConfig {

@@ -348,11 +348,10 @@ export const unitErrors = {
     "Please run `validation repair --all-rows` for the table.",
     { level: "medium" },
   ),
-  alteredRowsDiffer: syncUnit(
+  comparedRowsDiffer: syncUnit(
     36174,
-    (table: string, count: number, first: string) =>
-      `rows of ${table} differ in the target after a schema change (${count} found), such as ${first}`,
-    "Please run `validation repair --all-rows`, and read its plan: the value that the statement changed may be the source's.",
+    (table: string, count: number, first: string) => `rows of ${table} differ in the target (${count} found), such as ${first}`,
+    "Please run `validation repair --all-rows`, and read its plan before you apply it. If the tables are meant to differ, set `compare-rows: false`.",
     { level: "medium" },
   ),
   leftoverRows: syncUnit(

@@ -269,12 +269,14 @@ describe("a dropped database with a table that is routed to another name and pro
   test("stops the task if the route does not tell the table's name", () => expect(drop("t*")).rejects.toMatchObject({ code: 36061 }));
 });
 
-describe("the rows of an altered table", () => {
+describe("the rows of a table", () => {
   const numbered = (rows: number) => `CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t SELECT seq, seq FROM seq_1_to_${rows}`;
-  const differing = [{ code: 36174, detail: expect.stringContaining('id="7": different: v is "7" in the source and "0" in the target') }];
+  const differing = (id: number) => [
+    { code: 36174, detail: expect.stringContaining(`id="${id}": different: v is "${id}" in the source and "0" in the target`) },
+  ];
   async function spoilt(rows: number, logged: string) {
     const config = await prepare(source, target, { copied: numbered(rows), logged });
-    await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
+    await target.sql(`UPDATE d.t SET v = 0 WHERE id = ${rows}`);
     return config;
   }
 
@@ -285,22 +287,36 @@ describe("the rows of an altered table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(3 found)") }]);
   });
 
-  test.each(["ALTER TABLE t ADD n INT", "ALTER TABLE t ADD n INT; RENAME TABLE t TO u", "REPAIR TABLE t"])(
-    "are compared after %s",
-    async (logged) => expect(await warningsOf(await spoilt(10, logged))).toMatchObject(differing),
-  );
+  test.each(["ALTER TABLE t ADD n INT", "RENAME TABLE t TO u", "REPAIR TABLE t"])("are compared after %s", async (sql) => {
+    const config = await prepare(source, target, { copied: numbered(10), logged: "DO 0" });
+    const running = start(config);
+    try {
+      expect(await comparedWarnings(running)).toEqual([]);
+      await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
+      await source.sql(`USE d; ${sql}`);
+      await synced(running, config);
+      expect(await comparedWarnings(running)).toMatchObject(differing(7));
+    } finally {
+      await running.kill();
+    }
+  });
 
-  test("keep their warning over a restart, until a later comparison finds them equal", async () => {
-    const config = await spoilt(10, "ALTER TABLE t ADD n INT");
-    await warningsOf(config);
-    expect(await warningsOf(config)).toMatchObject(differing);
-    await target.sql("UPDATE d.t SET v = 7 WHERE id = 7");
-    await source.sql("ALTER TABLE d.t DROP n");
+  test("are compared at each start, and keep their warning until they are equal", async () => {
+    const config = await spoilt(10, "DO 0");
+    expect(await warningsOf(config)).toMatchObject(differing(10));
+    expect(await doubtsOf(config)).toMatchObject(differing(10));
+    await target.sql("UPDATE d.t SET v = 10 WHERE id = 10");
     expect(await warningsOf(config)).toEqual([]);
   });
 
-  test("of a large table are compared only if it was rebuilt, also by the next worker", async () => {
-    const config = await spoilt(100_001, "ALTER TABLE t ADD n INT");
+  test("are sampled if it is large, also if the target has none", async () => {
+    const config = await prepare(source, target, { copied: numbered(20_100), logged: "DO 0" });
+    await target.sql("TRUNCATE d.t");
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(20000 found)") }]);
+  });
+
+  test("beyond the sample are compared only if it was rebuilt, also by the next worker", async () => {
+    const config = await spoilt(20_001, "ALTER TABLE t ADD n INT");
     expect(await warningsOf(config)).toEqual([]);
     await source.sql("ALTER TABLE d.t MODIFY id BIGINT");
     const held = Promise.withResolvers<void>();
@@ -312,10 +328,10 @@ describe("the rows of an altered table", () => {
     await using unit = createSyncUnit({ world, config, start: plainStart, worker: "w0", signal: never, copy: null, pace });
     const ended = unit.run(killer.signal).catch(() => {});
     await held.promise;
-    expect(unit.status()).toMatchObject({ sync: { warnings: [], uncomparedTables: 1 } });
     killer.abort();
     await ended;
-    expect(await warningsOf(config)).toMatchObject(differing);
+    expect(await warningsOf(config)).toMatchObject(differing(20_001));
+    expect(await warningsOf(config), "a sample that is equal proves nothing").toMatchObject(differing(20_001));
   });
 
   test("give no warning for changes that are on their way", async () => {
@@ -334,7 +350,7 @@ describe("the rows of an altered table", () => {
     }
   });
 
-  test("are left alone with compare-after-ddl: false", async () => {
+  test("are left alone with compare-rows: false", async () => {
     const config = await spoilt(10, "ALTER TABLE t MODIFY id BIGINT");
     expect(await doubtsOf(config)).toEqual([]);
   });

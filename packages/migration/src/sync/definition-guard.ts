@@ -118,15 +118,18 @@ export class DefinitionGuard {
     this.#rowWarnings.raise(key, warning);
   }
 
-  /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared. */
-  status(altered: readonly PlaceName[]): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
+  /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared; null if unknown. */
+  status(altered: readonly PlaceName[] | null): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
     const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#schemaWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
-    const others = altered.filter(({ schema, name }) => !this.#marked.has(keyOf(schema, name)));
+    const others = (altered ?? []).filter(({ schema, name }) => !this.#marked.has(keyOf(schema, name)));
     return {
       warnings: [...all.filter(isCertain), ...possible, ...all.filter((warning) => !isCertain(warning))],
-      uncomparedTables: Math.max(this.#marked.size + others.length, this.#isListed && this.#schemasMark === null ? 0 : 1),
+      uncomparedTables: Math.max(
+        this.#marked.size + others.length,
+        this.#isListed && this.#schemasMark === null && altered !== null ? 0 : 1,
+      ),
     };
   }
 

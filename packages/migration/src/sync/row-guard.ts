@@ -1,12 +1,13 @@
 /**
- * A schema change is the one place where each server computes rows by itself, from settings that the binlog does not record and by rules
- * that differ between versions. No list of such differences is complete, so the rows are compared afterwards, beside replication.
+ * The last line of defence against rows that differ, for the two moments that the binlog says too little about. After a schema change,
+ * each server has computed rows by itself, by its own settings and rules. At a start, anybody may have changed the target, the dump or the
+ * task. No list of what can go wrong there is complete, so rows are compared beside replication.
  *
- *   altered (kept in the checkpoint) ──▶ wait until replication has caught up ──▶ compare ──▶ a warning that stays until it is cleared
+ *   marked ──▶ wait until replication has caught up ──▶ compare ──▶ a warning that stays until it is cleared
  */
 import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
-import { isStructureChange, type Pairing, readCatalog } from "../compare/catalog.ts";
+import { isStructureChange, listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
 import { type ComparedTable, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
@@ -41,10 +42,11 @@ export interface RowGuardOptions {
 type Finding = CodedError | "equal" | "unknown";
 
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
-const smallRowsMax = 100_000;
+const sampleRows = 20_000;
 /** The comparison rests this many times as long as it has worked. */
 const restFactor = 3;
 const restMsMax = 20_000;
+const stretchMs = 1000;
 const pollMs = 200;
 const appliedPollMs = 20;
 const retryMs = 5000;
@@ -54,8 +56,18 @@ export class RowGuard {
   readonly #options: RowGuardOptions;
   readonly #failures = new Map<string, number>();
 
-  constructor(options: RowGuardOptions) {
+  #isListed: boolean;
+
+  /** `left`: what was still waiting when replication began again by itself, which is no new start. */
+  constructor(options: RowGuardOptions, left: readonly AlteredTable[] | null) {
     this.#options = options;
+    this.#isListed = left !== null;
+    options.altered.addAtStart(left ?? []);
+  }
+
+  /** Null until it knows which tables there are. */
+  get waiting(): readonly AlteredTable[] | null {
+    return this.#isListed ? this.#options.altered.all : null;
   }
 
   async watch(signal: AbortSignal): Promise<never> {
@@ -63,7 +75,7 @@ export class RowGuard {
     for (;;) {
       await world.clock.sleep(pollMs, signal);
       try {
-        if (altered.size > 0) await this.#round(signal);
+        if (!this.#isListed || altered.size > 0) await this.#round(signal);
       } catch (error) {
         signal.throwIfAborted();
         // Replication has its own connections and decides whether a server is lost.
@@ -75,15 +87,23 @@ export class RowGuard {
   }
 
   async #round(signal: AbortSignal): Promise<void> {
-    const { world, config, altered } = this.#options;
+    const { world, config, altered, tables } = this.#options;
     await using servers = createServers(world, [config.from], config.to, 2);
     await this.#caughtUp(servers, signal);
+    if (!this.#isListed)
+      altered.addAtStart((await listTables(servers.at(0), signal)).filter(({ schema, name }) => tables.isWanted(schema, name)));
+    this.#isListed = true;
     const byTarget = Map.groupBy(altered.all, ({ schema, name }) => this.#targetOf(schema, name));
     const pairings = await readCatalog({ servers, scopes: [this.#scope((id) => byTarget.has(id))], keysOnly: false }, new Map(), signal);
     const byId = new Map(pairings.map((pairing) => [pairing.id, pairing]));
     // A statement that ran while the definitions were read has now replaced its tables' marks.
     await this.#caughtUp(servers, signal);
+    let restedMs = world.clock.monotonicMs();
     for (const [id, marks] of byTarget) {
+      if (world.clock.monotonicMs() - restedMs > stretchMs) {
+        await this.#rest(stretchMs, signal);
+        restedMs = world.clock.monotonicMs();
+      }
       const pairing = byId.get(id);
       const isCurrent = () => marks.every((mark) => altered.isCurrent(mark));
       const finding = pairing !== undefined && isCurrent() ? await this.#examine(servers, pairing, marks, signal) : "unknown";
@@ -98,9 +118,10 @@ export class RowGuard {
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
     try {
-      // One statement over a whole table would keep the source's schema changes waiting, and every query behind them.
-      const isAnySize = table.order.length > 0 && marks.some(({ isRebuilt }) => isRebuilt);
-      const finding = isAnySize || (await isSmall(servers, table, signal)) ? await this.#compare(servers, pairing, signal) : "unknown";
+      const hasRanges = table.order.length > 0;
+      const isWhole = (hasRanges && marks.some(({ isRebuilt }) => isRebuilt)) || (await isSmall(servers, table, signal));
+      // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
+      const finding = isWhole || hasRanges ? await this.#compare(servers, pairing, isWhole, signal) : "unknown";
       await this.#caughtUp(servers, signal);
       this.#failures.delete(id);
       return finding;
@@ -110,26 +131,27 @@ export class RowGuard {
       this.#failures.set(id, failures);
       if (!isServerFault(error) || failures < triesMax) throw error;
       this.#failures.delete(id);
-      return dmErrors.rowsInDoubt([id, "they could not be compared after its schema change"], error);
+      return dmErrors.rowsInDoubt([id, "they could not be compared"], error);
     }
   }
 
-  async #compare(servers: Servers, pairing: Pairing, signal: AbortSignal): Promise<Finding> {
+  async #compare(servers: Servers, pairing: Pairing, isWhole: boolean, signal: AbortSignal): Promise<Finding> {
     const { world, config, subtasks } = this.#options;
     // Other sources, dropped shards and ignored statements leave rows in the target that this source does not have.
     const sharesTarget = config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
+    const firstRows = isWhole ? undefined : sampleRows;
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };
-    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, rest, ...gently }, [alone]);
+    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, firstRows, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
     const { confirmed, open } = live;
     const [first] = confirmed;
-    if (first === undefined) return open.length === 0 ? "equal" : "unknown";
-    return dmErrors.alteredRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
+    if (first === undefined) return isWhole && open.length === 0 ? "equal" : "unknown";
+    return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
   }
 
   /** A warning is in the target before any checkpoint lacks the mark. */
@@ -178,8 +200,7 @@ async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ reado
 async function isSmall(servers: Servers, { sources, target }: ComparedTable, signal: AbortSignal): Promise<boolean> {
   for (const { server, sql } of [target, ...sources]) {
     try {
-      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${smallRowsMax}`, signal)).rows.length > 0)
-        return false;
+      if ((await servers.at(server).pool.query(`SELECT 1 FROM ${sql} LIMIT 1 OFFSET ${sampleRows}`, signal)).rows.length > 0) return false;
     } catch (error) {
       // The statement that took it away is still to be replicated.
       if (isStructureChange(error)) return false;

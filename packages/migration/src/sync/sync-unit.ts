@@ -5,7 +5,7 @@
  *   start-point ──▶ log-reader ──▶ tables (structure, filter, route, decode) ──▶ applier (net changes, lanes) ──▶ target
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
- *   log-watch: a binlog that was reset     row-guard: rows after schema changes     row-warnings: warnings that outlast the unit
+ *   log-watch: a binlog that was reset     row-guard: rows at a start and after schema changes     row-warnings: warnings that outlast the unit
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
@@ -123,7 +123,7 @@ class Syncer implements SyncUnit {
   #statements: Statements | null = null;
   #reader: LogReader | null = null;
   #shards: SourceShards | null = null;
-  #altered: AlteredTables | null = null;
+  #rowGuard: RowGuard | null = null;
   #isStopAsked = false;
   #hasFailed = false;
   #ended: Promise<void> = Promise.resolve();
@@ -195,7 +195,7 @@ class Syncer implements SyncUnit {
   }
 
   status(): UnitStatus {
-    const sync = { ...this.#progress.status(), ...this.#definitions.status(this.#altered?.all ?? []) };
+    const sync = { ...this.#progress.status(), ...this.#definitions.status(this.#rowGuard === null ? [] : this.#rowGuard.waiting) };
     return { kind: "Sync", sync: this.#shards?.amend(sync, this.#applier?.applied ?? null) ?? sync };
   }
 
@@ -265,9 +265,7 @@ class Syncer implements SyncUnit {
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
     store.keep({ overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
     const uncompared = stored.global?.alteredTables ?? [];
-    const altered =
-      syncer.compareAfterDdl !== false ? new AlteredTables(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
-    this.#altered = altered;
+    const altered = syncer.compareRows !== false ? new AlteredTables(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
     const watermarks = watermarksOf(copy);
     const logWatch = new LogWatch({
       world,
@@ -419,7 +417,12 @@ class Syncer implements SyncUnit {
     ];
     if (altered !== null) {
       const { subtasks, pace } = this.#options;
-      const rowGuard = new RowGuard({ world, log, config, subtasks, altered, warnings, target, router, tables, hasApplied, pace });
+      const unchecked = this.#rowGuard?.waiting ?? null;
+      const rowGuard = new RowGuard(
+        { world, log, config, subtasks, altered, warnings, target, router, tables, hasApplied, pace },
+        unchecked,
+      );
+      this.#rowGuard = rowGuard;
       beside.push((s) => rowGuard.watch(s));
     }
     const { transactions } = this.#progress;

@@ -23,12 +23,15 @@ export function inRange(table: ComparedTable, after: TextRow | null, upTo: TextR
   };
 }
 
-/** Selects the bound that lies this many of the target's rows further on. */
-export function nextBoundSql(table: ComparedTable, after: TextRow | null, rows: number): ByteString {
-  const { target, order } = table;
-  const list = (part: "sql" | "select") => order.map((at) => target.columns[at]?.[part]).join(",");
-  const where = inRange(table, after, null)(target);
-  return `SELECT ${list("select")} FROM ${target.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
+export function allOf(conditions: readonly Condition[]): Condition {
+  return (side) => conditions.map((condition) => condition(side)).join(" AND ");
+}
+
+/** Selects the bound that lies this many of the side's rows further on. */
+export function nextBoundSql(table: ComparedTable, side: Side, after: TextRow | null, rows: number): ByteString {
+  const list = (part: "sql" | "select") => table.order.map((at) => side.columns[at]?.[part]).join(",");
+  const where = inRange(table, after, null)(side);
+  return `SELECT ${list("select")} FROM ${side.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
 }
 
 /** Spelled out, because servers use no index for `(a, b) > (1, 2)`. */

@@ -1,4 +1,4 @@
-/** The tables whose rows are to be compared, because each server has changed them by itself. */
+/** The tables whose rows are to be compared, because each server has changed them by itself, or may have while the task stood still. */
 import { type AlterChange, type AlterTable, type ColumnDefinition, type TableDefinition } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
 import { isConstant } from "./tool-difference.ts";
@@ -15,6 +15,8 @@ const savedMax = 1000;
 export class AlteredTables {
   /** Each entry is a new object, which tells a comparison that it is out of date. */
   readonly #tables = new Map<string, AlteredTable>();
+  /** Every start adds them again, so no checkpoint holds them. */
+  readonly #atStart = new Map<string, AlteredTable>();
   readonly #keep: (tables: readonly AlteredTable[]) => void;
 
   /** `keep` is given what the next checkpoint has to hold. */
@@ -25,28 +27,38 @@ export class AlteredTables {
   }
 
   get size(): number {
-    return this.#tables.size;
+    return this.#tables.size + this.#atStart.size;
   }
 
   get all(): AlteredTable[] {
-    return [...this.#tables.values()];
+    return [...this.#tables.values(), ...this.#atStart.values()];
+  }
+
+  addAtStart(places: readonly PlaceName[]): void {
+    for (const { schema, name } of places)
+      if (!this.#tables.has(keyOf(schema, name))) this.#atStart.set(keyOf(schema, name), { schema, name, isRebuilt: false });
   }
 
   /** The names of one statement. It may move rows from any of them to any other. */
   add(places: readonly PlaceName[], isRebuilt: boolean): void {
     const wasRebuilt = places.some(({ schema, name }) => this.#tables.get(keyOf(schema, name))?.isRebuilt);
-    for (const { schema, name } of places) this.#tables.set(keyOf(schema, name), { schema, name, isRebuilt: isRebuilt || wasRebuilt });
+    for (const { schema, name } of places) {
+      this.#atStart.delete(keyOf(schema, name));
+      this.#tables.set(keyOf(schema, name), { schema, name, isRebuilt: isRebuilt || wasRebuilt });
+    }
     this.#save();
   }
 
   /** False if a later statement has named the table. */
   isCurrent(table: AlteredTable): boolean {
-    return this.#tables.get(keyOf(table.schema, table.name)) === table;
+    const key = keyOf(table.schema, table.name);
+    return (this.#tables.get(key) ?? this.#atStart.get(key)) === table;
   }
 
   remove(places: readonly PlaceName[]): void {
-    for (const { schema, name } of places) this.#tables.delete(keyOf(schema, name));
-    this.#save();
+    const { size } = this.#tables;
+    for (const { schema, name } of places) for (const tables of [this.#tables, this.#atStart]) tables.delete(keyOf(schema, name));
+    if (this.#tables.size < size) this.#save();
   }
 
   #save(): void {

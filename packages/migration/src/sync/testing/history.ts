@@ -69,7 +69,7 @@ export async function warningsOf(config: SubtaskConfig, inWorld = world): Promis
 
 /** The warnings that need no comparison of rows, which a large table may not get. */
 export function doubtsOf(config: SubtaskConfig): Promise<readonly CodedError[]> {
-  return warningsOf({ ...config, syncer: { ...config.syncer, compareAfterDdl: false } });
+  return warningsOf({ ...config, syncer: { ...config.syncer, compareRows: false } });
 }
 
 /** Like `check`, and returns what the copy and the replication reported as different definitions. */
