@@ -321,6 +321,16 @@ describe("one target", () => {
     await again.ended;
     expect(used).toBe(1);
     expect(await contents(target, "st.t")).toEqual(['{"a":"2"}', '{"a":"3"}', '{"a":"4"}']);
+
+    await source.sql(
+      `SET TIMESTAMP = ${now + 3100}; INSERT INTO st.t VALUES (5); SET TIMESTAMP = ${now + 3300}; INSERT INTO st.t VALUES (6)`,
+    );
+    const later = run(at(now + 3200));
+    while ((await target.sql("SELECT a FROM st.t WHERE a = 6")).length === 0) await Promise.race([world.clock.sleep(20), later.ended]);
+    const gap = expect.arrayContaining([expect.objectContaining({ code: 36183 })]) as unknown;
+    expect(later.unit.status(), "a start time after the checkpoint skips changes").toMatchObject({ sync: { warnings: gap } });
+    await later.unit.stop(5000);
+    await later.ended;
   });
 
   test("routes, filters and extracted columns", async () => {
