@@ -46,6 +46,7 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
   expect(await dmctl("validation repair t")).not.toContain("Cleared");
   expect(await dmctl("validation repair t --all-rows")).not.toContain("Cleared");
   expect(await status()).toContain("36156");
+  expect(await dmctl("cutover t --dry-run")).toMatch(/Warning 36156 of source .*`one` already had rows/);
   expect(await repair(" --all-rows")).toContain("Cleared warning 36156: `store`.`one`");
   await createOverRow("two");
   expect(await dmctl("validation clear-warnings t")).toMatch(/^Cleared warning 36156: `store`.`two`.*\nexit 0$/);
