@@ -4,7 +4,7 @@ import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { plainStart } from "../testing/subtask.ts";
 import { createSyncUnit } from "./sync-unit.ts";
-import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, check, comparingRows, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -289,7 +289,7 @@ describe("the rows of a table", () => {
 
   test.each(["ALTER TABLE t ADD n INT", "RENAME TABLE t TO u", "REPAIR TABLE t"])("are compared after %s", async (sql) => {
     const config = await prepare(source, target, { copied: numbered(10), logged: "DO 0" });
-    const running = start(config);
+    const running = start(comparingRows(config));
     try {
       expect(await comparedWarnings(running)).toEqual([]);
       await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
@@ -309,6 +309,16 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toEqual([]);
   });
 
+  test("may be joined by those of other tasks if it is routed", async () => {
+    const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
+    await target.sql("RENAME TABLE d.t TO d.whole; INSERT d.whole VALUES (9, 9)");
+    const noExtracts = { extractTable: null, extractSchema: null, extractSource: null };
+    const routes = [{ schemaPattern: "d", tablePattern: "t", targetSchema: "d", targetTable: "whole", ...noExtracts }];
+    expect(await warningsOf({ ...config, routes })).toEqual([]);
+    await target.sql("UPDATE d.whole SET v = 0 WHERE id = 2");
+    expect(await warningsOf({ ...config, routes })).toMatchObject(differing(2));
+  });
+
   test("are sampled if it is large, also if the target has none", async () => {
     const config = await prepare(source, target, { copied: numbered(20_100), logged: "DO 0" });
     await target.sql("TRUNCATE d.t");
@@ -325,7 +335,15 @@ describe("the rows of a table", () => {
       held.resolve();
       return unlessAborted(new Promise<void>(() => {}), signal);
     };
-    await using unit = createSyncUnit({ world, config, start: plainStart, worker: "w0", signal: never, copy: null, pace });
+    await using unit = createSyncUnit({
+      world,
+      config: comparingRows(config),
+      start: plainStart,
+      worker: "w0",
+      signal: never,
+      copy: null,
+      pace,
+    });
     const ended = unit.run(killer.signal).catch(() => {});
     await held.promise;
     killer.abort();
@@ -336,7 +354,7 @@ describe("the rows of a table", () => {
 
   test("give no warning for changes that are on their way", async () => {
     const config = await prepare(source, target, { copied: numbered(3000), logged: "ALTER TABLE t MODIFY v BIGINT" });
-    const running = start(config);
+    const running = start(comparingRows(config));
     const writer = new AbortController();
     const writing = (async () => {
       for (let round = 0; !writer.signal.aborted; round++) await source.sql(`UPDATE d.t SET v = v + 1 WHERE id % 50 = ${round % 50}`);

@@ -200,7 +200,10 @@ test("a new table that has rows in the target is reported", async () => {
     copied: twoRows,
     logged: "CREATE TABLE n SELECT 1 a; CREATE TABLE e (a INT)",
   };
-  expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([{ code: 36156, detail: expect.stringContaining("`n`") }]);
+  expect(await warningsOf(await prepare(mariadb, other, history))).toMatchObject([
+    { code: 36156, detail: expect.stringContaining("`n`") },
+    { code: 36174 },
+  ]);
 });
 
 test("an update brings its whole row after a row filter has skipped an earlier one", async () => {
@@ -526,7 +529,7 @@ describe("a task that is started again with other settings", () => {
     await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
     const { file, offset } = await currentPosition(connection);
     const meta = { binlogName: file, binlogPos: offset, binlogGtid: "" };
-    expect(await warningsOf({ ...config, meta })).toMatchObject([{ code: 36183 }]);
+    expect(await warningsOf({ ...config, meta })).toMatchObject([{ code: 36183 }, { code: 36174 }]);
   });
 
   test("becomes incremental only after it has passed the copy", async () => {

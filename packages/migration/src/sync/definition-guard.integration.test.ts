@@ -148,6 +148,7 @@ test("a change logged as a statement is ignored only if a filter's pattern names
   const rule = { schemaPattern: "percona", tablePattern: "", events: [], sqlPatterns: ["^INSERT"], action: "Ignore" } as const;
   await expect(catchUp({ ...config, filters: [{ ...rule, action: "Do" }] })).rejects.toMatchObject({ code: 36014 });
   await catchUp({ ...config, filters: [rule] });
+  await source.sql("DROP DATABASE percona");
 });
 
 test("the target's time zone and the session's character set make no difference", async () => {

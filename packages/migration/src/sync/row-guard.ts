@@ -137,8 +137,9 @@ export class RowGuard {
 
   async #compare(servers: Servers, pairing: Pairing, isWhole: boolean, signal: AbortSignal): Promise<Finding> {
     const { world, config, subtasks } = this.#options;
-    // Other sources, dropped shards and ignored statements leave rows in the target that this source does not have.
-    const sharesTarget = config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
+    // Other tasks and sources, tables that are dropped or being added, and ignored statements leave rows that these tables do not have.
+    const isRouted = pairing.sources.some((source) => nameOf(source) !== pairing.id);
+    const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
     const firstRows = isWhole ? undefined : sampleRows;

@@ -80,6 +80,8 @@ export function testSubtask(source: DatabaseServer, target: DatabaseServer, chan
       multipleRows: true,
       safeMode: false,
       safeModeDurationMs: 60_000,
+      // Its findings would depend on how far a test has got. `warningsOf` turns it on.
+      compareRows: false,
     },
     validator: {
       mode: "none",

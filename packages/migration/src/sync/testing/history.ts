@@ -57,7 +57,14 @@ export async function check(source: DatabaseServer, target: DatabaseServer, hist
 }
 
 /** What the status shows once the task has caught up. */
-export async function warningsOf(config: SubtaskConfig, inWorld = world): Promise<readonly CodedError[]> {
+export function warningsOf(config: SubtaskConfig, inWorld = world): Promise<readonly CodedError[]> {
+  return doubtsOf(comparingRows(config), inWorld);
+}
+
+export const comparingRows = (config: SubtaskConfig): SubtaskConfig => ({ ...config, syncer: { ...config.syncer, compareRows: true } });
+
+/** The same without a comparison of rows, which may see only a sample. */
+export async function doubtsOf(config: SubtaskConfig, inWorld = world): Promise<readonly CodedError[]> {
   const running = start(config, "w1", inWorld);
   try {
     await synced(running, config);
@@ -65,11 +72,6 @@ export async function warningsOf(config: SubtaskConfig, inWorld = world): Promis
   } finally {
     await running.kill();
   }
-}
-
-/** The warnings that need no comparison of rows, which a large table may not get. */
-export function doubtsOf(config: SubtaskConfig): Promise<readonly CodedError[]> {
-  return warningsOf({ ...config, syncer: { ...config.syncer, compareRows: false } });
 }
 
 /** Like `check`, and returns what the copy and the replication reported as different definitions. */
