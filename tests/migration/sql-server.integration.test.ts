@@ -2,6 +2,7 @@
 import { type DatabaseServer, sql, startMariadb } from "@skein/servers";
 import { openDatabase } from "@skein/sql/testing";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { checkTask } from "../../packages/migration/src/check/check-task.ts";
 import { check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "../../packages/migration/src/sync/testing/history.ts";
 import { expectEqual, world } from "../../packages/migration/src/sync/testing/running-unit.ts";
 
@@ -26,6 +27,18 @@ test("tables keep the collations that the target has, and a cascade by another i
   const warnings = await warningsOf(await prepare(source, target, { copied: family("1", "latin1_swedish_ci"), logged }));
   expect(warnings).toMatchObject([{ code: 26130, detail: expect.stringContaining("`c3`.`code`") }]);
   await expectEqual(source, target, "d");
+});
+
+test("the precheck names what the server does not take, and a column that only the target computes", async () => {
+  const config = await prepare(source, target, {
+    prepared: "CREATE TABLE g (id INT PRIMARY KEY, v INT AS (id + 1))",
+    copied: "DO 0",
+    logged: `CREATE TABLE g (id INT PRIMARY KEY, v INT); CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id)`,
+  });
+  const { passed, text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
+  expect(passed).toBe(false);
+  expect(text).toMatch(/44020.*table `d`.`p`: .* partitions/);
+  expect(text).toContain("column `v` of `d`.`g` is generated in");
 });
 
 test("keys that the nearest collation treats as equal stop the copy and a load", async () => {

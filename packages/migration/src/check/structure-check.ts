@@ -7,10 +7,10 @@ import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from ".
 import { createFilterRisks } from "./core/filter-risks.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
-import { creationProblems, indexProblems, tableProblems, targetProblems } from "./core/structure.ts";
+import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
-import { readTables, type Source, unmatchedEntries } from "./source-facts.ts";
+import { readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
@@ -29,6 +29,7 @@ export async function structureProblems(
   const schemas: RoutedSchema[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const version = commentVersion(target.serverVersion);
+  const isSkein = target.isTiDB && (await variable(target, "version_comment", signal)).startsWith("Skein");
   const charsets = new Set((await target.query("SHOW CHARACTER SET", signal)).rows.map(([name]) => name ?? ""));
   for (const source of sources) {
     const { subtask, connection, tables } = source;
@@ -72,6 +73,7 @@ export async function structureProblems(
       // A task that continues may have finished its copy.
       if (there === null && (isFresh || continues) && (dialect !== connection.flavor || version < commentVersion(connection.serverVersion)))
         problems.push(...creationProblems(own.definition, { dialect, version }, isFresh ? "fail" : "warn"));
+      if (there === null && isFresh && isSkein) problems.push(...sqlServerProblems(own.definition));
       if (there !== null && isFresh && !isBegun) problems.push(...indexProblems(own.definition, there, dialect));
       const columns = extracted.map(({ column }) => column);
       problems.push(

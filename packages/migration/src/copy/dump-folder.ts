@@ -1,6 +1,4 @@
 /** Where a task's dump files are: on the worker's disk or in an object store. */
-import { isUrl } from "../config/object-url.ts";
-import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
 
 export interface DumpFolder extends Disposable {
@@ -13,6 +11,8 @@ export interface DumpFolder extends Disposable {
   /** Writes a small file whole or not at all. */
   write(name: string, data: Uint8Array | string): Promise<void>;
   create(name: string): Promise<DumpWriter>;
+  /** Empties it for a new dump. Throws 32030 if another source uses it. */
+  claim(sourceId: string): Promise<void>;
   remove(): Promise<void>;
 }
 
@@ -22,27 +22,10 @@ export interface DumpWriter extends AsyncDisposable {
   finish(): Promise<void>;
 }
 
-const ownerFile = "source-id";
-const ownerBytesMax = 1024;
+/** An empty file that says whose dump a local folder holds. Its path does not, so workers on one machine may be given the same. */
+export const ownerFile = (sourceId: string): string => `${encodeURIComponent(sourceId)}.source-id`;
 
-/**
- * Empties the folder for a new dump. The path of a local one does not name the source, so workers on one machine may be given the same.
- * The result throws if another source has taken it since.
- */
-export async function claimFolder(
-  folder: DumpFolder,
-  { sourceId, loader }: Pick<SubtaskConfig, "sourceId" | "loader">,
-): Promise<() => Promise<void>> {
-  const refuseOther = async () => {
-    if ((await folder.list())?.has(ownerFile) !== true) return;
-    const owner = (await readWhole(folder, ownerFile, ownerBytesMax)).toString("utf8");
-    if (owner !== sourceId) throw dmErrors.dumpFolderShared([folder.path, owner]);
-  };
-  await refuseOther();
-  await folder.remove();
-  if (!isUrl(loader.dir)) await folder.write(ownerFile, sourceId);
-  return refuseOther;
-}
+export const isOwnerFile = (name: string): boolean => name.endsWith(".source-id");
 
 /** The files of a dump. Throws unless it is complete and all its rows can be loaded. */
 export async function listDump(folder: DumpFolder): Promise<ReadonlyMap<string, number>> {

@@ -7,6 +7,7 @@ import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "./copy-store.ts";
 import { createDumpUnit } from "./dump-unit.ts";
 import { createLoadUnit } from "./load-unit.ts";
+import { openDumpFolder } from "./open-dump-folder.ts";
 import { endpoint, everyType, never, rowsOf, subtask, world } from "./testing/fixture.ts";
 
 const settings = { "innodb-flush-log-at-trx-commit": "0", "sync-binlog": "0" };
@@ -112,13 +113,24 @@ describe.each([
     await source.sql("DROP DATABASE w");
   });
 
-  test("are not overwritten by another source, nor loaded by a task that has none of their tables", async () => {
+  test("are not overwritten or loaded by another source, nor loaded by a task that has none of their tables", async () => {
     await dumpAnew();
     await using dump = createDumpUnit(world, config({ mode: "dump", sourceId: "other" }));
     await expect(dump.run(never)).rejects.toMatchObject({ code: 32030 });
+    const subtasks = async () => [config({})];
+    await using others = createLoadUnit(world, config({ mode: "load", sourceId: "other" }), { worker: "w", subtasks });
+    await expect(others.run(never)).rejects.toMatchObject({ code: 32030 });
     const blockAllowList = { ...config({}).blockAllowList, doDbs: ["none"] };
     await using load = createLoadUnit(world, config({ mode: "load", blockAllowList }), { worker: "w" });
     await expect(load.run(never)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("none of the tables") });
+  });
+
+  test("have one owner at most if two sources claim a folder at once", async () => {
+    const usual = config({});
+    using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir: join(folder, "shared") } }, never);
+    const claims = await Promise.allSettled([shared.claim("a"), shared.claim("b")]);
+    await shared.remove();
+    expect(claims).toContainEqual({ status: "rejected", reason: expect.objectContaining({ code: 32030 }) });
   });
 
   test("are loaded again into a table that has lost its rows", async () => {

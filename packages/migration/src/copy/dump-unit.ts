@@ -19,7 +19,7 @@ import { askedTables, type DumperArguments, parseExtraArguments } from "./core/e
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
 import { refuseChangedTables } from "./dump-changes.ts";
-import { claimFolder, type DumpFolder, type DumpWriter } from "./dump-folder.ts";
+import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { openSnapshot } from "./snapshot.ts";
@@ -114,7 +114,7 @@ class DumpUnit implements Unit {
     } catch (error) {
       throw dmErrors.dumpRun([(error as Error).message], error);
     }
-    const confirmOwner = await claimFolder(folder, this.#config);
+    await folder.claim(this.#config.sourceId);
     const started = timeText(clock.nowMs());
     const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
     await using control = await openSource(this.#world, this.#config.from, signal);
@@ -152,7 +152,6 @@ class DumpUnit implements Unit {
       });
     }
     await group.join();
-    await confirmOwner();
     const end = await endOfLog(control, signal);
     // Without a landmark, the account may not read the binlog.
     if (landmark !== undefined)

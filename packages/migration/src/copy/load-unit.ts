@@ -19,7 +19,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { createRouter, type Route } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
-import { protectsShards } from "../shard/key-collisions.ts";
+import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
@@ -33,7 +33,7 @@ import { type DumpMetadata, isOwnDump, parseDumpFileName, parseMetadata, without
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
-import { type DumpFolder, readWhole } from "./dump-folder.ts";
+import { type DumpFolder, isOwnerFile, ownerFile, readWhole } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import {
   claimOffsets,
@@ -85,7 +85,12 @@ interface LoadedTable {
   readonly nextNumber: bigint;
 }
 
-export function createLoadUnit(world: World, config: SubtaskConfig, options: { readonly worker: string }, pace?: Pace): Unit {
+interface LoadOptions {
+  readonly worker: string;
+  readonly subtasks?: TaskSubtasks | undefined;
+}
+
+export function createLoadUnit(world: World, config: SubtaskConfig, options: LoadOptions, pace?: Pace): Unit {
   return new LoadUnit(world, config, options, pace);
 }
 
@@ -94,6 +99,7 @@ class LoadUnit implements Unit {
   readonly #world: World;
   readonly #config: SubtaskConfig;
   readonly #worker: string;
+  readonly #subtasks: TaskSubtasks | undefined;
   readonly #pace: Pace | undefined;
   readonly #flavor: "mysql" | "mariadb";
   readonly #threads: number;
@@ -107,7 +113,8 @@ class LoadUnit implements Unit {
   #position: Position | null = null;
   #rows = 0;
 
-  constructor(world: World, config: SubtaskConfig, { worker }: { readonly worker: string }, pace?: Pace) {
+  constructor(world: World, config: SubtaskConfig, { worker, subtasks }: LoadOptions, pace?: Pace) {
+    this.#subtasks = subtasks;
     this.#pace = pace;
     this.#world = world;
     this.#config = config;
@@ -191,12 +198,21 @@ class LoadUnit implements Unit {
     if (mode === "load&sync" && (await wasLoaded(target, this.#checkpoint, signal)) && (await folder.list())?.has("metadata") !== true)
       return;
     const dump = await openLoadedDump(folder);
+    await this.#refuseOthersDump(dump);
     const isLoaded = await this.#loadDump(dump, target, signal).catch(async (error: unknown) => {
       // Files that are being replaced fail in many ways, and none of those errors names the cause.
       const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
       throw dmErrors.dumpReplaced.is(cause) ? cause : error;
     });
     if (isLoaded && mode === "load&sync" && cleanDumpFile) await folder.remove();
+  }
+
+  /** A dump may be loaded under another source's name, but not in place of a source of the same task. */
+  async #refuseOthersDump({ folder, sizes }: LoadedDump): Promise<void> {
+    const mark = sizes.keys().find(isOwnerFile);
+    if (mark === undefined || sizes.has(ownerFile(this.#config.sourceId))) return;
+    const subtasks = (await this.#subtasks?.()) ?? [];
+    if (subtasks.some(({ sourceId }) => ownerFile(sourceId) === mark)) throw dmErrors.dumpFolderShared([folder.path, mark]);
   }
 
   async #takeOver(signal: AbortSignal): Promise<Target> {

@@ -96,6 +96,11 @@ export class ObjectFolder implements DumpFolder {
   }
 
   /** Removes dump files only, since the prefix may be shared. `metadata` goes first, because it marks a dump as complete. */
+  /** Its prefix names the source. */
+  claim(): Promise<void> {
+    return this.remove();
+  }
+
   async remove(): Promise<void> {
     const names = [...((await this.list())?.keys() ?? [])].filter((name) => parseDumpFileName(name) !== null);
     for (const name of names.toSorted((a, b) => Number(b === "metadata") - Number(a === "metadata")))

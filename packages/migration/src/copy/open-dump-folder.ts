@@ -2,7 +2,8 @@
 import type { World } from "@skein/base";
 import { isUrl, parseObjectUrl } from "../config/object-url.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
-import type { DumpFolder } from "./dump-folder.ts";
+import { dmErrors } from "../errors.ts";
+import { type DumpFolder, isOwnerFile, ownerFile } from "./dump-folder.ts";
 
 const blockBytes = 256 * 1024;
 
@@ -50,6 +51,20 @@ function diskFolder({ disk }: World, path: string): DumpFolder {
         finish: () => file.sync(),
         [Symbol.asyncDispose]: () => file.close(),
       };
+    },
+    async claim(sourceId) {
+      const own = ownerFile(sourceId);
+      await disk.makeFolder(path);
+      // Each marks before it looks, so of two that start at once, at least one sees the other.
+      await (await disk.open(`${path}/${own}`, { create: true })).close();
+      const names = (await disk.list(path)).filter((name) => name !== own);
+      const other = names.find(isOwnerFile);
+      if (other !== undefined) {
+        await disk.remove(`${path}/${own}`);
+        throw dmErrors.dumpFolderShared([path, other]);
+      }
+      // First, since a folder that has it counts as a whole dump.
+      for (const name of ["metadata", ...names]) await disk.remove(`${path}/${name}`, { recursive: true });
     },
     remove: () => disk.remove(path, { recursive: true }),
     [Symbol.dispose]: () => {},

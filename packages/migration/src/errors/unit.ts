@@ -102,8 +102,8 @@ export const unitErrors = {
   ),
   dumpFolderShared: dumpUnit(
     32030,
-    (path: string, source: string) => `the folder ${path} is also used for the dump of source ${source}, and one would overwrite the other`,
-    "Please give each source a `loaders` entry with its own `dir`, remove this folder, and start the task again.",
+    (path: string, mark: string) => `the folder ${path} is for the dump of another source, as its file ${mark} says`,
+    "Please give each source a `loaders` entry with its own `dir`, and start the task again. If that source no longer uses the folder, remove the file.",
     { needsResume: false, mayHeal: false },
   ),
   loadOtherWorker: functional(
@@ -250,6 +250,12 @@ export const unitErrors = {
       `the task's copy or checkpoint is at ${known}, but replication began at ${start}, so changes in between are missing`,
     "Please run `validation repair --all-rows`. To replicate after a `full` task, start it again with `task-mode: all`.",
     { level: "medium" },
+  ),
+  receivedUnlogged: syncUnit(
+    36184,
+    () => "the source has replicated from another server while log_slave_updates was OFF, so those changes are missing in the target",
+    "Please set `log_slave_updates = ON` at the source, or point the task at the primary. Then run `validation repair --all-rows`.",
+    { level: "high" },
   ),
   startLost: syncUnit(
     36182,

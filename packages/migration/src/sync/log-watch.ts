@@ -21,6 +21,7 @@ import {
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
+import { replicatedChangeProblems } from "../check/replicated-changes.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
 import { createdSecondsOf, landmarkOf, readSourceLog, type SourceLog } from "../relay/source-log.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -43,6 +44,7 @@ export interface LogWatchOptions {
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
 const pollMs = 1000;
+const pollsPerRoleCheck = 5;
 const warningKey = "failover";
 
 export class LogWatch {
@@ -106,7 +108,7 @@ export class LogWatch {
   /** Keeps the landmark near the end of the binlog. */
   async watch(signal: AbortSignal): Promise<never> {
     const { world, source } = this.#options;
-    for (;;) {
+    for (let polls = 0; ; polls++) {
       await world.clock.sleep(pollMs, signal);
       try {
         const status = await logStatus(await source.get(signal), signal);
@@ -115,6 +117,7 @@ export class LogWatch {
         if (known !== null && known.createdSeconds !== 0 && known.file === status?.["File"] && known.sizeBytes <= sizeBytes)
           this.#note({ ...known, sizeBytes });
         else await this.check([], signal);
+        if (polls % pollsPerRoleCheck === 0) await this.#warnOfUnlogged(signal);
       } catch (error) {
         signal.throwIfAborted();
         // The stream decides whether the source is lost.
@@ -122,6 +125,13 @@ export class LogWatch {
         world.log.debug("the source's binlog is checked later", { error });
       }
     }
+  }
+
+  /** A source may become a replica at any time, and its binlog then just falls silent. */
+  async #warnOfUnlogged(signal: AbortSignal): Promise<void> {
+    const { source, warnings } = this.#options;
+    const problems = await replicatedChangeProblems(await source.get(signal), signal);
+    if (problems.some(({ severity }) => severity === "fail")) warnings.raise("unlogged", () => dmErrors.receivedUnlogged([]));
   }
 
   async #warnOfMissing(applied: GtidSet, log: SourceLog, signal: AbortSignal): Promise<void> {

@@ -26,7 +26,7 @@ export const openUnit: OpenUnit = async (step: StepKind, context: UnitContext) =
     case "dump":
       return supervisor.supervise(createDumpUnit(world, config, pace));
     case "load":
-      return supervisor.supervise(createLoadUnit(world, config, { worker }, pace));
+      return supervisor.supervise(createLoadUnit(world, config, { worker, subtasks }, pace));
     case "sync":
       return openSync(context, supervisor);
   }

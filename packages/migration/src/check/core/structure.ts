@@ -71,6 +71,23 @@ export function creationProblems(
   }
 }
 
+/** For a table that the copy has to create in Skein's SQL server, which answers as TiDB and takes less. */
+export function sqlServerProblems(table: TableDefinition): CheckProblem[] {
+  const features = {
+    // Those for a table's history are left out with it.
+    partitions: table.partitioning !== undefined && !/^SYSTEM_TIME\b/i.test(table.partitioning),
+    "the type vector": table.columns.some(({ type }) => type.name === "vector"),
+    "a full-text index": table.indexes.some(({ kind }) => kind === "fulltext"),
+    "an index on an expression": table.indexes.some(({ parts }) => parts.some(({ column }) => column === null)),
+  };
+  return Object.entries(features)
+    .filter(([, isUsed]) => isUsed)
+    .map(([what]) => ({
+      severity: "fail",
+      short_error: ddlErrors.noEqual(["Skein", what]).with({ annotate: `table ${quoted(table)}` }).message,
+    }));
+}
+
 /** `extracted`: columns that a route adds; `existing` null when the target has no such table yet. */
 export function targetProblems(
   source: TableDefinition,
@@ -95,6 +112,8 @@ export function targetProblems(
   for (const column of source.columns) {
     const other = byName.get(column.name.toLowerCase());
     if (other === undefined) warn(`column \`${column.name}\` of ${quoted(source)} is not in ${name}`);
+    else if (column.generated === undefined && other.generated !== undefined)
+      warn(`column \`${column.name}\` of ${quoted(source)} is generated in ${name}, so its values are not migrated`);
     else if (mayConvert(column, other))
       warn(`column \`${column.name}\`: ${typeText(column)} of ${quoted(source)} is ${typeText(other)} in ${name}, which may change values`);
     else if (textOf(column.type.charset) !== textOf(other.type.charset)) {
