@@ -75,3 +75,10 @@ test("the index of a foreign key may have other leading underscores, but no othe
   ]);
   expect(differences(table("KEY _f (a)"), table("UNIQUE KEY f (a)"))).toHaveLength(2);
 });
+
+test("a column that TiDB cannot hide is a difference", () => {
+  const parse = (word: string) => parseCreateTable(`CREATE TABLE t (a int, b int ${word})`, { flavor: "mysql", schema: "s" });
+  expect(definitionDifferences(parse("INVISIBLE"), parse(""), { source: "mysql", target: "tidb" })).toEqual([
+    "column b: visibility is INVISIBLE in the source and none in the target",
+  ]);
+});

@@ -164,7 +164,7 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
     default: defaultText(column, isSameFamily),
     "automatic value": column.autoIncrement ? "AUTO_INCREMENT" : column.onUpdateSql && "ON UPDATE",
     generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
-    visibility: column.invisible && families.target !== "tidb" ? "INVISIBLE" : undefined,
+    visibility: column.invisible ? "INVISIBLE" : undefined,
     comment: column.comment,
     attributes: isSameFamily ? column.attributes?.join(" ") : undefined,
   };
