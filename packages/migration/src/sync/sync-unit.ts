@@ -6,13 +6,14 @@
  *                       └────────▶ statements (drain, ddl, checkpoint with structures)
  *   progress: status and lag     definition-guard: warnings     error-commands: `binlog`     schema-commands: `binlog-schema`
  *   log-watch: a binlog that was reset     row-guard: rows at a start and after schema changes     row-warnings: warnings that outlast the unit
+ *   follow-stream: runs the reader and these watchers
  *
  * While one batch is in flight the next one grows: a slow target makes large batches, a quick one small ones. Memory is bounded
  * by the batch limits: a transaction that is larger is applied in parts, with the checkpoint staying before it.
  */
 
-import { type Logger, TaskGroup, type World } from "@skein/base";
-import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position, quoteTable } from "@skein/mysql";
+import { type Logger, type World } from "@skein/base";
+import { type BinlogEvent, comparePositions, currentPosition, formatPosition, logOwner, type Position } from "@skein/mysql";
 import { createFilterRisks } from "../check/core/filter-risks.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -36,11 +37,11 @@ import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
 import { ShadowRows } from "./core/shadow-rows.ts";
 import { TemporaryTables } from "./core/temporary-tables.ts";
-import type { PlaceName } from "./core/written-statement.ts";
 import { DefinitionGuard } from "./definition-guard.ts";
 import { warnOfDumpGaps } from "./dump-gaps.ts";
 import { checkEarlierCopy } from "./earlier-copy.ts";
 import { type OperatorCommand, operatorsOf, runOperatorCommand, withPlace } from "./error-commands.ts";
+import { followStream } from "./follow-stream.ts";
 import { LogHistory } from "./log-history.ts";
 import { LogReader } from "./log-reader.ts";
 import { LogWatch } from "./log-watch.ts";
@@ -57,9 +58,8 @@ import { findStartPoint, isAtStartTime, overlapEndOf, watermarksOf } from "./sta
 import { Statements } from "./statements.ts";
 import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
+import { TargetDefinitions } from "./target-definitions.ts";
 import { defaultZone } from "./time-zones.ts";
-import { watchCommits } from "./watch-commits.ts";
-import { watchPlans } from "./watch-plans.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
@@ -98,11 +98,6 @@ export interface SyncUnit extends Unit {
 export function createSyncUnit(options: SyncUnitOptions): SyncUnit {
   return new Syncer(options);
 }
-
-/** Ends the group once the reader stops at a transaction boundary. */
-const endOfWork = new DOMException("replication has come to its end", "AbortError");
-
-const alteredInTarget = "it or a cascading foreign key to it was altered in the target while its rows were written";
 
 class Syncer implements SyncUnit {
   readonly kind = "Sync";
@@ -296,12 +291,13 @@ class Syncer implements SyncUnit {
       { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },
       signal,
     );
+    const targets = new TargetDefinitions({ source: () => this.#source.get(signal), target, foldName });
     const tables = new Tables({
       shards,
       pending,
       source: () => this.#source.get(signal),
       target,
-      foldName,
+      targets,
       order,
       tracker,
       sourceFlavor: flavor,
@@ -408,72 +404,19 @@ class Syncer implements SyncUnit {
     const hasApplied = (end: Position) => order.reaches(this.applied ?? start, end);
     const filterRisks = createFilterRisks(config, (schema, table) => tables.isWanted(schema, table));
     const replication = { target, foldName, router, filter, tables, filterRisks, hasApplied, isSharded: shards !== null };
-    const compare = (s: AbortSignal) => this.#definitions.watch(replication, s);
-    const beside = [
-      compare,
+    const { subtasks, pace } = this.#options;
+    const watched = { world, log, config, subtasks, warnings, target, router, tables, hasApplied, pace };
+    const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard?.waiting ?? null);
+    this.#rowGuard = rowGuard;
+    const guards = [
+      (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),
-      (s: AbortSignal) => warnings.watch(world.clock, target, s),
-      (s: AbortSignal) => watchCommits(world.clock, target, s),
+      async (s: AbortSignal) => await rowGuard?.watch(s),
     ];
-    if (altered !== null) {
-      const { subtasks, pace } = this.#options;
-      const unchecked = this.#rowGuard?.waiting ?? null;
-      const rowGuard = new RowGuard(
-        { world, log, config, subtasks, altered, warnings, target, router, tables, hasApplied, pace },
-        unchecked,
-      );
-      this.#rowGuard = rowGuard;
-      beside.push((s) => rowGuard.watch(s));
-    }
-    const { transactions } = this.#progress;
-    let wasStopped = false;
-    const stream = {
-      applied: () => applier.applied,
-      // The first statement may be one that a killed run has left half done, and nothing must come between.
-      mayGoBack: () => this.#progress.transactions > transactions || order.reaches(applier.applied, master),
-      stop: () => {
-        wasStopped = true;
-        reader.stop();
-      },
-    };
-    let outdated: readonly PlaceName[] = [];
-    const report = (found: readonly PlaceName[]) => {
-      if (statements.current !== null || !stream.mayGoBack()) return;
-      log.info("replication starts again, since tables were altered in the target", { tables: found.map(({ name }) => name) });
-      outdated = found;
-      for (const table of found) altered?.add(tables.writtenTo(table), true);
-      stream.stop();
-    };
-    const isQuiet = () => applier.isIdle && !applier.isBuilding && !applier.isPartial;
-    beside.push((s) => watchPlans({ clock: world.clock, log, tables, isQuiet, report }, s));
-    if (shards === null) {
-      await this.#work(reader, beside, signal);
-      // With shards, the statements of other sources look the same, and are safe.
-      for (const { schema, name } of outdated.flatMap((table) => tables.writtenTo(table))) {
-        const table = quoteTable(schema, name);
-        warnings.raise(`${table} ${alteredInTarget}`, () => dmErrors.rowsInDoubt([table, alteredInTarget]));
-      }
-      await warnings.saveNew(target, signal);
-      return !this.#isStopAsked && wasStopped;
-    }
-    await this.#work(reader, [...beside, (s) => shards.watch(stream, s)], signal);
-    if (config.until !== undefined) await shards.untilReleased(() => this.#isStopAsked, signal);
-    return !this.#isStopAsked && ((await shards.goBack(store, signal)) || wasStopped);
-  }
-
-  async #work(reader: LogReader, beside: readonly ((signal: AbortSignal) => Promise<void>)[], signal: AbortSignal): Promise<void> {
-    await using group = new TaskGroup(signal);
-    for (const work of beside) group.spawn(work);
-    group.spawn((s) => this.#progress.poll(s));
-    group.spawn(async (s) => {
-      await reader.follow(s);
-      group.abort(endOfWork);
-    });
-    try {
-      await group.join();
-    } catch (error) {
-      if (error !== endOfWork) throw error;
-    }
+    const parts = { log, order, target, reader, applier, statements, tables, targets, shards, altered, warnings };
+    const wasStopped = await followStream({ ...parts, clock: world.clock, sourceEnd: master, progress: this.#progress }, guards, signal);
+    if (config.until !== undefined) await shards?.untilReleased(() => this.#isStopAsked, signal);
+    return !this.#isStopAsked && ((await shards?.goBack(store, signal)) === true || wasStopped);
   }
 
   #openStream(start: Position, owner: string, logWatch: LogWatch, signal: AbortSignal): Stream {

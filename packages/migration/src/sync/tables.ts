@@ -10,7 +10,6 @@ import {
   parseCreateTable,
   quoteTable,
   quoteText,
-  type ResultSet,
   type RowDecoder,
   type RowsEvent,
   type SchemaTracker,
@@ -18,7 +17,7 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
-import { listTables, logsCascades } from "../copy/source.ts";
+import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { ExpressionFilter, RowFilter } from "../expression/core/expression-filter.ts";
 import type { EventFilter, FilterDecision } from "../filter/core/event-filter.ts";
@@ -28,10 +27,8 @@ import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
-import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
+import { isMissingTable } from "../target/target-errors.ts";
 import {
   firstStructure,
   lacksCharset,
@@ -40,16 +37,15 @@ import {
   withSourceCharsets,
   withSourceJson,
 } from "./core/first-structure.ts";
-import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
-import { outdatesPlans } from "./core/outdates-plans.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
 import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { hasJsonTable, hasLongTimestamps, type NameFolding } from "./server-defaults.ts";
+import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
+import { type TargetDefinitions, tableText } from "./target-definitions.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -96,8 +92,7 @@ export interface TablesOptions {
   /** To the source, in text mode; opened again when it was lost. */
   readonly source: () => Promise<Connection>;
   readonly target: Target;
-  /** The target's. */
-  readonly foldName: NameFolding;
+  readonly targets: TargetDefinitions;
   readonly order: LogOrder;
   readonly pending: PendingAlters;
   readonly tracker: SchemaTracker;
@@ -122,17 +117,10 @@ export interface TablesOptions {
 export class Tables {
   readonly #options: TablesOptions;
   readonly #states = new Map<string, TableState>();
-  /** Structures of the target, forgotten when a DDL runs. */
-  readonly #targets = new Map<string, TableDefinition | null>();
   /** Structures that were read and are not in the checkpoint yet. */
   readonly #unsaved = new Map<string, TableDefinition>();
-
-  /** For the target's tables, by `keyOf`; null until queried after the last DDL. */
-  #roles: ((key: string) => ForeignKeyRole) | null = null;
-
-  #logsCascades: boolean | null = null;
-  /** The tables that rows were read for, each with the last `markWritten` before that. */
-  readonly #written = new Map<TableState, number>();
+  /** The keys of the tables that rows were read for, each with the last `markWritten` before that. */
+  readonly #written = new Map<string, number>();
   #mark = 0;
 
   constructor(options: TablesOptions) {
@@ -141,10 +129,11 @@ export class Tables {
 
   /** The cached resolution, if the table map is unchanged and the full copy does not include this change. */
   cached(map: TableMap, at: EventPlace): TableState | undefined {
-    const state = this.#states.get(keyOf(map.schema, map.table));
+    const key = keyOf(map.schema, map.table);
+    const state = this.#states.get(key);
     if (state === undefined || (state.map !== map && state.map.fingerprint !== map.fingerprint)) return undefined;
     if (state.copiedUntil !== null && this.#options.order.isCovered(at, state.copiedUntil)) return undefined;
-    this.#written.set(state, this.#mark);
+    this.#written.set(key, this.#mark);
     return state;
   }
 
@@ -154,7 +143,7 @@ export class Tables {
     const isMigrated = this.isWanted(schema, table) && !(await this.#isOmittedSequence(map, signal));
     const state = isMigrated ? await this.#resolveWanted(map, loggedSeconds, signal) : skipped(map);
     this.#states.set(keyOf(schema, table), state);
-    this.#written.set(state, this.#mark);
+    this.#written.set(keyOf(schema, table), this.#mark);
     return state;
   }
 
@@ -261,29 +250,14 @@ export class Tables {
   /** Call after a DDL to discard everything compiled from the definitions. */
   forget(): void {
     this.#states.clear();
-    this.#targets.clear();
-    this.#roles = null;
+    this.#options.targets.forget();
     this.#written.clear();
-  }
-
-  /** The target's tables that have changed there in a way that their plans do not expect. */
-  async outdated(signal: AbortSignal): Promise<PlaceName[]> {
-    const roles = this.#roles;
-    const present = roles === null ? null : await this.#readRoles(signal);
-    const found: [string, TableDefinition][] = [];
-    for (const [key, was] of new Map(this.#targets)) {
-      if (was === null) continue;
-      const now = await this.#readTarget(was.schema, was.name, signal).catch(nullWhenClosed);
-      if (roles?.(key) !== present?.(key) || (now !== null && outdatesPlans(was, now))) found.push([key, was]);
-    }
-    // A statement of the source may have run meanwhile.
-    return found.filter(([key, was]) => this.#targets.get(key) === was).map(([, { schema, name }]) => ({ schema, name }));
   }
 
   /** The source's tables that go to this one, if rows were read for them that `forgetWritten` has not cleared. */
   writtenTo(target: PlaceName): PlaceName[] {
-    return [...this.#written.keys()].flatMap(({ schema, table, rows }) => {
-      const route = rows === null ? null : this.#options.router.route(schema, table);
+    return [...this.#states].flatMap(([key, { schema, table, rows }]) => {
+      const route = rows === null || !this.#written.has(key) ? null : this.#options.router.route(schema, table);
       return route?.schema === target.schema && route.table === target.name ? { schema, name: table } : [];
     });
   }
@@ -294,33 +268,16 @@ export class Tables {
 
   /** The rows that were read before the mark were written by plans that fit. */
   forgetWritten(mark: number): void {
-    for (const [state, last] of this.#written) if (last <= mark) this.#written.delete(state);
+    for (const [key, last] of this.#written) if (last <= mark) this.#written.delete(key);
   }
 
   /** Reads it again, since another source may have changed the table. */
   presentTargetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    this.#targets.delete(keyOf(schema, table));
-    return this.targetDefinition(schema, table, signal);
+    return this.#options.targets.refresh(schema, table, signal);
   }
 
-  async targetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const key = keyOf(schema, table);
-    const known = this.#targets.get(key);
-    if (known !== undefined) return known;
-    const definition = await this.#readTarget(schema, table, signal);
-    this.#targets.set(key, definition);
-    return definition;
-  }
-
-  async #readTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const { target } = this.#options;
-    try {
-      const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
-      return text === null ? null : parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
-    } catch (error) {
-      if (isMissingTable(error)) return null;
-      throw error;
-    }
+  targetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    return this.#options.targets.get(schema, table, signal);
   }
 
   /** Sequences are created only in MariaDB targets, but their counters are logged as rows. */
@@ -343,10 +300,9 @@ export class Tables {
     const target = await this.targetDefinition(route.schema, route.table, signal);
     if (target === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
     const decide = (eventType: string) => eventFilter.decide({ schema, table, eventType });
-    this.#roles ??= await this.#readRoles(signal);
     const copied = copy?.table(schema, table) ?? null;
     const server = this.#options.target;
-    const role = this.#roles(keyOf(route.schema, route.table));
+    const role = await this.#options.targets.role(route.schema, route.table, signal);
     const jsonColumns = hasJsonTable(server) ? map.columns.flatMap(({ type }, at) => (type === columnType.json ? [at] : [])) : [];
     const plan = planTable(definition, target, route.extracted, role, server.isTiDB ? "tidb" : server.flavor, {
       jsonColumns,
@@ -378,27 +334,6 @@ export class Tables {
     const present = await this.#fromSource(schema, name, signal);
     if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, signal)) > loggedSeconds) return definition;
     return withFoundCharsets(definition, present);
-  }
-
-  async #readRoles(signal: AbortSignal): Promise<(key: string) => ForeignKeyRole> {
-    this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
-    if (this.#logsCascades) return () => "none";
-    const { rows } = await this.#options.target.query(
-      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
-      signal,
-    );
-    if (rows.length === 0) return () => "none";
-    const fold = this.#options.foldName;
-    const roles = foreignKeyRoles(
-      rows.map((row) => {
-        const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
-        return {
-          tables: [fold(keyOf(schema, table)), fold(keyOf(parentSchema, parent))],
-          cascades: isCascading(rules),
-        };
-      }),
-    );
-    return (key) => roles.get(fold(key)) ?? "none";
   }
 
   async #definitionFor(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {
@@ -501,9 +436,4 @@ function periodEndOf(definition: TableDefinition): number | null {
 
 function skipped(map: TableMap): TableState {
   return { schema: map.schema, table: map.table, map, rows: null, copiedUntil: null, safeUntil: null };
-}
-
-/** Null if the name belongs to a view. */
-function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
-  return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
 }

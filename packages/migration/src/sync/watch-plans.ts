@@ -6,11 +6,13 @@ import type { Logger, World } from "@skein/base";
 import { isServerFault } from "../errors.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { Tables } from "./tables.ts";
+import type { TargetDefinitions } from "./target-definitions.ts";
 
 export interface PlanWatch {
   readonly clock: World["clock"];
   readonly log: Logger;
-  readonly tables: Pick<Tables, "outdated" | "markWritten" | "forgetWritten">;
+  readonly tables: Pick<Tables, "markWritten" | "forgetWritten">;
+  readonly targets: Pick<TargetDefinitions, "outdated">;
   /** Every row that was read is in the target. */
   readonly isQuiet: () => boolean;
   /** Gets the target's tables whose plans are out of date, after each look that finds some. */
@@ -22,13 +24,13 @@ const pauseMsMax = 300_000;
 /** Looking may take a fiftieth of the time. */
 const pauseFactor = 50;
 
-export async function watchPlans({ clock, log, tables, isQuiet, report }: PlanWatch, signal: AbortSignal): Promise<never> {
+export async function watchPlans({ clock, log, tables, targets, isQuiet, report }: PlanWatch, signal: AbortSignal): Promise<never> {
   for (let pauseMs = pauseMsMin; ; ) {
     await clock.sleep(pauseMs, signal);
     const startedMs = clock.monotonicMs();
     const mark = isQuiet() ? tables.markWritten() : null;
     try {
-      const outdated = await tables.outdated(signal);
+      const outdated = await targets.outdated(signal);
       if (outdated.length > 0) report(outdated);
       else if (mark !== null) tables.forgetWritten(mark);
     } catch (error) {

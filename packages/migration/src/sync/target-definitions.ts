@@ -1,0 +1,105 @@
+/** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
+import { type Connection, parseCreateTable, quoteTable, type ResultSet, type TableDefinition } from "@skein/mysql";
+import { logsCascades } from "../copy/source.ts";
+import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
+import type { Target } from "../target/target.ts";
+import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
+import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
+import { outdatesPlans } from "./core/outdates-plans.ts";
+import { keyOf } from "./core/table-key.ts";
+import type { PlaceName } from "./core/written-statement.ts";
+import type { NameFolding } from "./server-defaults.ts";
+
+export interface TargetDefinitionsOptions {
+  readonly source: () => Promise<Connection>;
+  readonly target: Target;
+  /** The target's. */
+  readonly foldName: NameFolding;
+}
+
+/** By `keyOf`. */
+type Roles = (key: string) => ForeignKeyRole;
+
+export class TargetDefinitions {
+  readonly #options: TargetDefinitionsOptions;
+  readonly #tables = new Map<string, TableDefinition | null>();
+  #roles: Roles | null = null;
+  #logsCascades: boolean | null = null;
+
+  constructor(options: TargetDefinitionsOptions) {
+    this.#options = options;
+  }
+
+  forget(): void {
+    this.#tables.clear();
+    this.#roles = null;
+  }
+
+  async get(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const known = this.#tables.get(keyOf(schema, table));
+    return known === undefined ? await this.refresh(schema, table, signal) : known;
+  }
+
+  async refresh(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const definition = await this.#read(schema, table, signal);
+    this.#tables.set(keyOf(schema, table), definition);
+    return definition;
+  }
+
+  async role(schema: string, table: string, signal: AbortSignal): Promise<ForeignKeyRole> {
+    this.#roles ??= await this.#readRoles(signal);
+    return this.#roles(keyOf(schema, table));
+  }
+
+  /** The tables that have changed in a way that their plans do not expect. */
+  async outdated(signal: AbortSignal): Promise<PlaceName[]> {
+    const roles = this.#roles;
+    const present = roles === null ? null : await this.#readRoles(signal);
+    const found: [string, TableDefinition][] = [];
+    for (const [key, was] of new Map(this.#tables)) {
+      if (was === null) continue;
+      const now = await this.#read(was.schema, was.name, signal).catch(nullWhenClosed);
+      if (roles?.(key) !== present?.(key) || (now !== null && outdatesPlans(was, now))) found.push([key, was]);
+    }
+    // A statement of the source may have run meanwhile.
+    return found.filter(([key, was]) => this.#tables.get(key) === was).map(([, { schema, name }]) => ({ schema, name }));
+  }
+
+  async #read(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const { target } = this.#options;
+    try {
+      const text = tableText(await target.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, table))}`, signal));
+      return text === null ? null : parseCreateTable(shownTable(text), { flavor: target.flavor, schema });
+    } catch (error) {
+      if (isMissingTable(error)) return null;
+      throw error;
+    }
+  }
+
+  async #readRoles(signal: AbortSignal): Promise<Roles> {
+    this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
+    if (this.#logsCascades) return () => "none";
+    const { rows } = await this.#options.target.query(
+      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
+      signal,
+    );
+    if (rows.length === 0) return () => "none";
+    const fold = this.#options.foldName;
+    const roles = foreignKeyRoles(
+      rows.map((row) => {
+        const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
+        return {
+          tables: [fold(keyOf(schema, table)), fold(keyOf(parentSchema, parent))],
+          cascades: isCascading(rules),
+        };
+      }),
+    );
+    return (key) => roles.get(fold(key)) ?? "none";
+  }
+}
+
+/** Null if the name belongs to a view. */
+export function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
+  return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
+}
