@@ -33,11 +33,13 @@ test("the precheck names what the server does not take, and a column that only t
   const config = await prepare(source, target, {
     prepared: "CREATE TABLE g (id INT PRIMARY KEY, v INT AS (id + 1))",
     copied: "DO 0",
-    logged: `CREATE TABLE g (id INT PRIMARY KEY, v INT); CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id)`,
+    logged: `CREATE TABLE g (id INT PRIMARY KEY, v INT); CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id);
+      CREATE TABLE c (id INT NOT NULL) ENGINE=CSV`,
   });
   const { passed, text } = await checkTask(world, [{ ...config, mode: "all", name: "fresh" }]);
   expect(passed).toBe(false);
   expect(text).toMatch(/44020.*table `d`.`p`: .* partitions/);
+  expect(text).toMatch(/44020.*table `d`.`c`: .* the engine CSV/);
   expect(text).toContain("column `v` of `d`.`g` is generated in");
 });
 

@@ -76,6 +76,7 @@ export function sqlServerProblems(table: TableDefinition): CheckProblem[] {
   const features = {
     // Those for a table's history are left out with it.
     partitions: table.partitioning !== undefined && !/^SYSTEM_TIME\b/i.test(table.partitioning),
+    [`the engine ${table.engine}`]: /^(?:csv|blackhole|mrg_myisam|federated)$/i.test(table.engine ?? ""),
     "the type vector": table.columns.some(({ type }) => type.name === "vector"),
     "a full-text index": table.indexes.some(({ kind }) => kind === "fulltext"),
     "an index on an expression": table.indexes.some(({ parts }) => parts.some(({ column }) => column === null)),
