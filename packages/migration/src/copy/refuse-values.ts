@@ -39,7 +39,12 @@ export const listedColumns = ({ columns }: TableDefinition): ColumnDefinition[] 
 /** Returns a check for each INSERT of a table's dump files; null if the target holds all its values. */
 export function insertRefusal(servers: Servers, source: TableDefinition, target: TableDefinition): ((statement: string) => void) | null {
   const ofFamily = familyChecks(servers, quoteTable(source.schema, source.name));
-  const checksOf: ChecksOf = (column, there) => [...ofFamily(column, there), ...typeChecks(column, there), ...charsetChecks(column, there)];
+  const checksOf: ChecksOf = (column, there) => [
+    ...ofFamily(column, there),
+    ...typeChecks(column, there),
+    ...charsetChecks(column, there),
+    ...(servers.target.flavor === "mariadb" ? bitChecks(column, there) : []),
+  ];
   const whole = rowCheck(source.columns, target, checksOf);
   if (whole === null) return null;
   const columnOf = (name: string) => source.columns.find((column) => column.name.toLowerCase() === textOf(name).toLowerCase()) ?? null;
@@ -97,6 +102,13 @@ function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueChe
     ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
     ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
   ];
+}
+
+/** A dump has a BIT as bytes, which MariaDB reads as digits. */
+function bitChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition): ValueCheck[] {
+  if (own.name !== "bit" || !/^(?:integer|decimal|float)$/.test(typeFacts[there.name].family)) return [];
+  const errorOf = () => dmErrors.valueChanged([name, "of a dump file: a load does not convert BIT to a number"]);
+  return [valueCheck(/^/, (value) => value !== null, errorOf)];
 }
 
 /** A dump does not say which charset its text has, so the target would take the bytes for text in its own. */

@@ -505,6 +505,23 @@ test("an sql_mode in the target's session changes no value", async () => {
   expect(await expectEqual(mariadb10, mariadb11, "d")).toBe(2);
 });
 
+test.each([
+  ["BIT(8)", "INT"],
+  ["BIT(8)", "VARCHAR(9)"],
+  ["INT", "BIT(16)"],
+])("%s keeps its number in a target's %s, copied or replicated", async (own, there) => {
+  const create = (type: string) => `CREATE TABLE t (id INT PRIMARY KEY, v ${type})`;
+  // Enough rows to fill a prepared statement.
+  const copied = `${create(own)}; INSERT t SELECT seq, 49 FROM seq_1_to_1500`;
+  await catchUp(await prepare(mariadb10, mariadb11, { prepared: create(there), copied, logged: "INSERT t VALUES (0, 49)" }));
+  expect(await mariadb11.sql("SELECT DISTINCT v + 0 n FROM d.t")).toEqual([{ n: "49" }]);
+});
+
+test("a load into MariaDB stops at a BIT for an integer column", async () => {
+  const load = dumpAndLoad(mariadb10, mariadb11, "CREATE TABLE t (v BIT(8)); INSERT t VALUES (49)", "CREATE TABLE t (v INT)");
+  await expect(load).rejects.toMatchObject({ code: 36104 });
+});
+
 test("a charset or a type that the target lacks fails the precheck by name", async () => {
   const logged = "CREATE TABLE g (id INT PRIMARY KEY, s CHAR(2) CHARSET gb18030); CREATE TABLE v (id INT PRIMARY KEY, e VECTOR(2))";
   const failures = async (target: DatabaseServer) => {

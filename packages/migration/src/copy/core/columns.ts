@@ -8,7 +8,8 @@
  *   float, double    quoted: `-0` as a number literal would lose its sign
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
- *   bit, geometry    hexadecimal
+ *   bit, geometry    hexadecimal; a BIT goes into a number or text as its number, as in replication
+ *   numbers          unquoted, where the target would read their digits as bits or as a name
  *   year(2)          the server prints two digits of the year that it stores
  *   generated        left out, the target makes it; except for the start time of a system-versioned row
  */
@@ -79,6 +80,7 @@ export function copyColumns(
         ? { kind: "plain", introducer: "" }
         : encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column, isJsonExact),
   );
+  const hasLiterals = numbered.size > 0 || written.some((column) => misreadsDigits(column, targets.get(column.name.toLowerCase())));
   return {
     select: written
       .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column)))
@@ -87,8 +89,8 @@ export function copyColumns(
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
     encoded,
     fields: written.flatMap((column, at) => (encoded[at]?.kind === "json" ? [null, column] : [numbered.has(column) ? null : column])),
-    isPlain: numbered.size === 0 && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
-    isBytes: numbered.size === 0 && encoded.every(({ introducer }) => introducer === ""),
+    isPlain: !hasLiterals && encoded.every(({ kind, introducer }) => kind !== "hex" && introducer === ""),
+    isBytes: !hasLiterals && encoded.every(({ introducer }) => introducer === ""),
   };
 }
 
@@ -109,8 +111,15 @@ function selected({ name, type }: ColumnDefinition): ByteString {
   return type.name === "float" ? `${nameOf(name)} + 0e0` : nameOf(name);
 }
 
+const familyOf = (column: ColumnDefinition | undefined): string => (column === undefined ? "" : typeFacts[column.type.name].family);
+
+function misreadsDigits(column: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
+  return /^(?:integer|decimal)$/.test(familyOf(column)) && /^(?:bit|members|temporal)$/.test(familyOf(target));
+}
+
 /** An ENUM or SET with the member '' prints different values alike. */
 function needsNumbers({ type }: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
+  if (type.name === "bit") return /^(?:integer|decimal|float|text)$/.test(familyOf(target));
   return (
     type.members?.includes("") === true &&
     type.name === target?.type.name &&
