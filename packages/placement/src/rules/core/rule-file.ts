@@ -67,9 +67,9 @@ function strayKeys(body: unknown, kind: "rule" | "bundle") {
     const shape = shapes[shapeName] as Shape;
     const name = shapeName === "rule" ? nameOf(value) : rule;
     for (const [key, member] of Object.entries(value)) {
-      const below = shape[key.toLowerCase()];
+      const below = own(shape, key.toLowerCase());
       if (below === undefined) {
-        const meant = otherWords[key.toLowerCase()] ?? nearestWord(key, Object.keys(shape));
+        const meant = own(otherWords, key.toLowerCase()) ?? nearestWord(key, Object.keys(shape));
         // Beside an id, `name` is the writer's own note.
         const isSlip = meant !== null && meant in shape && !(meant === "id" && "id" in value);
         found.push({
@@ -93,7 +93,7 @@ export function knownWords(body: unknown, text: string, file: string): { readonl
     const name = nameOf(value) || rule;
     return Object.fromEntries(
       Object.entries(value).map(([key, member]) => {
-        const words = wordLists[key.toLowerCase()];
+        const words = own(wordLists, key.toLowerCase());
         // The placement driver reports a missing value.
         if (words === undefined || typeof member !== "string" || member === "") return [key, visit(member, [...path, key], name)];
         const word = words.find((each) => each.toLowerCase() === member.trim().toLowerCase());
@@ -132,6 +132,11 @@ export function lineAt(text: string, offset: number): number {
 function placeOf(text: string, file: string, path: Path): string {
   const before = Buffer.from(text).subarray(0, offsetOf(text, path)).toString("utf8");
   return `${file}:${lineAt(before, before.length)}`;
+}
+
+/** A key such as `constructor` must not find the prototype's. */
+function own<T>(table: Readonly<Record<string, T>>, key: string): T | undefined {
+  return Object.hasOwn(table, key) ? table[key] : undefined;
 }
 
 function nameOf(rule: unknown): string {
