@@ -1,6 +1,8 @@
 import { nodeWorld } from "@skein/base";
+import { openConnection } from "@skein/mysql";
 import { startMariadb, startMysql } from "@skein/servers";
 import { expect, test } from "vitest";
+import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { compareServers } from "./compare-servers.ts";
 
@@ -18,6 +20,9 @@ const cases = [
   ["DATETIME", "DATETIME(6)", "'2024-01-10'", "'2024-01-10 00:00:00.000001'"],
   ["JSON", "JSON", `'{"b":1.50,"a":9007199254740993}'`, `'{"b":1.50,"a":9007199254740992}'`],
   ["POINT", "POINT", "POINT(1,2)", "POINT(2,1)"],
+  ["DOUBLE", "DECIMAL(9,3)", "1.5", "1.501"],
+  ["FLOAT(5,2)", "DECIMAL(7,2)", "1.10", "1.11"],
+  ["DECIMAL(9,3)", "DOUBLE", "1.5", "1.5001"],
 ] as const;
 
 test("the smallest differences are found between families, also in tables that exceed the memory limit", async () => {
@@ -29,17 +34,22 @@ test("the smallest differences are found between families, also in tables that e
       CREATE TABLE d.t (part INT, id INT, ${cases.map((each, at) => `c${at} ${each[side]}`).join()}, PRIMARY KEY (part, id));
       INSERT INTO d.t VALUES ${rows.join()}; CREATE TABLE d.u (n INT); INSERT INTO d.u SELECT a.id * 40 + b.id FROM d.t a, d.t b`);
   const { from, to } = testSubtask(source, target);
-  const request = { source: from, target: to, schemas: ["d"], limits: { rangeRowsMax: 7, heldBytesMax: 12_000 } };
+  const request = { source: from, target: to, schemas: ["d"], limits: { rangeRowsMax: 7, heldBytesMax: 16_000 } };
   const compare = () => Array.fromAsync(compareServers(world, request, new AbortController().signal));
+  await source.sql("SET GLOBAL TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
+  await using writer = await openConnection(world, endpointOf(from), { mode: "text" });
+  await writer.executeAll(["BEGIN", "DELETE FROM d.u WHERE n = 7"]);
   expect(await compare()).toEqual([
     { table: "`d`.`t`", rows: 40, differences: [] },
     { table: "`d`.`u`", rows: 1600, differences: [] },
   ]);
 
-  for (const [at, each] of cases.entries()) await target.sql(`UPDATE d.t SET c${at} = ${each[3]} WHERE id = ${at * 4}`);
+  for (const [at, each] of cases.entries()) await target.sql(`UPDATE d.t SET c${at} = ${each[3]} WHERE id = ${at * 3}`);
   await target.sql("INSERT INTO d.u VALUES (5), (5); CREATE TABLE d.v (n INT)");
   const [keyed, keyless, extra] = await compare();
-  expect(keyed?.differences.map((line) => /different: (c\d)/.exec(line)?.[1] ?? line).toSorted()).toEqual(cases.map((_, at) => `c${at}`));
+  expect(keyed?.differences.map((line) => /different: (c\d+)/.exec(line)?.[1] ?? line).toSorted()).toEqual(
+    cases.map((_, at) => `c${at}`).toSorted(),
+  );
   expect(keyless?.differences).toEqual(['n="5": only in the target (2 copies)']);
   expect(extra?.differences).toEqual(["the source does not have this table"]);
 });

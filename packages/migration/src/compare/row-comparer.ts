@@ -1,6 +1,7 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
 import { TaskGroup } from "@skein/base";
 import { type ByteString, parseTextRow } from "@skein/mysql";
+import { turnOf } from "../sync/turn.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
 import { allOf, type Condition, hasKey, inRange, nextBoundSql } from "./core/conditions.ts";
 import { type Difference, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
@@ -123,6 +124,8 @@ export class RowComparer {
           const packet = bytes.toString("latin1", start, end);
           visit(isVerbatim ? packet : imageOf(table, parseTextRow(bytes, start, end, columns.length, "latin1")), packet, origin);
         }
+        // A fast server would otherwise keep the worker from its heartbeats.
+        await turnOf(this.#servers.clock);
       }
     };
     await using group = new TaskGroup(outer);

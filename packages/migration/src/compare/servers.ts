@@ -13,6 +13,7 @@ export interface Server {
 }
 
 export interface Servers extends AsyncDisposable {
+  readonly clock: World["clock"];
   readonly sources: readonly Server[];
   readonly target: Server;
   at(index: number): Server;
@@ -20,10 +21,15 @@ export interface Servers extends AsyncDisposable {
 
 export function createServers(world: World, sources: readonly DbConfig[], target: DbConfig, connectionsMax: number): Servers {
   const session = { time_zone: "+00:00", sql_mode: lenientMode };
-  const all = [...sources, target]
-    .map(endpointOf)
-    .map((endpoint, index) => ({ index, endpoint, pool: createPool(world, endpoint, { mode: "bytes", connectionsMax, session }) }));
+  // A server's default may show rows that are never committed, or lock the rows that are read.
+  const setupSql = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
+  const all = [...sources, target].map(endpointOf).map((endpoint, index) => ({
+    index,
+    endpoint,
+    pool: createPool(world, endpoint, { mode: "bytes", connectionsMax, session, setupSql }),
+  }));
   return {
+    clock: world.clock,
     sources: all.slice(0, -1),
     target: all.at(-1) as Server,
     at: (index) => all[index] as Server,

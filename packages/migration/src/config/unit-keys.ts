@@ -105,7 +105,11 @@ export const syncerKeys = block({
   disableDetect: idle("disable-detect", false),
   safeMode: flag("safe-mode", false, "always write rows idempotently", incremental("safe_mode")),
   safeModeDuration: text("safe-mode-duration", "", "how long safe mode lasts after a start; twice the checkpoint interval by default"),
-  compareRows: flag("compare-rows", true, "[compare rows](validation.md#automatic-comparisons) at each start and after schema changes"),
+  compareRows: flag(
+    "compare-rows",
+    true,
+    "[compare rows](validation.md#automatic-comparisons) at each start, from time to time, and after schema changes",
+  ),
   enableAnsiQuotes: idle("enable-ansi-quotes", false),
 });
 

@@ -1,5 +1,5 @@
 /** Schema changes whose effect depends on a time zone, or on the way an online schema change copies rows. */
-import { unlessAborted } from "@skein/base";
+import { type Clock, unlessAborted } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { plainStart } from "../testing/subtask.ts";
@@ -309,6 +309,31 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toEqual([]);
   });
 
+  test("are compared again from time to time", async () => {
+    const config = comparingRows(await prepare(source, target, { copied: numbered(10), logged: "DO 0" }));
+    let aheadMs = 0;
+    const { clock } = world;
+    const skipping: Clock = {
+      nowMs: () => clock.nowMs(),
+      monotonicMs: () => clock.monotonicMs() + aheadMs,
+      sleep: (ms, signal) => clock.sleep(ms, signal),
+      timer: (ms, run, options) => clock.timer(ms, run, options),
+      afterTurn: (run) => clock.afterTurn(run),
+    };
+    const running = start(config, "w1", { ...world, clock: skipping });
+    const later = () => {
+      aheadMs += 5000;
+      return comparedWarnings(running);
+    };
+    try {
+      expect(await comparedWarnings(running)).toEqual([]);
+      await target.sql("UPDATE d.t SET v = 0 WHERE id = 7");
+      await expect.poll(later, { timeout: 60_000 }).toMatchObject(differing(7));
+    } finally {
+      await running.kill();
+    }
+  });
+
   test("may be joined by those of other tasks if it is routed", async () => {
     const config = await prepare(source, target, { copied: numbered(3), logged: "DO 0" });
     await target.sql("RENAME TABLE d.t TO d.whole; INSERT d.whole VALUES (9, 9)");
@@ -323,6 +348,14 @@ describe("the rows of a table", () => {
     const config = await prepare(source, target, { copied: numbered(20_100), logged: "DO 0" });
     await target.sql("TRUNCATE d.t");
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(20000 found)") }]);
+  });
+
+  test("are not sampled if one range would hold them all", async () => {
+    const copied = `CREATE TABLE t (tenant INT, at DATETIME, PRIMARY KEY (tenant, at));
+      INSERT t SELECT 1, FROM_UNIXTIME(seq) FROM seq_1_to_20001`;
+    const config = await prepare(source, target, { copied, logged: "DO 0" });
+    await target.sql("DELETE FROM d.t LIMIT 1");
+    expect(await warningsOf(config)).toEqual([]);
   });
 
   test("beyond the sample are compared only if it was rebuilt, also by the next worker", async () => {

@@ -1,6 +1,6 @@
 /**
- * The last line of defence against rows that differ, for the two moments that the binlog says too little about. After a schema change,
- * each server has computed rows by itself, by its own settings and rules. At a start, anybody may have changed the target, the dump or the
+ * The last line of defence against rows that differ without a trace in the binlog. After a schema change, each server has computed rows by
+ * itself, by its own settings and rules. And at any time, above all before a start, somebody may have changed the target, the dump or the
  * task. No list of what can go wrong there is complete, so rows are compared beside replication.
  *
  *   marked ──▶ wait until replication has caught up ──▶ compare ──▶ a warning that stays until it is cleared
@@ -47,6 +47,10 @@ const sampleRows = 20_000;
 const restFactor = 3;
 const restMsMax = 20_000;
 const stretchMs = 1000;
+/** Between two passes over all tables. With the rests, they take a hundredth of the time. */
+const passPauseFactor = 25;
+const passPauseMsMin = 60_000;
+const passPauseMsMax = 86_400_000;
 const pollMs = 200;
 const appliedPollMs = 20;
 const retryMs = 5000;
@@ -55,14 +59,17 @@ const triesMax = 3;
 export class RowGuard {
   readonly #options: RowGuardOptions;
   readonly #failures = new Map<string, number>();
-
+  /** By table. An operator who has cleared a warning is not told the same again. */
+  readonly #reported = new Map<string, string>();
   #isListed: boolean;
+  #nextPassMs: number;
 
   /** `left`: what was still waiting when replication began again by itself, which is no new start. */
   constructor(options: RowGuardOptions, left: readonly AlteredTable[] | null) {
     this.#options = options;
     this.#isListed = left !== null;
-    options.altered.addAtStart(left ?? []);
+    this.#nextPassMs = options.world.clock.monotonicMs() + passPauseMsMin;
+    options.altered.addRoutine(left ?? []);
   }
 
   /** Null until it knows which tables there are. */
@@ -75,23 +82,26 @@ export class RowGuard {
     for (;;) {
       await world.clock.sleep(pollMs, signal);
       try {
-        if (!this.#isListed || altered.size > 0) await this.#round(signal);
+        const startedMs = world.clock.monotonicMs();
+        const isPass = !this.#isListed || startedMs >= this.#nextPassMs;
+        if (isPass || altered.size > 0) await this.#round(isPass, signal);
+        const endedMs = world.clock.monotonicMs();
+        if (isPass) this.#nextPassMs = endedMs + Math.min(passPauseMsMax, passPauseMsMin + (endedMs - startedMs) * passPauseFactor);
       } catch (error) {
         signal.throwIfAborted();
         // Replication has its own connections and decides whether a server is lost.
         if (!isServerFault(error)) throw error;
-        log.warn("the rows of altered tables are compared later", { error });
+        log.warn("rows are compared later", { error });
         await world.clock.sleep(retryMs, signal);
       }
     }
   }
 
-  async #round(signal: AbortSignal): Promise<void> {
+  async #round(isPass: boolean, signal: AbortSignal): Promise<void> {
     const { world, config, altered, tables } = this.#options;
     await using servers = createServers(world, [config.from], config.to, 2);
     await this.#caughtUp(servers, signal);
-    if (!this.#isListed)
-      altered.addAtStart((await listTables(servers.at(0), signal)).filter(({ schema, name }) => tables.isWanted(schema, name)));
+    if (isPass) altered.addRoutine((await listTables(servers.at(0), signal)).filter(({ schema, name }) => tables.isWanted(schema, name)));
     this.#isListed = true;
     const byTarget = Map.groupBy(altered.all, ({ schema, name }) => this.#targetOf(schema, name));
     const pairings = await readCatalog({ servers, scopes: [this.#scope((id) => byTarget.has(id))], keysOnly: false }, new Map(), signal);
@@ -118,7 +128,7 @@ export class RowGuard {
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
     try {
-      const hasRanges = table.order.length > 0;
+      const hasRanges = table.hasShortRanges;
       const isWhole = (hasRanges && marks.some(({ isRebuilt }) => isRebuilt)) || (await isSmall(servers, table, signal));
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
       const finding = isWhole || hasRanges ? await this.#compare(servers, pairing, isWhole, signal) : "unknown";
@@ -158,8 +168,10 @@ export class RowGuard {
   /** A warning is in the target before any checkpoint lacks the mark. */
   async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
     const { warnings, target } = this.#options;
-    if (finding === "unknown") return;
-    if (finding === "equal") return warnings.withdraw(`${id} compared`);
+    if (finding === "equal") warnings.withdraw(`${id} compared`);
+    if (typeof finding === "string") return void this.#reported.delete(id);
+    if (this.#reported.get(id) === finding.detail) return;
+    this.#reported.set(id, finding.detail);
     warnings.raise(`${id} compared`, () => finding);
     await warnings.saveNew(target, signal);
   }

@@ -23,6 +23,8 @@ export interface PoolOptions {
   readonly mode: ConnectionMode;
   readonly connectionsMax: number;
   readonly session?: Readonly<Record<string, string>>;
+  /** Runs on each new connection. */
+  readonly setupSql?: string;
 }
 
 export function createPool(world: World, endpoint: MysqlEndpoint, options: PoolOptions): Pool {
@@ -53,13 +55,7 @@ class ConnectionPool implements Pool {
     const either = signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal]);
     const place = await this.#limit.acquire(either);
     try {
-      const connection =
-        this.#takeIdle() ??
-        (await openConnection(this.#world, this.#endpoint, {
-          mode: this.#options.mode,
-          signal: either,
-          ...(this.#options.session === undefined ? {} : { session: this.#options.session }),
-        }));
+      const connection = this.#takeIdle() ?? (await this.#open(either));
       this.#lent.add(connection);
       let isBack = false;
       return {
@@ -100,6 +96,15 @@ class ConnectionPool implements Pool {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.closeAll();
+  }
+
+  async #open(signal: AbortSignal): Promise<Connection> {
+    const { mode, session, setupSql } = this.#options;
+    await using unused = new AsyncDisposableStack();
+    const connection = unused.use(await openConnection(this.#world, this.#endpoint, { mode, signal, ...(session && { session }) }));
+    if (setupSql !== undefined) await connection.execute(setupSql, signal);
+    unused.move();
+    return connection;
   }
 
   #takeIdle(): Connection | undefined {

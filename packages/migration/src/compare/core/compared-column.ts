@@ -20,6 +20,7 @@ export interface ColumnForm {
   readonly charset: string | null;
 }
 
+/** The target's type comes last. */
 export function columnForm(types: readonly ColumnType[]): ColumnForm {
   const are = (...families: string[]) => types.every(({ name }) => families.includes(typeFacts[name].family));
   const share = (fact: (type: ColumnType) => unknown) => new Set(types.map(fact)).size === 1;
@@ -27,6 +28,7 @@ export function columnForm(types: readonly ColumnType[]): ColumnForm {
   if (are("integer", "bit")) return exactNumber;
   if (are("integer", "bit", "decimal")) return { ...exactNumber, normalize: isSameType ? null : withoutTrailingZeros };
   if (are("float")) return floatNumber;
+  if (are("float", "integer", "decimal")) return mixedNumber(types.slice(0, -1));
   if (are("temporal")) return { ...printed, normalize: isSameType ? null : shortestTime, fromLog: String };
   // An empty member prints like the invalid value, or like the empty set.
   if (isSameType && types.every(({ members }) => members?.includes("")) && share(({ members }) => JSON.stringify(members)))
@@ -72,6 +74,13 @@ const floatNumber: ColumnForm = {
   literal: quoteByteString,
   charset: "ascii",
 };
+
+/** Equal if the target has all the digits that the sources' types hold. */
+function mixedNumber(sources: readonly ColumnType[]): ColumnForm {
+  if (sources.every(({ name }) => name === "float")) return { ...floatNumber, normalize: (value) => String(Math.fround(Number(value))) };
+  if (sources.every(({ name }) => typeFacts[name].family === "float")) return floatNumber;
+  return { ...printed, normalize: (value) => (value.includes("e") ? value : withoutTrailingZeros(value)) };
+}
 
 /** Any type, as UTF-8 text. */
 const printed: ColumnForm = {

@@ -54,6 +54,8 @@ export interface ComparedTable {
   readonly isKeyIndexed: boolean;
   /** The columns that cut the table into ranges. */
   readonly order: readonly number[];
+  /** `order` tells a source table's rows apart. Otherwise one range may hold all of them. */
+  readonly hasShortRanges: boolean;
   /** Stored columns that only the target has. */
   readonly targetOnly: readonly string[];
 }
@@ -114,6 +116,7 @@ function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts
     isKeyUnique: key.length === unique?.length,
     isKeyIndexed: unique !== null && sides.every((side) => indexesOf(side).some(({ parts }) => key.includes(parts[0] ?? -1))),
     order: (unique ?? []).slice(0, unsorted < 0 ? undefined : unsorted),
+    hasShortRanges: unique !== null && (unsorted < 0 || sources[0]?.columns[unique[unsorted] ?? 0]?.constant != null),
     targetOnly: target.definition.columns
       .filter((column) => holdsData(column, undefined) && !names.includes(column.name.toLowerCase()))
       .map(({ name }) => name),

@@ -1,4 +1,4 @@
-/** The tables whose rows are to be compared, because each server has changed them by itself, or may have while the task stood still. */
+/** The tables whose rows are to be compared, because each server has changed them by itself, or because it is their turn. */
 import { type AlterChange, type AlterTable, type ColumnDefinition, type TableDefinition } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
 import { isConstant } from "./tool-difference.ts";
@@ -16,7 +16,7 @@ export class AlteredTables {
   /** Each entry is a new object, which tells a comparison that it is out of date. */
   readonly #tables = new Map<string, AlteredTable>();
   /** Every start adds them again, so no checkpoint holds them. */
-  readonly #atStart = new Map<string, AlteredTable>();
+  readonly #routine = new Map<string, AlteredTable>();
   readonly #keep: (tables: readonly AlteredTable[]) => void;
 
   /** `keep` is given what the next checkpoint has to hold. */
@@ -27,23 +27,23 @@ export class AlteredTables {
   }
 
   get size(): number {
-    return this.#tables.size + this.#atStart.size;
+    return this.#tables.size + this.#routine.size;
   }
 
   get all(): AlteredTable[] {
-    return [...this.#tables.values(), ...this.#atStart.values()];
+    return [...this.#tables.values(), ...this.#routine.values()];
   }
 
-  addAtStart(places: readonly PlaceName[]): void {
+  addRoutine(places: readonly PlaceName[]): void {
     for (const { schema, name } of places)
-      if (!this.#tables.has(keyOf(schema, name))) this.#atStart.set(keyOf(schema, name), { schema, name, isRebuilt: false });
+      if (!this.#tables.has(keyOf(schema, name))) this.#routine.set(keyOf(schema, name), { schema, name, isRebuilt: false });
   }
 
   /** The names of one statement. It may move rows from any of them to any other. */
   add(places: readonly PlaceName[], isRebuilt: boolean): void {
     const wasRebuilt = places.some(({ schema, name }) => this.#tables.get(keyOf(schema, name))?.isRebuilt);
     for (const { schema, name } of places) {
-      this.#atStart.delete(keyOf(schema, name));
+      this.#routine.delete(keyOf(schema, name));
       this.#tables.set(keyOf(schema, name), { schema, name, isRebuilt: isRebuilt || wasRebuilt });
     }
     this.#save();
@@ -52,12 +52,12 @@ export class AlteredTables {
   /** False if a later statement has named the table. */
   isCurrent(table: AlteredTable): boolean {
     const key = keyOf(table.schema, table.name);
-    return (this.#tables.get(key) ?? this.#atStart.get(key)) === table;
+    return (this.#tables.get(key) ?? this.#routine.get(key)) === table;
   }
 
   remove(places: readonly PlaceName[]): void {
     const { size } = this.#tables;
-    for (const { schema, name } of places) for (const tables of [this.#tables, this.#atStart]) tables.delete(keyOf(schema, name));
+    for (const { schema, name } of places) for (const tables of [this.#tables, this.#routine]) tables.delete(keyOf(schema, name));
     if (this.#tables.size < size) this.#save();
   }
 
