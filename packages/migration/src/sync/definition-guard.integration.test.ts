@@ -279,13 +279,15 @@ test.each([
 });
 
 test.each([
-  ["ALTER TABLE t CONVERT TO CHARSET utf8mb4", "INSERT t VALUES (2, 1, 'Müller')"],
-  ["ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE", "DELETE FROM p"],
-])("%s in the target is noticed, and reported if rows were written since", async (alter, change) => {
+  ["ALTER TABLE t CONVERT TO CHARSET utf8mb4", "INSERT t VALUES (2, 1, 'Müller')", false, true],
+  ["ALTER TABLE t CONVERT TO CHARSET utf8mb4", "INSERT t VALUES (2, 1, 'Müller')", true, false],
+  ["ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE", "DELETE FROM p", true, true],
+])("%s in the target is noticed before %s; comparing: %s, in doubt: %s", async (alter, change, compareRows, isInDoubt) => {
   const copied = `CREATE TABLE p (id INT PRIMARY KEY, v INT);
     CREATE TABLE t (id INT PRIMARY KEY, p INT, s VARCHAR(9), FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE) CHARSET latin1`;
   const prepared = copied.replace(/, FOREIGN.*CASCADE/, "");
-  const config = await prepare(source, target, { prepared, copied, logged: "DO 0" });
+  const usual = await prepare(source, target, { prepared, copied, logged: "DO 0" });
+  const config = { ...usual, syncer: { ...usual.syncer, compareRows } };
   const noticed = Promise.withResolvers<void>();
   const log: Logger = {
     ...silentLogger,
@@ -306,7 +308,7 @@ test.each([
     await source.sql(`USE d; ${change}`);
     await synced(running, config);
     await expectEqual(source, target, "d");
-    expect(await comparedWarnings(running)).toContainEqual(expect.objectContaining({ code: 36173 }));
+    expect((await comparedWarnings(running)).some(({ code }) => code === 36173)).toBe(isInDoubt);
   } finally {
     await running.kill();
   }

@@ -7,13 +7,13 @@ import type { Target } from "../target/target.ts";
 import type { Applier } from "./applier.ts";
 import type { AlteredTables } from "./core/altered-tables.ts";
 import type { LogOrder } from "./core/log-order.ts";
-import type { PlaceName } from "./core/written-statement.ts";
 import type { LogReader } from "./log-reader.ts";
 import type { Progress } from "./progress.ts";
+import { comparedKey } from "./row-guard.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Statements } from "./statements.ts";
 import type { Tables } from "./tables.ts";
-import type { TargetDefinitions } from "./target-definitions.ts";
+import type { OutdatedTable, TargetDefinitions } from "./target-definitions.ts";
 import { watchCommits } from "./watch-commits.ts";
 import { watchPlans } from "./watch-plans.ts";
 
@@ -40,8 +40,6 @@ export interface StreamParts {
 /** Ends the group once the reader stops at a transaction boundary. */
 const endOfWork = new DOMException("replication has come to its end", "AbortError");
 
-const alteredInTarget = "it or a cascading foreign key to it was altered in the target while its rows were written";
-
 /** Returns true if it stopped the reader itself, to go back for released shards or to get new plans. */
 export async function followStream(parts: StreamParts, guards: readonly Work[], signal: AbortSignal): Promise<boolean> {
   const { clock, log, order, sourceEnd, target, reader, applier, statements, progress, tables, targets, shards, altered, warnings } = parts;
@@ -56,8 +54,8 @@ export async function followStream(parts: StreamParts, guards: readonly Work[], 
       reader.stop();
     },
   };
-  let outdated: readonly PlaceName[] = [];
-  const report = (found: readonly PlaceName[]) => {
+  let outdated: readonly OutdatedTable[] = [];
+  const report = (found: readonly OutdatedTable[]) => {
     if (statements.current !== null || !stream.mayGoBack()) return;
     log.info("replication starts again, since tables were altered in the target", { tables: found.map(({ name }) => name) });
     outdated = found;
@@ -76,9 +74,11 @@ export async function followStream(parts: StreamParts, guards: readonly Work[], 
   await untilRead(reader, beside, signal);
   // With shards, the statements of other sources look the same, and are safe.
   if (shards !== null) return wasStopped;
-  for (const { schema, name } of outdated.flatMap((table) => tables.writtenTo(table))) {
-    const table = quoteTable(schema, name);
-    warnings.raise(`${table} ${alteredInTarget}`, () => dmErrors.rowsInDoubt([table, alteredInTarget]));
+  for (const table of outdated.filter((each) => tables.writtenTo(each).length > 0)) {
+    const name = quoteTable(table.schema, table.name);
+    const what = table.hasOtherRole ? "a cascading foreign key from or to it" : "it";
+    const reason = `${what} was altered in the target while its rows were written`;
+    warnings.raise(table.hasOtherRole ? `${name} ${reason}` : comparedKey(name), () => dmErrors.rowsInDoubt([name, reason]));
   }
   await warnings.saveNew(target, signal);
   return wasStopped;

@@ -56,6 +56,9 @@ const appliedPollMs = 20;
 const retryMs = 5000;
 const triesMax = 3;
 
+/** Of the warning that a comparison of the target's table replaces, or withdraws if all rows are equal. */
+export const comparedKey = (id: string): string => `${id} compared`;
+
 export class RowGuard {
   readonly #options: RowGuardOptions;
   readonly #failures = new Map<string, number>();
@@ -168,11 +171,11 @@ export class RowGuard {
   /** A warning is in the target before any checkpoint lacks the mark. */
   async #report(id: string, finding: Finding, signal: AbortSignal): Promise<void> {
     const { warnings, target } = this.#options;
-    if (finding === "equal") warnings.withdraw(`${id} compared`);
+    if (finding === "equal") warnings.withdraw(comparedKey(id));
     if (typeof finding === "string") return void this.#reported.delete(id);
     if (this.#reported.get(id) === finding.detail) return;
     this.#reported.set(id, finding.detail);
-    warnings.raise(`${id} compared`, () => finding);
+    warnings.raise(comparedKey(id), () => finding);
     await warnings.saveNew(target, signal);
   }
 

@@ -18,6 +18,11 @@ export interface TargetDefinitionsOptions {
   readonly foldName: NameFolding;
 }
 
+export interface OutdatedTable extends PlaceName {
+  /** A cascading foreign key has come or gone, so other tables may be the ones that differ. */
+  readonly hasOtherRole: boolean;
+}
+
 /** By `keyOf`. */
 type Roles = (key: string) => ForeignKeyRole;
 
@@ -53,7 +58,7 @@ export class TargetDefinitions {
   }
 
   /** The tables that have changed in a way that their plans do not expect. */
-  async outdated(signal: AbortSignal): Promise<PlaceName[]> {
+  async outdated(signal: AbortSignal): Promise<OutdatedTable[]> {
     const roles = this.#roles;
     const present = roles === null ? null : await this.#readRoles(signal);
     const found: [string, TableDefinition][] = [];
@@ -63,7 +68,9 @@ export class TargetDefinitions {
       if (roles?.(key) !== present?.(key) || (now !== null && outdatesPlans(was, now))) found.push([key, was]);
     }
     // A statement of the source may have run meanwhile.
-    return found.filter(([key, was]) => this.#tables.get(key) === was).map(([, { schema, name }]) => ({ schema, name }));
+    return found
+      .filter(([key, was]) => this.#tables.get(key) === was)
+      .map(([key, { schema, name }]) => ({ schema, name, hasOtherRole: roles?.(key) !== present?.(key) }));
   }
 
   async #read(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {

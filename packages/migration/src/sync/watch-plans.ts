@@ -4,9 +4,8 @@
  */
 import type { Logger, World } from "@skein/base";
 import { isServerFault } from "../errors.ts";
-import type { PlaceName } from "./core/written-statement.ts";
 import type { Tables } from "./tables.ts";
-import type { TargetDefinitions } from "./target-definitions.ts";
+import type { OutdatedTable, TargetDefinitions } from "./target-definitions.ts";
 
 export interface PlanWatch {
   readonly clock: World["clock"];
@@ -16,7 +15,7 @@ export interface PlanWatch {
   /** Every row that was read is in the target. */
   readonly isQuiet: () => boolean;
   /** Gets the target's tables whose plans are out of date, after each look that finds some. */
-  readonly report: (tables: readonly PlaceName[]) => void;
+  readonly report: (tables: readonly OutdatedTable[]) => void;
 }
 
 const pauseMsMin = 1000;
