@@ -91,6 +91,8 @@ test("a failed hook leaves the source read-only until the cutover is aborted", a
 
 test("over and back, neither direction repeats the other's changes", async () => {
   const { source, target, dmctl, readOnly, untilEqual } = migration;
+  await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0");
+  expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily/);
   await source.sql("BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
   await target.sql("INSERT INTO store.item (name) VALUES ('n')");
@@ -99,6 +101,9 @@ test("over and back, neither direction repeats the other's changes", async () =>
   expect(await dmctl("resume-task t")).toContain("would overwrite the side in use");
   expect(await dmctl("query-status t --why")).toMatch(/this direction rests\n.*`dmctl cutover t --back`/);
   expect(await dmctl("cutover t-back", "true")).toContain("is the way back of task t: use `cutover t --back`");
+  await target.sql("CREATE DATABASE shop; CREATE TABLE shop.late (id INT PRIMARY KEY)");
+  expect(await dmctl("cutover t --back --dry-run")).toContain("so move them yourself: shop.");
+  await target.sql("DROP DATABASE shop");
   expect(await dmctl("cutover t --back", "true")).toMatch(new RegExp(`New side: ${source.host}:${source.port}.*Verdict: equal`, "s"));
   expect(await dmctl("query-status t-back --why")).toMatch(/this direction rests\n.*`dmctl cutover t`/);
   expect(await readOnly()).toEqual([false, true]);

@@ -13,6 +13,7 @@ const kinds = [
 ] as const;
 
 const shownMax = 10;
+const shown = (names: readonly string[]) => names.slice(0, shownMax).join(", ") + (names.length > shownMax ? ", …" : "");
 
 export async function describeLeftBehind(
   servers: Servers,
@@ -26,14 +27,20 @@ export async function describeLeftBehind(
     const own = new Set((await Promise.all(servers.sources.map((source) => namesNextTo(tables, source, sql, signal)))).flat());
     const there = own.size === 0 ? [] : await namesNextTo(tables, servers.target, sql, signal);
     const missing = [...own].filter((name) => !there.includes(name)).toSorted();
-    const shown = missing.slice(0, shownMax).join(", ") + (missing.length > shownMax ? ", …" : "");
-    if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown}.`);
+    if (missing.length > 0) lines.push(`Warning: the new side lacks these ${kind}: ${shown(missing)}.`);
   }
   for (const account of accounts) {
     const hidden = hiddenKinds(account, account.schemas).join(", ");
     if (hidden !== "") lines.push(`Warning: the account of source ${account.sourceId} may not see all ${hidden}. Check them yourself.`);
   }
   return lines;
+}
+
+/** A list for a message; empty if there are none. */
+export async function enabledEvents(server: Server, pairings: readonly Pairing[], signal: AbortSignal): Promise<string> {
+  const sql = "SELECT EVENT_SCHEMA, EVENT_NAME FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'";
+  const tables = pairings.flatMap(({ sources }) => sources);
+  return shown((await namesNextTo(tables, server, sql, signal)).toSorted());
 }
 
 async function namesNextTo(tables: readonly TablePlace[], { index, pool }: Server, sql: string, signal: AbortSignal): Promise<string[]> {

@@ -11,12 +11,14 @@ import { parseSource } from "../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { dmErrors } from "../errors.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
 import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
 import { sourcesOf, subtasksOf } from "../master/stored-configs.ts";
 import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { lackingForSchemaChanges, lackingForWayBack } from "./core/privileges.ts";
 import { backSourceId, backSuffix, reverseSubtask, whyIrreversible } from "./core/reverse-task.ts";
+import { enabledEvents } from "./left-behind.ts";
 import type { OldAccount } from "./old-accounts.ts";
 import type { RunContext } from "./run-context.ts";
 
@@ -30,6 +32,7 @@ export async function checkWayBack(
   const { request, task, record, say } = run;
   const isUsual = task.subtasks[0].reverse === true || (record.value?.previous ?? record.value)?.wayBack != null;
   const irreversible = whyIrreversible(task.subtasks.length, pairings);
+  if (request.back) await warnOfNewSchemas(run, signal);
   if (request.reverse === "" ? !isUsual : request.reverse === "false") {
     say(`Warning: there will be no way back: ${irreversible ?? "add --reverse for one"}.`);
     return false;
@@ -45,8 +48,21 @@ export async function checkWayBack(
   if (reasons.length > 0) throw dmErrors.noWayBack([reasons.join("; ")]);
   const forChanges = lackingForSchemaChanges(account, account.schemas).join(" and ");
   if (forChanges !== "") say(`Warning: a schema change would pause the way back, because the old side's account lacks ${forChanges}.`);
+  const events = await enabledEvents(run.servers.at(0), pairings, signal);
+  if (events !== "") say(`Warning: disable these events on the old side, where read_only may not stop them: ${events}.`);
   say(`After the switch, task ${oppositeName(run)} will replicate to the old side.`);
   return true;
+}
+
+/** The way back covers only the databases that had migrated tables at the switch. */
+async function warnOfNewSchemas(run: RunContext, signal: AbortSignal): Promise<void> {
+  const forward = storedForward(run);
+  const [wanted, covered] = [selectionOf(forward).filter, selectionOf(run.task.subtasks[0]).filter];
+  const missed = (await listTables(run.servers.at(0), signal)).filter(
+    ({ schema, name }) => schema !== forward.metaSchema && wanted.tableAllowed(schema, name) && !covered.schemaAllowed(schema),
+  );
+  const schemas = [...new Set(missed.map(({ schema }) => schema))].join(", ");
+  if (schemas !== "") run.say(`Warning: these databases are not replicated back or compared, so move them yourself: ${schemas}.`);
 }
 
 /** Registers the new side as a source, so that a missing worker shows before anything is stopped. */
@@ -81,7 +97,9 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
     if (!(error instanceof MysqlServerError)) throw error;
     throw dmErrors.noWayBack([`the old side's account cannot create ${forward.metaSchema} while the server is read-only`], error);
   }
-  const config = request.back ? forward : reverseSubtask(forward, pairings, await listTables(servers.target, signal));
+  const config = request.back
+    ? forward
+    : reverseSubtask(forward, pairings, await listTables(servers.target, signal), await listTables(servers.at(0), signal));
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
   const meta = { binlogName: file, binlogPos: offset, binlogGtid };

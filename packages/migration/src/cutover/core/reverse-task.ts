@@ -21,12 +21,22 @@ export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[
   return wider === undefined ? null : `${wider.id} has columns that the source lacks`;
 }
 
-/** Covers the migrated tables, and those that will be created next to them. */
-export function reverseSubtask(forward: SubtaskConfig, pairings: readonly Pairing[], inTarget: readonly TablePlace[]): SubtaskConfig {
+/** Covers the migrated tables, and those that will be created next to them under names that neither side has yet. */
+export function reverseSubtask(
+  forward: SubtaskConfig,
+  pairings: readonly Pairing[],
+  inTarget: readonly TablePlace[],
+  inSource: readonly TablePlace[],
+): SubtaskConfig {
   const pairs = pairings.flatMap(({ sources, target }) => sources.map((source) => ({ from: target, to: source })));
   const schemas = new Map(pairs.map(({ from, to }) => [from.schema, to.schema]));
   const migrated = new Set(pairings.map(({ id }) => id));
-  const foreign = inTarget.filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table)));
+  // Creating such a table on the new side must not drop or change the old side's, which may be the only one with its rows.
+  const taken = [...schemas].flatMap(([from, to]) =>
+    inSource.filter(({ schema }) => schema === to).map(({ name }) => ({ schema: from, name })),
+  );
+  const present = new Map([...inTarget, ...taken].map((table) => [nameOf(table), table]));
+  const foreign = [...present.values()].filter((table) => schemas.has(table.schema) && !migrated.has(nameOf(table)));
   const renamed = pairs.filter(({ from, to }) => from.name !== to.name || schemas.get(from.schema) !== to.schema);
   const own = { caseSensitive: true, filters: [] };
   return {

@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import type { Pairing } from "../../compare/catalog.ts";
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { selectionOf } from "../../filter/core/table-selection.ts";
+import { reverseSubtask } from "./reverse-task.ts";
+
+test("the way back leaves alone every table that is not migrated, on whichever side it is", () => {
+  const old = (name: string) => ({ server: 0, schema: "shop", name });
+  const now = (name: string) => ({ server: 1, schema: "store", name });
+  const pairings = [{ id: "`store`.`orders`", sources: [old("ord")], target: now("orders") } as unknown as Pairing];
+  const back = reverseSubtask({ name: "t" } as SubtaskConfig, pairings, ["orders", "theirs"].map(now), ["ord", "history"].map(old));
+  const { filter } = selectionOf(back);
+  expect(["orders", "theirs", "ord", "history", "later"].filter((name) => filter.tableAllowed("store", name))).toEqual(["orders", "later"]);
+});
