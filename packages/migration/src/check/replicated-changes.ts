@@ -6,13 +6,17 @@ import { variable } from "./source-facts.ts";
 export async function replicatedChangeProblems(source: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
   const settings = [await variable(source, "log_slave_updates", signal), await variable(source, "log_replica_updates", signal)];
   if (!settings.includes("OFF")) return [];
-  const role = await (source.flavor === "mariadb" ? mariadbRole(source, signal) : mysqlRole(source, signal));
+  const role = await replicaRole(source, signal);
   const problem = "log_slave_updates is OFF, so its binlog lacks the changes that it receives; set it to ON";
   if (role === "receiving") return [{ severity: "fail", short_error: `the source replicates from another server, and ${problem}` }];
   return role === "resting" ? [{ severity: "warn", short_error: `the source has been a replica, and ${problem} if it still is one` }] : [];
 }
 
 type Role = "receiving" | "resting" | "primary";
+
+export function replicaRole(server: Connection, signal: AbortSignal): Promise<Role> {
+  return server.flavor === "mariadb" ? mariadbRole(server, signal) : mysqlRole(server, signal);
+}
 
 /** SHOW SLAVE STATUS would need a further privilege. */
 async function mariadbRole(source: Connection, signal: AbortSignal): Promise<Role> {

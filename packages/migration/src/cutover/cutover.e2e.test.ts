@@ -79,6 +79,18 @@ test.each([
   expect(await repair(" --all-rows")).toContain("Wrote 1 rows");
 });
 
+// Only the applying thread is started, so nothing connects to the primary that is named.
+test("a source that is a replica is cut over only by an operator who stops the writes", async () => {
+  const { source, dmctl } = migration;
+  await source.sql(`CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = ${source.port}; START REPLICA SQL_THREAD`);
+  try {
+    expect(await dmctl("cutover t --dry-run")).toMatch(/which is a replica.*exit 1/s);
+    expect(await dmctl("cutover t --dry-run --wait-read-only")).toMatch(/is or was a replica.*Verdict: ready/s);
+  } finally {
+    await source.sql("STOP REPLICA; RESET REPLICA ALL");
+  }
+});
+
 test("a failed hook leaves the source read-only until the cutover is aborted", async () => {
   const { dmctl, readOnly } = migration;
   expect(await dmctl("cutover t", "exit 3")).toContain("the hook failed with exit code 3");

@@ -1,5 +1,6 @@
 /** Stopping and allowing a server's writes. */
 import { MysqlServerError } from "@skein/mysql";
+import { replicaRole } from "../check/replicated-changes.ts";
 import type { Server } from "../compare/servers.ts";
 import { dmErrors } from "../errors.ts";
 
@@ -23,6 +24,17 @@ export async function setReadOnly({ pool }: Server, name: string, value: "ON" | 
     );
   } catch (error) {
     throw error instanceof MysqlServerError ? dmErrors.cannotFreeze([name], error) : error;
+  }
+}
+
+/** `read_only` does not stop what a replica receives. A server that does not tell counts as a primary. */
+export async function roleOf({ pool }: Server, signal: AbortSignal): ReturnType<typeof replicaRole> {
+  using lease = await pool.acquire(signal);
+  try {
+    return await replicaRole(lease.connection, signal);
+  } catch (error) {
+    if (error instanceof MysqlServerError) return "primary";
+    throw error;
   }
 }
 

@@ -12,7 +12,7 @@ import { describeLeftBehind } from "./left-behind.ts";
 import { type OldAccount, readOldAccounts } from "./old-accounts.ts";
 import { beginProof, compareOnline, completeProof, type Proof } from "./proof.ts";
 import { raiseCounters } from "./raise-counters.ts";
-import { countPrepared, isReadOnly, setReadOnly } from "./read-only.ts";
+import { countPrepared, isReadOnly, roleOf, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
 import { undo } from "./undo.ts";
@@ -62,6 +62,11 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
   for (const [at, { sourceId, from, to }] of task.subtasks.entries()) {
     if (from.host === to.host && from.port === to.port)
       throw dmErrors.cutoverState([request.task, "has its source and target on one server, so read_only would stop both"]);
+    const role = await roleOf(servers.at(at), signal);
+    const advice = "stop the writes on its primary and let it catch up";
+    if (role === "receiving" && !request.waitReadOnly)
+      throw dmErrors.cutoverState([request.task, `reads from ${sourceId}, which is a replica: ${advice}, then add --wait-read-only`]);
+    if (role !== "primary") say(`Warning: source ${sourceId} is or was a replica. What it has not received is lost, so first ${advice}.`);
     if (!request.waitReadOnly && !(await isReadOnly(servers.at(at), signal)))
       await setReadOnly(servers.at(at), sourceId, "unchanged", signal);
   }
