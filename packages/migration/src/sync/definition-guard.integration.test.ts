@@ -314,6 +314,23 @@ test.each([
   }
 });
 
+test("an index that is dropped in the target is found without any statement of the source", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT PRIMARY KEY, v INT, KEY k (v))", logged: "DO 0" });
+  let skippedMs = 0;
+  const running = start(config, "w1", { ...world, clock: { ...world.clock, monotonicMs: () => world.clock.monotonicMs() + skippedMs } });
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+    await target.sql("DROP INDEX k ON d.t");
+    skippedMs = 30_000;
+    await expect
+      .poll(async () => details(await comparedWarnings(running)), { timeout: 20_000 })
+      .toEqual([differs("index k is only in the source")]);
+  } finally {
+    await running.kill();
+  }
+});
+
 test("a table that is replaced, and that a filter keeps from being dropped, is reported", async () => {
   const history = {
     copied: "CREATE TABLE t (id INT PRIMARY KEY); INSERT t VALUES (1)",

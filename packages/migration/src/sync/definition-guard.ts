@@ -67,6 +67,9 @@ const roundTablesMax = 1000;
 /** An operator, or the worker of another shard, may remove a difference at any time. */
 const recheckMs = 5000;
 const recheckMsPerTable = 100;
+/** An operator may also bring a difference about, so all tables take turns. */
+const routineMs = 30_000;
+const routineTablesMax = 200;
 
 export class DefinitionGuard {
   readonly #world: World;
@@ -83,6 +86,8 @@ export class DefinitionGuard {
   /** One mark for all schemas, since one query reads them. */
   #schemasMark: object | null = {};
   #schemaWarnings: readonly CodedError[] = [];
+  /** Where the turns go on among the known tables. */
+  #routineAt = 0;
   #isListed = false;
   #onApplied: (() => void) | null = null;
 
@@ -158,11 +163,15 @@ export class DefinitionGuard {
   async #watchDefinitions(replication: Replication, signal: AbortSignal): Promise<never> {
     const { clock } = this.#world;
     let recheckedMs = clock.monotonicMs();
+    let routineDueMs = recheckedMs + routineMs;
     for (;;) {
       const warnedCount = this.#warned.size + this.#schemaWarnings.length;
       const isDue = warnedCount > 0 && clock.monotonicMs() > recheckedMs + recheckMs + recheckMsPerTable * warnedCount;
       try {
-        if (!this.#isListed || this.#marked.size > 0 || this.#schemasMark !== null || isDue) await this.#round(replication, isDue, signal);
+        const routine = clock.monotonicMs() > routineDueMs ? this.#nextInTurn() : [];
+        if (!this.#isListed || this.#marked.size > 0 || this.#schemasMark !== null || isDue || routine.length > 0)
+          await this.#round(replication, isDue, routine, signal);
+        if (routine.length > 0) routineDueMs = clock.monotonicMs() + routineMs;
         if (isDue) recheckedMs = clock.monotonicMs();
       } catch (error) {
         signal.throwIfAborted();
@@ -175,9 +184,16 @@ export class DefinitionGuard {
     }
   }
 
-  async #round(replication: Replication, withWarned: boolean, signal: AbortSignal): Promise<void> {
+  #nextInTurn(): PlaceName[] {
+    if (this.#routineAt >= this.#known.size) this.#routineAt = 0;
+    const places = this.#known.values().drop(this.#routineAt).take(routineTablesMax).toArray();
+    this.#routineAt += places.length;
+    return places;
+  }
+
+  async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, ...source } = await this.#readSource(replication, withWarned, signal);
+    const { read, schemas, end, ...source } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     for (const { place, mark, shown } of read) {
@@ -215,7 +231,7 @@ export class DefinitionGuard {
   }
 
   /** A server shows a change only once it is logged, so the definitions hold nothing that comes after `end`. */
-  async #readSource(replication: Replication, withWarned: boolean, signal: AbortSignal) {
+  async #readSource(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal) {
     const { tables, target, isSharded } = replication;
     await using source = await this.#connect("source", signal);
     for (const { schema, table, kind } of this.#isListed ? [] : await listTables(source, signal))
@@ -223,6 +239,7 @@ export class DefinitionGuard {
     this.#isListed = true;
     const places = new Map(this.#marked.entries().take(roundTablesMax));
     if (withWarned) for (const [key, { place }] of this.#warned) places.set(key, place);
+    for (const place of routine) places.set(keyOf(place.schema, place.name), place);
     const read = [];
     for (const [key, place] of places) {
       const mark = this.#marked.get(key);
