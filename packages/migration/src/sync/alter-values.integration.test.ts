@@ -385,12 +385,20 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config), "a sample that is equal proves nothing").toMatchObject(differing(20_001));
   });
 
-  test("give no warning for changes that are on their way", async () => {
-    const config = await prepare(source, target, { copied: numbered(3000), logged: "ALTER TABLE t MODIFY v BIGINT" });
+  test.each([
+    ["changes", numbered(3000), "ALTER TABLE t MODIFY v BIGINT"],
+    [
+      "cascades",
+      `${numbered(50)}; CREATE UNIQUE INDEX k ON t (id, v);
+      CREATE TABLE c (id INT PRIMARY KEY, v INT, FOREIGN KEY (id, v) REFERENCES t (id, v) ON UPDATE CASCADE) SELECT * FROM t`,
+      "DO 0",
+    ],
+  ])("give no warning for %s that are on their way", async (_, copied, logged) => {
+    const config = await prepare(source, target, { copied, logged });
     const running = start(comparingRows(config));
     const writer = new AbortController();
     const writing = (async () => {
-      for (let round = 0; !writer.signal.aborted; round++) await source.sql(`UPDATE d.t SET v = v + 1 WHERE id % 50 = ${round % 50}`);
+      while (!writer.signal.aborted) await source.sql("UPDATE d.t SET v = v + 1 WHERE id % 50 = 0");
     })();
     try {
       await synced(running, config);

@@ -12,7 +12,7 @@ import { type LogMark, markOf } from "../compare/change-log.ts";
 import { type ComparedTable, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
-import { LiveComparison } from "../compare/live-comparison.ts";
+import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -162,9 +162,10 @@ export class RowGuard {
     const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, firstRows, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
-    const { confirmed, open } = live;
+    if (live.open.length === 0) return isWhole ? "equal" : "unknown";
+    const confirmed = await lasting(live, ends, signal);
     const [first] = confirmed;
-    if (first === undefined) return isWhole && open.length === 0 ? "equal" : "unknown";
+    if (first === undefined) return "unknown";
     return dmErrors.comparedRowsDiffer([pairing.id, confirmed.length, describeDifference(first.table, first.difference)]);
   }
 
@@ -206,6 +207,15 @@ export class RowGuard {
       route: (schema, name) => router.route(schema, name),
     };
   }
+}
+
+/** A row that cascades keep changing differs at every look, but with other values each time. */
+async function lasting(live: LiveComparison, caughtUp: () => Promise<unknown>, signal: AbortSignal): Promise<Confirmed[]> {
+  const earlier = new Set(live.confirmed.map(({ difference }) => JSON.stringify(difference)));
+  if (earlier.size === 0) return [];
+  await caughtUp();
+  await live.check(signal);
+  return live.confirmed.filter(({ difference }) => earlier.has(JSON.stringify(difference)));
 }
 
 async function sourceEnd(servers: Servers, signal: AbortSignal): Promise<{ readonly end: Position; readonly owner: string }> {
