@@ -11,7 +11,7 @@
  */
 
 import { TaskGroup, type World } from "@skein/base";
-import { formatPosition, type Position } from "@skein/mysql";
+import { type Connection, formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -30,6 +30,7 @@ import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
+import { refuseLaggingServer } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
@@ -369,7 +370,8 @@ class CopyUnit implements Unit {
    * and wait for the disk, so overlapping them with row copies saves time.
    */
   async #work(run: CopyRun, takes: "rows first" | "indexes", signal: AbortSignal): Promise<void> {
-    await using link = new SourceLink(this.#world, this.#config.from, signal);
+    const admit = (connection: Connection) => refuseLaggingServer(run, this.#landmark?.owner, connection, signal);
+    await using link = new SourceLink(this.#world, this.#config.from, signal, admit);
     for (;;) {
       await this.#options.pace?.(signal);
       if (this.#stopping) return;

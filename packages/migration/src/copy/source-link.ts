@@ -21,8 +21,11 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   readonly #signal: AbortSignal;
   #connection: Connection | null = null;
   readonly #backoff: Backoff;
+  readonly #admit: ((connection: Connection) => Promise<void>) | undefined;
 
-  constructor(world: World, db: DbConfig, signal: AbortSignal) {
+  /** @param admit may refuse a new connection by throwing */
+  constructor(world: World, db: DbConfig, signal: AbortSignal, admit?: (connection: Connection) => Promise<void>) {
+    this.#admit = admit;
     this.#world = world;
     this.#db = db;
     this.#signal = signal;
@@ -32,11 +35,16 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   async get(): Promise<Connection> {
     if (this.#connection === null || !this.#connection.isOpen) {
       this.#connection = await openSource(this.#world, this.#db, this.#signal);
+      await this.#admit?.(this.#connection).catch((error: unknown) => {
+        this.#drop();
+        throw error;
+      });
     }
     return this.#connection;
   }
 
   async recover(failure: SourceFailure, tries: number, signal: AbortSignal): Promise<"again" | "broken"> {
+    if (dmErrors.sourceBehind.is(failure.cause) || dmErrors.otherSource.is(failure.cause)) throw failure.cause;
     if (isStructureChange(failure.cause)) return "broken";
     if (!failure.isLost || tries >= triesMax) throw dmErrors.dumpRun([failure.message], failure.cause);
     this.#drop();

@@ -100,6 +100,13 @@ export const unitErrors = {
     "Please check that the source's account has `RELOAD`, and `LOCK TABLES` for tables of other engines than InnoDB, or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
     { mayHeal: false },
   ),
+  sourceBehind: dumpUnit(
+    32031,
+    (server: string, gtids: string) =>
+      `the source is now server ${server}, which lacks transactions that the copy has begun with: ${gtids}`,
+    "Please let that server catch up, or point the source back to the previous one. If the task does not resume automatically, use `resume-task`.",
+    { scope: "upstream" },
+  ),
   dumpFolderShared: dumpUnit(
     32030,
     (path: string, mark: string) => `the folder ${path} is for the dump of another source, as its file ${mark} says`,

@@ -532,6 +532,17 @@ describe("a task that is started again with other settings", () => {
     expect(await warningsOf({ ...config, meta })).toMatchObject([{ code: 36183 }, { code: 36174 }]);
   });
 
+  test.each([
+    [true, 32031],
+    [false, 36102],
+  ])("with enable-gtid %s, does not continue a table's copy on a server that is behind", async (enableGtid, code) => {
+    for (const source of [mysql8, mysql]) await prepare(source, other, { copied: "DO 0", logged: twoRows });
+    await other.sql("DROP DATABASE dm_meta");
+    await copyWith(testSubtask(mysql, other, { mode: "all", enableGtid }));
+    await other.sql("UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'");
+    await expect(copyWith(testSubtask(mysql8, other, { mode: "all", enableGtid }))).rejects.toMatchObject({ code });
+  });
+
   test("becomes incremental only after it has passed the copy", async () => {
     const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });
     const config = { ...incremental, mode: "all" as const };
