@@ -59,8 +59,9 @@ export async function readCatalog(options: CatalogOptions, known: ReadonlyMap<st
   return pairings;
 }
 
-export async function listTables({ pool, index }: Server, signal: AbortSignal): Promise<TablePlace[]> {
-  const { rows } = await pool.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE <> 'VIEW'", signal);
+export async function listTables({ pool, index }: Server, signal: AbortSignal, { withViews = false } = {}): Promise<TablePlace[]> {
+  const condition = withViews ? "" : " WHERE TABLE_TYPE <> 'VIEW'";
+  const { rows } = await pool.query(`SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES${condition}`, signal);
   return rows
     .map(([schema, name]) => ({ server: index, schema: textOf(schema ?? ""), name: textOf(name ?? "") }))
     .filter(({ schema }) => !isSystemSchema(schema))

@@ -103,10 +103,11 @@ test("a failed hook leaves the source read-only until the cutover is aborted", a
 
 test("over and back, neither direction repeats the other's changes", async () => {
   const { source, target, dmctl, readOnly, untilEqual } = migration;
-  await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0");
+  await source.sql("CREATE EVENT shop.daily ON SCHEDULE EVERY 1 DAY DO DO 0; CREATE VIEW shop.stocks AS SELECT id FROM shop.item");
   expect(await dmctl("cutover t --dry-run")).toMatch(/disable these events on the old side.*: daily/);
   await source.sql("BEGIN; INSERT INTO shop.item (id) VALUES (70); ROLLBACK");
   expect(await dmctl("cutover t", `test "$PPID $CUTOVER_PORT" = "${process.pid} ${target.port}"`)).toContain("Verdict: equal");
+  await target.sql("CREATE TABLE store.stocks (id INT); DROP TABLE store.stocks"); // as a dump restores a view
   await target.sql("INSERT INTO store.item (name) VALUES ('n')");
   expect(await target.sql("SELECT MAX(id) id FROM store.item")).toEqual([{ id: "71" }]);
   await target.sql("INSERT INTO store.log VALUES (2, 'new'); ALTER TABLE store.item ADD size INT; UPDATE store.item SET size = id");

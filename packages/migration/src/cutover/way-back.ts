@@ -99,7 +99,12 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
   }
   const config = request.back
     ? forward
-    : reverseSubtask(forward, pairings, await listTables(servers.target, signal), await listTables(servers.at(0), signal));
+    : reverseSubtask(
+        forward,
+        pairings,
+        await listTables(servers.target, signal),
+        await listTables(servers.at(0), signal, { withViews: true }),
+      );
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
   const meta = { binlogName: file, binlogPos: offset, binlogGtid };
