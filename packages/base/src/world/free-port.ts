@@ -5,10 +5,9 @@ const lowest = 15_000;
 const highest = 32_000;
 const triesMax = 200;
 
-/**
- * A port looks free until its server has started. Counting up from a random start never hands one out twice, and meets another
- * process's ports far less often than drawing each at random.
- */
+/** A port looks free until its server has started, so none is handed out twice. */
+const handedOut = new Set<number>();
+/** Counting up from a random start meets another process's ports far less often than drawing each at random. */
 let lastPort: number | null = null;
 
 /** A loopback port that is not `reserved` and was free a moment ago; another process may take it before it is used. */
@@ -17,7 +16,11 @@ export async function freePort(world: World, reserved: readonly number[] = []): 
     lastPort ??= world.random.between(lowest, highest);
     const port = lastPort < highest ? lastPort + 1 : lowest;
     lastPort = port;
-    if (!reserved.includes(port) && (await isPortFree(world, port))) return port;
+    const isNew = !reserved.includes(port) && !handedOut.has(port);
+    handedOut.add(port);
+    if (isNew && (await isPortFree(world, port))) return port;
+    // Counting on past another process's ports would lead to the very one that it takes next.
+    lastPort = null;
   }
   const listener = await world.network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.destroy());
   await listener.close();
