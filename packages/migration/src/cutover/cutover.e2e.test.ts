@@ -55,6 +55,19 @@ test("a warning about rows outlasts a pause, until a repair leaves all tables eq
   await expect.poll(() => target.sql("SHOW TABLES FROM store"), { timeout: 60_000 }).toHaveLength(3);
 });
 
+test("a default that was just set on the new side is listed, and only once", async () => {
+  const { target, dmctl, shows } = migration;
+  const listed = async () => (await dmctl("cutover t --dry-run")).match(/Warning 26107 .*`tag`.*/g);
+  await target.sql("ALTER TABLE store.tag ALTER name SET DEFAULT 'new'");
+  expect(await listed()).toHaveLength(1);
+  await dmctl("pause-task t");
+  await dmctl("resume-task t");
+  await shows("query-status t", "26107");
+  expect(await listed()).toHaveLength(1);
+  await target.sql("ALTER TABLE store.tag ALTER name DROP DEFAULT");
+  await expect.poll(() => dmctl("query-status t"), { timeout: 60_000 }).not.toContain("26107");
+});
+
 test("a difference that no log shows stops the cutover", async () => {
   const { target, dmctl, repair, readOnly } = migration;
   await target.sql("SET sql_log_bin = 0; UPDATE store.tag SET name = 'É'; SET sql_log_bin = 1");

@@ -15,12 +15,12 @@ import { raiseCounters } from "./raise-counters.ts";
 import { countPrepared, isReadOnly, roleOf, setReadOnly } from "./read-only.ts";
 import { type CutoverRecord, describeRecord } from "./record.ts";
 import type { RunContext } from "./run-context.ts";
+import { sayWarnings } from "./say-warnings.ts";
 import { undo } from "./undo.ts";
 import { addBackSource, checkWayBack, prepareWayBack, removeUnusedBackSource } from "./way-back.ts";
 
 const usualTimeoutMs = 300_000;
 const readOnlyPollMs = 200;
-const warningsShownMax = 20;
 
 export async function dryRun(run: RunContext, signal: AbortSignal): Promise<void> {
   const { value } = run.record;
@@ -74,20 +74,10 @@ async function check(run: RunContext, signal: AbortSignal): Promise<{ readonly p
     if (unfreezes(run)) await setReadOnly(servers.target, "of the new side", "unchanged", signal);
     else say("Warning: the new side is read-only. Your hook must make it writable.");
   }
-  await sayWarnings(run, signal);
+  await sayWarnings(run, pairings, signal);
   const accounts = await readOldAccounts(task, pairings, signal);
   for (const line of await describeLeftBehind(servers, pairings, accounts, signal)) say(line);
   return { proof, hasWayBack: await checkWayBack(run, pairings, accounts[0] as OldAccount, signal) };
-}
-
-/** The comparison reads only rows, and the status loses these warnings when the task stops. */
-async function sayWarnings({ task, say }: RunContext, signal: AbortSignal): Promise<void> {
-  for (const { sourceId, name } of task.subtasks) {
-    const { total = 0, first = [] } = (await task.status(sourceId, signal))?.warnings ?? {};
-    const shown = first.slice(0, warningsShownMax);
-    for (const { ErrCode, Message } of shown) say(`Warning ${ErrCode} of source ${sourceId}: ${Message}`);
-    if (total > shown.length) say(`Warning: source ${sourceId} has ${total - shown.length} more; see \`query-status ${name} --why\`.`);
-  }
 }
 
 /** Only what an earlier cutover made read-only is made writable. */

@@ -6,30 +6,18 @@
  *      ▲                                   │
  *      └────── a statement names it ───────┘
  */
-import { type CodedError, isCodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
-import {
-  type Connection,
-  currentPosition,
-  type MysqlEndpoint,
-  openConnection,
-  type Position,
-  parseCreateTable,
-  quoteTable,
-  type TableDefinition,
-} from "@skein/mysql";
+import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
+import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
 import { cascadeRisks, memberRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
-import { exactFloatDefaults } from "../copy/float-defaults.ts";
+import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
 import { dmErrors, isServerFault } from "../errors.ts";
-import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import { type Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
-import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
+import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
-import { refusalIn } from "../target/target-errors.ts";
 import type { SyncStatus } from "../unit.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -50,16 +38,7 @@ export interface Replication {
   readonly hasApplied: (position: Position) => boolean;
 }
 
-type Server = Pick<Connection, "query" | "flavor">;
-
 type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
-
-interface Shown {
-  readonly text: string;
-  readonly definition: TableDefinition;
-  /** Null if the server does not tell. */
-  readonly floatDefaults: ReadonlyMap<string, number> | null;
-}
 
 const pollMs = 200;
 const retryMs = 5000;
@@ -193,13 +172,13 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, ...source } = await this.#readSource(replication, withWarned, routine, signal);
+    const { read, schemas, end, hasCascades } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, source, signal);
+      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, hasCascades, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -243,12 +222,12 @@ export class DefinitionGuard {
     const read = [];
     for (const [key, place] of places) {
       const mark = this.#marked.get(key);
-      read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await show(source, place, signal) : null });
+      read.push({ place, mark, shown: tables.isWanted(place.schema, place.name) ? await showTable(source, place, signal) : null });
     }
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
     const hasCascades = await logsCascades(source, signal);
-    return { read, schemas, hasCascades, end: await currentPosition(source, signal), flavor: source.flavor };
+    return { read, schemas, hasCascades, end: await currentPosition(source, signal) };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */
@@ -273,66 +252,17 @@ async function warningsOf(
   target: Connection,
   { router, tables, filterRisks, foldName }: Replication,
   own: Shown,
-  { flavor, hasCascades }: { readonly flavor: Server["flavor"]; readonly hasCascades: boolean },
+  hasCascades: boolean,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
-  const { schema, name } = own.definition;
-  const table = quoteTable(schema, name);
-  const route = router.route(schema, name);
-  const other = await show(target, { schema: route.schema, name: route.table }, signal);
-  if (other === null) return [dmErrors.definitionDiffers([table, [`${quoteTable(route.schema, route.table)} is missing or unreadable`]])];
-  const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
-  const there = {
-    ...other.definition,
-    columns: other.definition.columns.filter((column) => isOwn(column.name)),
-    indexes: other.definition.indexes
-      .map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }))
-      .filter(({ parts }) => parts.length > 0),
-  };
-  const differences = definitionDifferences(own.definition, there, { source: flavor, target: target.isTiDB ? "tidb" : target.flavor });
-  differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
-  if (differences.length === 0) differences.push(...floatDifferences(own, other));
-  // Each family sorts keys by its own rules.
-  if (differences.length === 0 && flavor === target.flavor && !target.isTiDB)
-    differences.push(...keyOrderDifferences(own.text, other.text));
-  const risks = [
-    ...valueRisks(own.definition, there, target.isTiDB, flavor !== target.flavor),
+  const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
+  const warnings = warning === null ? [] : [warning];
+  if (there === null) return warnings;
+  return [
+    ...warnings,
+    ...valueRisks(own.definition, there, target.isTiDB, own.flavor !== target.flavor),
     ...memberRisks(own.definition, there),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
     ...filterRisks(own.definition, there, hasCascades),
   ];
-  return differences.length === 0 ? risks : [dmErrors.definitionDiffers([table, differences]), ...risks];
-}
-
-/** In the digits that servers do not print. */
-function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other }: Shown): string[] {
-  if (own === null || other === null) return [];
-  return [...new Set([...own.keys(), ...other.keys()])]
-    .filter((column) => own.get(column) !== other.get(column))
-    .map(
-      (column) =>
-        `column ${column}: default is ${own.get(column) ?? "rounded"} in the source and ${other.get(column) ?? "rounded"} in the target`,
-    );
-}
-
-/** Null for a view, a table that is gone, or one that cannot be read. */
-async function show(server: Server, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
-  const result = await server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal).catch(nullWhenRefused);
-  if (result === null || result.columns[0]?.name === "View") return null;
-  const text = shownTable(result.rows[0]?.[1] ?? "");
-  let definition: TableDefinition;
-  try {
-    definition = parseCreateTable(text, { flavor: server.flavor, schema });
-  } catch (error) {
-    // It must not hold up the other tables. Replication stops at its first row.
-    if (isCodedError(error)) return null;
-    throw error;
-  }
-  return { text, definition, floatDefaults: await exactFloatDefaults(server, definition, signal).catch(nullWhenRefused) };
-}
-
-function nullWhenRefused(error: unknown): null {
-  if (refusalIn(error) !== null) return null;
-  throw error;
 }

@@ -1,0 +1,83 @@
+/** Compares a table as the source and the target show it now. Their sessions must be in "bytes" mode and one time zone. */
+import { type CodedError, isCodedError } from "@skein/base";
+import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
+import { exactFloatDefaults } from "../copy/float-defaults.ts";
+import { dmErrors } from "../errors.ts";
+import { type Router, withRoutedKeys } from "../filter/core/router.ts";
+import type { PlaceName } from "../sync/core/written-statement.ts";
+import type { NameFolding } from "../sync/server-defaults.ts";
+import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
+import { shownTable } from "../target/core/shown-table.ts";
+import { nullWhenClosed } from "../target/target-errors.ts";
+
+export interface Shown {
+  readonly flavor: Connection["flavor"];
+  readonly text: string;
+  readonly definition: TableDefinition;
+  /** Null if the server does not tell. */
+  readonly floatDefaults: ReadonlyMap<string, number> | null;
+}
+
+export interface ComparedDefinition {
+  /** The target's table, without the columns that a route fills. Null if it has none. */
+  readonly there: TableDefinition | null;
+  readonly warning: CodedError | null;
+}
+
+export async function compareDefinition(
+  own: Shown,
+  target: Connection,
+  { router, foldName }: { readonly router: Router; readonly foldName: NameFolding },
+  signal: AbortSignal,
+): Promise<ComparedDefinition> {
+  const { schema, name } = own.definition;
+  const differs = (differences: readonly string[]) => dmErrors.definitionDiffers([quoteTable(schema, name), differences]);
+  const route = router.route(schema, name);
+  const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
+  if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
+  const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
+  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
+  const there = {
+    ...other.definition,
+    columns: other.definition.columns.filter((column) => isOwn(column.name)),
+    indexes: other.definition.indexes
+      .map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }))
+      .filter(({ parts }) => parts.length > 0),
+  };
+  const differences = definitionDifferences(own.definition, there, { source: own.flavor, target: target.isTiDB ? "tidb" : target.flavor });
+  differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
+  if (differences.length === 0) differences.push(...floatDifferences(own, other));
+  // Each family sorts keys by its own rules.
+  if (differences.length === 0 && own.flavor === target.flavor && !target.isTiDB)
+    differences.push(...keyOrderDifferences(own.text, other.text));
+  return { there, warning: differences.length === 0 ? null : differs(differences) };
+}
+
+/** In the digits that servers do not print. */
+function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other }: Shown): string[] {
+  if (own === null || other === null) return [];
+  return [...new Set([...own.keys(), ...other.keys()])]
+    .filter((column) => own.get(column) !== other.get(column))
+    .map(
+      (column) =>
+        `column ${column}: default is ${own.get(column) ?? "rounded"} in the source and ${other.get(column) ?? "rounded"} in the target`,
+    );
+}
+
+/** Null for a view, a table that is gone, or one that cannot be read. */
+export async function showTable(server: Connection, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
+  const result = await server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal).catch(nullWhenClosed);
+  if (result === null || result.columns[0]?.name === "View") return null;
+  const text = shownTable(result.rows[0]?.[1] ?? "");
+  let definition: TableDefinition;
+  try {
+    definition = parseCreateTable(text, { flavor: server.flavor, schema });
+  } catch (error) {
+    // It must not hold up the other tables. Replication stops at its first row.
+    if (isCodedError(error)) return null;
+    throw error;
+  }
+  const floatDefaults = await exactFloatDefaults(server, definition, signal).catch(nullWhenClosed);
+  return { flavor: server.flavor, text, definition, floatDefaults };
+}
