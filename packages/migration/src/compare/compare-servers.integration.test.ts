@@ -52,4 +52,9 @@ test("the smallest differences are found between families, also in tables that e
   );
   expect(keyless?.differences).toEqual(['n="5": only in the target (2 copies)']);
   expect(extra?.differences).toEqual(["the source does not have this table"]);
+
+  for (const [side, server] of [source, target].entries()) await server.sql(`UPDATE d.t SET c6 = REPEAT('${side}', 5000)`);
+  const [overfull] = await compare();
+  const rowLines = overfull?.differences.filter((line) => line.startsWith("part=")) ?? [];
+  expect(new Set(rowLines.map((line) => /: ([a-z ]+)/.exec(line)?.[1]))).toEqual(new Set(["different"]));
 });

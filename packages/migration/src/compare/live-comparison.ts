@@ -5,7 +5,6 @@
  *   check   those rows on both servers ──▶ equal rows leave, differences move towards confirmation
  */
 import { TaskGroup, type World } from "@skein/base";
-import { MysqlServerError } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { type CatalogOptions, isStructureChange, type Pairing, readCatalog } from "./catalog.ts";
 import { ChangeLog, isAtOrAfter, type LogMark, logEnd } from "./change-log.ts";
@@ -46,8 +45,6 @@ export interface Confirmed {
 
 const roundKeysMax = 100_000;
 const roundsWaitingMax = 100;
-/** A value that the other table's charset or type cannot hold. */
-const unfitKeyErrors = [1267, 1270, 1271, 1292, 1300, 1525, 3854, 3988];
 
 export async function openLiveComparison(options: LiveOptions, signal: AbortSignal): Promise<LiveComparison> {
   return new LiveComparison(options, await readCatalog(options, new Map(), signal));
@@ -201,10 +198,7 @@ export class LiveComparison {
     for (let from = 0; from < keys.length; from += lookupKeysMax) {
       const batch = keys.slice(from, from + lookupKeysMax);
       const seen = batch.some((key) => ledger.rows.get(key)?.round !== 0) ? new Set<RowKey>() : null;
-      const found = await this.#comparer.lookUp(table, batch, seen, signal).catch((error: unknown) => {
-        if (!(error instanceof MysqlServerError && unfitKeyErrors.includes(error.errno))) throw error;
-        return { differences: [], isComplete: false };
-      });
+      const found = await this.#comparer.lookUp(table, batch, seen, signal);
       const differences = found.differences.filter((each) => this.#counts(table, ledger, each));
       // A collation can match more rows than were asked for, and different ones on each side.
       const asked = differences.filter(({ key }) => batch.includes(key));

@@ -1,10 +1,10 @@
 /** Compares what the servers hold now. Rows are read and compared here, so no server function can hide a difference. */
 import { TaskGroup } from "@skein/base";
-import { type ByteString, parseTextRow } from "@skein/mysql";
+import { type ByteString, MysqlServerError, parseTextRow } from "@skein/mysql";
 import { turnOf } from "../sync/turn.ts";
 import type { ComparedTable, Side } from "./core/compared-table.ts";
-import { allOf, type Condition, hasKey, inRange, nextBoundSql } from "./core/conditions.ts";
-import { type Difference, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
+import { allOf, type Condition, hasKey, inRange, nextBoundSql, someKeysSql } from "./core/conditions.ts";
+import { type Difference, keyFrom, normalized, parseRow, type RowKey, rowKey, sizeOf, type TextRow, targetSide } from "./core/rows.ts";
 import { Buckets, Tally } from "./core/tally.ts";
 import type { Servers } from "./servers.ts";
 
@@ -23,13 +23,21 @@ export interface CompareLimits {
 export interface ScanOptions {
   /** Other differences are not kept. */
   readonly counts?: (difference: Difference) => boolean;
-  /** Only about this many rows with the lowest keys, if the table has ranges. */
+  /** Only about this many rows: those with the lowest keys, or without short ranges, those that each side lists first. */
   readonly firstRows?: number | undefined;
   readonly betweenRanges?: () => Promise<void>;
 }
 
 const usualLimits: CompareLimits = { rangeRowsMax: 20_000, heldBytesMax: 16 * 1024 * 1024 };
 const firstRangeRows = 500;
+const sampleKeysPerLookup = 500;
+/** A value that the other table's charset or type cannot hold. */
+const unfitKeyErrors = [1267, 1270, 1271, 1292, 1300, 1525, 3854, 3988];
+
+interface Portion {
+  readonly found: Findings;
+  readonly isLast: boolean;
+}
 
 type Visit = (image: string, packet: ByteString, origin: number) => void;
 
@@ -50,9 +58,49 @@ export class RowComparer {
     signal: AbortSignal,
     { counts = () => true, firstRows, betweenRanges }: ScanOptions = {},
   ): Promise<Findings> {
-    const { rangeRowsMax, heldBytesMax } = this.#limits;
+    const isByKeys = firstRows !== undefined && !table.hasShortRanges;
     const differences: Difference[] = [];
     let heldBytes = 0;
+    for await (const { found, isLast } of isByKeys ? this.#byKeys(table, firstRows, signal) : this.#byRanges(table, firstRows, signal)) {
+      for (const difference of found.differences.filter(counts)) {
+        differences.push(difference);
+        heldBytes += sizeOf(difference);
+      }
+      if (!found.isComplete || (heldBytes > this.#limits.heldBytesMax && !isLast)) return { differences, isComplete: false };
+      if (!isLast) await betweenRanges?.();
+    }
+    return { differences, isComplete: true };
+  }
+
+  /** The rows with these keys. `seen` receives the keys that exist on either side. */
+  async lookUp(table: ComparedTable, keys: readonly RowKey[], seen: Set<RowKey> | null, signal: AbortSignal): Promise<Findings> {
+    try {
+      return await this.#compare(table, hasKey(table, keys), signal, (packet) => void seen?.add(rowKey(table, parseRow(table, packet))));
+    } catch (error) {
+      if (!(error instanceof MysqlServerError && unfitKeyErrors.includes(error.errno))) throw error;
+      return { differences: [], isComplete: false };
+    }
+  }
+
+  async *#byKeys(table: ComparedTable, rows: number, signal: AbortSignal): AsyncGenerator<Portion> {
+    const listed = new Set<RowKey>();
+    for (const side of [...table.sources, table.target]) {
+      const share = side === table.target ? rows : Math.ceil(rows / table.sources.length);
+      const result = await this.#servers.at(side.server).pool.query(someKeysSql(table, side, share), signal);
+      for (const values of result.rows) listed.add(keyFrom(table, values));
+    }
+    const keys = [...listed];
+    for (let from = 0; from < keys.length; from += sampleKeysPerLookup) {
+      const asked = keys.slice(from, from + sampleKeysPerLookup);
+      const { differences, isComplete } = await this.lookUp(table, asked, null, signal);
+      // A collation can match more rows than were asked for, and different ones on each side.
+      const found = { differences: differences.filter(({ key }) => asked.includes(key)), isComplete };
+      yield { found, isLast: from + sampleKeysPerLookup >= keys.length };
+    }
+  }
+
+  async *#byRanges(table: ComparedTable, firstRows: number | undefined, signal: AbortSignal): AsyncGenerator<Portion> {
+    const { rangeRowsMax, heldBytesMax } = this.#limits;
     let rangeRows = Math.min(firstRangeRows, rangeRowsMax);
     let after: TextRow | null = null;
     let rowsLeft = firstRows ?? Number.POSITIVE_INFINITY;
@@ -61,27 +109,16 @@ export class RowComparer {
     for (const side of firstRows === undefined ? [] : table.sources)
       caps.push(inRange(table, null, await this.#nextBound(table, side, null, rowsLeft, signal)));
     do {
-      if (after !== null) await betweenRanges?.();
       const upTo = await this.#nextBound(table, table.target, after, Math.min(rangeRows, rowsLeft), signal);
       rowsLeft -= rangeRows;
       let rangeBytes = 1;
       const found = await this.#compare(table, allOf([inRange(table, after, upTo), ...caps]), signal, (packet) => {
         rangeBytes += packet.length;
       });
-      for (const difference of found.differences.filter(counts)) {
-        differences.push(difference);
-        heldBytes += sizeOf(difference);
-      }
-      if (!found.isComplete || (heldBytes > heldBytesMax && upTo !== null)) return { differences, isComplete: false };
+      yield { found, isLast: upTo === null || rowsLeft <= 0 };
       rangeRows = Math.min(rangeRowsMax, Math.ceil((rangeRows * heldBytesMax) / 2 / rangeBytes));
       after = upTo;
     } while (after !== null && rowsLeft > 0);
-    return { differences, isComplete: true };
-  }
-
-  /** The rows with these keys. `seen` receives the keys that exist on either side. */
-  lookUp(table: ComparedTable, keys: readonly RowKey[], seen: Set<RowKey> | null, signal: AbortSignal): Promise<Findings> {
-    return this.#compare(table, hasKey(table, keys), signal, (packet) => void seen?.add(rowKey(table, parseRow(table, packet))));
   }
 
   async #nextBound(table: ComparedTable, side: Side, after: TextRow | null, rows: number, signal: AbortSignal): Promise<TextRow | null> {
@@ -102,12 +139,14 @@ export class RowComparer {
 
   async #compareByDigests(table: ComparedTable, where: Condition, signal: AbortSignal): Promise<Findings> {
     const buckets = new Buckets();
-    await this.#read(table, where, signal, (image, _packet, origin) => buckets.add(image, origin));
+    // Both forms of a row that differs must be kept or left out together.
+    const placeOf = (image: string, packet: ByteString) => (table.isKeyUnique ? rowKey(table, parseRow(table, packet)) : image);
+    await this.#read(table, where, signal, (image, packet, origin) => buckets.add(placeOf(image, packet), image, origin));
     const unequal = buckets.unequal(this.#limits.heldBytesMax);
     if (unequal === null) return { differences: [], isComplete: true };
     const tally = new Tally(Number.POSITIVE_INFINITY); // the choice of buckets is its limit
     await this.#read(table, where, signal, (image, packet, origin) => {
-      if (unequal.has(image)) tally.add(image, packet, origin);
+      if (unequal.has(placeOf(image, packet))) tally.add(image, packet, origin);
     });
     return { differences: tally.differences(table), isComplete: unequal.isComplete };
   }

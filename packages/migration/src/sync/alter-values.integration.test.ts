@@ -350,10 +350,18 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(20000 found)") }]);
   });
 
-  test("are not sampled if one range would hold them all", async () => {
+  test("are sampled by their keys if one range would hold them all", async () => {
     const copied = `CREATE TABLE t (tenant INT, at DATETIME, PRIMARY KEY (tenant, at));
-      INSERT t SELECT 1, FROM_UNIXTIME(seq) FROM seq_1_to_20001`;
+      INSERT t SELECT 1, FROM_UNIXTIME(seq) FROM seq_1_to_20100`;
     const config = await prepare(source, target, { copied, logged: "DO 0" });
+    await target.sql("DELETE FROM d.t ORDER BY tenant DESC, at DESC LIMIT 1");
+    expect(await warningsOf(config), "beyond the sample").toEqual([]);
+    await target.sql("UPDATE d.t SET tenant = 0 ORDER BY tenant, at LIMIT 1");
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(2 found)") }]);
+  });
+
+  test("are not sampled if it is large and has no key", async () => {
+    const config = await prepare(source, target, { copied: "CREATE TABLE t SELECT seq FROM seq_1_to_20100", logged: "DO 0" });
     await target.sql("DELETE FROM d.t LIMIT 1");
     expect(await warningsOf(config)).toEqual([]);
   });

@@ -9,7 +9,7 @@ import type { CodedError, Logger, World } from "@skein/base";
 import { currentPosition, logOwner, type Position } from "@skein/mysql";
 import { isStructureChange, listTables, type Pairing, readCatalog } from "../compare/catalog.ts";
 import { type LogMark, markOf } from "../compare/change-log.ts";
-import { type ComparedTable, nameOf } from "../compare/core/compared-table.ts";
+import { type ComparedTable, canBeSampled, nameOf } from "../compare/core/compared-table.ts";
 import { describeDifference } from "../compare/core/rows.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
@@ -43,6 +43,8 @@ type Finding = CodedError | "equal" | "unknown";
 
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
 const sampleRows = 20_000;
+/** Rows cost more one by one than in ranges. */
+const sampleKeys = 2000;
 /** The comparison rests this many times as long as it has worked. */
 const restFactor = 3;
 const restMsMax = 20_000;
@@ -131,10 +133,9 @@ export class RowGuard {
     // The task filters its rows, or it has a warning about its definition.
     if (table === null) return "unknown";
     try {
-      const hasRanges = table.hasShortRanges;
-      const isWhole = (hasRanges && marks.some(({ isRebuilt }) => isRebuilt)) || (await isSmall(servers, table, signal));
+      const isWhole = (table.hasShortRanges && marks.some(({ isRebuilt }) => isRebuilt)) || (await isSmall(servers, table, signal));
       // One statement over a large table would keep the source's schema changes waiting, and every query behind them.
-      const finding = isWhole || hasRanges ? await this.#compare(servers, pairing, isWhole, signal) : "unknown";
+      const finding = isWhole || canBeSampled(table) ? await this.#compare(servers, pairing, isWhole, signal) : "unknown";
       await this.#caughtUp(servers, signal);
       this.#failures.delete(id);
       return finding;
@@ -155,7 +156,7 @@ export class RowGuard {
     const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
-    const firstRows = isWhole ? undefined : sampleRows;
+    const firstRows = isWhole ? undefined : pairing.table?.hasShortRanges === true ? sampleRows : sampleKeys;
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };

@@ -73,6 +73,9 @@ export function planComparison(sources: readonly TableFacts[], target: TableFact
   return keysOnly && whole.isKeyUnique ? planColumns(sources, target, keyNames) : whole;
 }
 
+/** Whether some of its rows can be compared in short statements, however many it has. */
+export const canBeSampled = (table: ComparedTable): boolean => table.hasShortRanges || (table.isKeyUnique && table.isKeyIndexed);
+
 export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
 
 function comparedNames({ definition, extracted }: TableFacts, target: TableDefinition): string[] {

@@ -34,6 +34,11 @@ export function nextBoundSql(table: ComparedTable, side: Side, after: TextRow | 
   return `SELECT ${list("select")} FROM ${side.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
 }
 
+/** Selects the keys of the first rows in whatever order costs least. */
+export function someKeysSql(table: ComparedTable, side: Side, rows: number): ByteString {
+  return `SELECT ${table.key.map((at) => side.columns[at]?.select).join(",")} FROM ${side.sql} LIMIT ${rows}`;
+}
+
 /** Spelled out, because servers use no index for `(a, b) > (1, 2)`. */
 function beyond(table: ComparedTable, side: Side, bound: TextRow, operator: ">" | "<="): ByteString {
   const names = table.order.map((at) => side.columns[at]?.sql);

@@ -50,6 +50,11 @@ export function rowKey(table: ComparedTable, row: TextRow): RowKey {
   return JSON.stringify(table.key.map((at) => normalized(table, at, row[at] ?? null)));
 }
 
+/** `values` are those of the key's columns alone. */
+export function keyFrom(table: ComparedTable, values: TextRow): RowKey {
+  return JSON.stringify(table.key.map((at, part) => normalized(table, at, values[part] ?? null)));
+}
+
 /** Keys stay valid as long as this does not change. */
 export function keyShape({ key, columns }: ComparedTable): string {
   return JSON.stringify(key.map((at) => [columns[at]?.name, columns[at]?.charset]));

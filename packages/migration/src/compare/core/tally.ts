@@ -51,20 +51,20 @@ export class Tally {
 
 const bucketCount = 0x1_0000;
 
-/** For more rows than a `Tally` holds: sums of SHA-256 digests show which buckets of rows differ. */
+/** For more rows than a `Tally` holds: sums of SHA-256 digests show which buckets of rows differ. A row's `place` chooses its bucket. */
 export class Buckets {
   readonly #sums = Array.from({ length: bucketCount }, () => 0n);
   readonly #bytes = new Float64Array(bucketCount);
 
-  add(image: string, side: number): void {
+  add(place: string, image: string, side: number): void {
     const digest = digestOf(image);
-    const at = bucketOf(digest);
+    const at = bucketOf(place === image ? digest : digestOf(place));
     this.#sums[at] = (this.#sums[at] ?? 0n) + BigInt(signOf(side)) * BigInt(`0x${digest}`);
     this.#bytes[at] = (this.#bytes[at] ?? 0) + image.length + entryBytes;
   }
 
   /** Chooses as many unequal buckets as fit, and at least one. Null if all are equal. */
-  unequal(bytesMax: number): { readonly has: (image: string) => boolean; readonly isComplete: boolean } | null {
+  unequal(bytesMax: number): { readonly has: (place: string) => boolean; readonly isComplete: boolean } | null {
     const all = this.#sums.flatMap((sum, at) => (sum === 0n ? [] : [at]));
     if (all.length === 0) return null;
     const chosen = new Set<number>();
@@ -74,7 +74,7 @@ export class Buckets {
       if (bytes > bytesMax && chosen.size > 0) break;
       chosen.add(at);
     }
-    return { has: (image) => chosen.has(bucketOf(digestOf(image))), isComplete: chosen.size === all.length };
+    return { has: (place) => chosen.has(bucketOf(digestOf(place))), isComplete: chosen.size === all.length };
   }
 }
 
