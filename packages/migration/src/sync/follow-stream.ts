@@ -8,13 +8,13 @@ import type { Applier } from "./applier.ts";
 import type { AlteredTables } from "./core/altered-tables.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { LogReader } from "./log-reader.ts";
+import { lookRegularly } from "./look-regularly.ts";
 import type { Progress } from "./progress.ts";
 import { comparedKey } from "./row-guard.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Statements } from "./statements.ts";
 import type { Tables } from "./tables.ts";
 import type { OutdatedTable, TargetDefinitions } from "./target-definitions.ts";
-import { watchCommits } from "./watch-commits.ts";
 import { watchPlans } from "./watch-plans.ts";
 
 type Work = (signal: AbortSignal) => Promise<void>;
@@ -36,6 +36,8 @@ export interface StreamParts {
   readonly altered: AlteredTables | null;
   readonly warnings: RowWarnings;
 }
+
+const everySecond = { pauseMsMin: 1000, pauseFactor: 0 };
 
 /** Ends the group once the reader stops at a transaction boundary. */
 const endOfWork = new DOMException("replication has come to its end", "AbortError");
@@ -66,7 +68,8 @@ export async function followStream(parts: StreamParts, guards: readonly Work[], 
   const beside: Work[] = [
     ...guards,
     (own) => warnings.watch(clock, target, own),
-    (own) => watchCommits(clock, target, own),
+    // While the source is idle, no transaction would notice that the target has lost earlier ones.
+    (own) => lookRegularly(parts, everySecond, () => target.confirmCommits(own), own),
     (own) => watchPlans({ clock, log, tables, targets, isQuiet, report }, own),
     ...(shards === null ? [] : [(own: AbortSignal) => shards.watch(stream, own)]),
     (own) => progress.poll(own),

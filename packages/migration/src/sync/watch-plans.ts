@@ -2,14 +2,11 @@
  * Rows are written by plans that were made for the target's tables as they were. Asking before each write would cost a round trip, so an
  * ALTER that somebody runs there is found afterwards.
  */
-import type { Logger, World } from "@skein/base";
-import { isServerFault } from "../errors.ts";
+import { type Looker, lookRegularly } from "./look-regularly.ts";
 import type { Tables } from "./tables.ts";
 import type { OutdatedTable, TargetDefinitions } from "./target-definitions.ts";
 
-export interface PlanWatch {
-  readonly clock: World["clock"];
-  readonly log: Logger;
+export interface PlanWatch extends Looker {
   readonly tables: Pick<Tables, "markWritten" | "forgetWritten">;
   readonly targets: Pick<TargetDefinitions, "outdated">;
   /** Every row that was read is in the target. */
@@ -18,25 +15,16 @@ export interface PlanWatch {
   readonly report: (tables: readonly OutdatedTable[]) => void;
 }
 
-const pauseMsMin = 1000;
-const pauseMsMax = 300_000;
 /** Looking may take a fiftieth of the time. */
-const pauseFactor = 50;
+const rhythm = { pauseMsMin: 1000, pauseFactor: 50 };
 
-export async function watchPlans({ clock, log, tables, targets, isQuiet, report }: PlanWatch, signal: AbortSignal): Promise<never> {
-  for (let pauseMs = pauseMsMin; ; ) {
-    await clock.sleep(pauseMs, signal);
-    const startedMs = clock.monotonicMs();
+export function watchPlans(watch: PlanWatch, signal: AbortSignal): Promise<never> {
+  const { tables, targets, isQuiet, report } = watch;
+  const look = async () => {
     const mark = isQuiet() ? tables.markWritten() : null;
-    try {
-      const outdated = await targets.outdated(signal);
-      if (outdated.length > 0) report(outdated);
-      else if (mark !== null) tables.forgetWritten(mark);
-    } catch (error) {
-      signal.throwIfAborted();
-      if (!isServerFault(error)) throw error;
-      log.debug("the target's definitions are read later", { error });
-    }
-    pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, (clock.monotonicMs() - startedMs) * pauseFactor));
-  }
+    const outdated = await targets.outdated(signal);
+    if (outdated.length > 0) report(outdated);
+    else if (mark !== null) tables.forgetWritten(mark);
+  };
+  return lookRegularly(watch, rhythm, look, signal);
 }

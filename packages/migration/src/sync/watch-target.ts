@@ -1,14 +1,12 @@
 /** Looks for triggers in the target. No statement of the source announces one, and it does its harm also while replication is behind. */
-import type { CodedError, Logger, World } from "@skein/base";
+import type { CodedError } from "@skein/base";
 import { writtenTableRisks } from "../check/target-contents.ts";
-import { isServerFault } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
+import { type Looker, lookRegularly } from "./look-regularly.ts";
 import type { NameFolding } from "./server-defaults.ts";
 
-export interface TargetWatch {
-  readonly clock: World["clock"];
-  readonly log: Logger;
+export interface TargetWatch extends Looker {
   readonly target: Target;
   readonly foldName: NameFolding;
   /** Quoted names. */
@@ -17,23 +15,14 @@ export interface TargetWatch {
   readonly report: (warnings: readonly CodedError[]) => void;
 }
 
-const pauseMsMin = 5000;
-const pauseMsMax = 300_000;
 /** Listing triggers makes MariaDB look at every table it has, so this may take a hundredth of the time. */
-const pauseFactor = 100;
+const rhythm = { pauseMsMin: 5000, pauseFactor: 100 };
 
-export async function watchTarget({ clock, log, target, foldName, written, report }: TargetWatch, signal: AbortSignal): Promise<never> {
-  for (let pauseMs = pauseMsMin; ; ) {
-    await clock.sleep(pauseMs, signal);
-    const startedMs = clock.monotonicMs();
-    try {
-      const { sameTables, triggers } = await writtenTableRisks(target, written(), foldName, signal, textOf);
-      report([...sameTables, ...triggers]);
-    } catch (error) {
-      signal.throwIfAborted();
-      if (!isServerFault(error)) throw error;
-      log.debug("the target's tables are inspected later", { error });
-    }
-    pauseMs = Math.min(pauseMsMax, pauseMsMin + (clock.monotonicMs() - startedMs) * pauseFactor);
-  }
+export function watchTarget(watch: TargetWatch, signal: AbortSignal): Promise<never> {
+  const { target, foldName, written, report } = watch;
+  const look = async () => {
+    const { sameTables, triggers } = await writtenTableRisks(target, written(), foldName, signal, textOf);
+    report([...sameTables, ...triggers]);
+  };
+  return lookRegularly(watch, rhythm, look, signal);
 }
