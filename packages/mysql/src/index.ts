@@ -133,7 +133,7 @@ export {
   withDefaultSchema,
   withRenameApart,
 } from "./ddl/core/statement-operations.ts";
-export { type BuildContext, buildTable, isForeignKeyIndex } from "./ddl/core/table-builder.ts";
+export { type BuildContext, buildTable, findColumn, isForeignKeyIndex } from "./ddl/core/table-builder.ts";
 export {
   definitionToStatement,
   type TargetOptions,

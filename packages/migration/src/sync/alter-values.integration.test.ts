@@ -360,6 +360,14 @@ describe("the rows of a table", () => {
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(2 found)") }]);
   });
 
+  test("are counted if all its columns are virtual", async () => {
+    const copied = "CREATE TABLE t (a INT AS (1) VIRTUAL); INSERT t VALUES (DEFAULT), (DEFAULT)";
+    const config = await prepare(source, target, { copied, logged: "DO 0" });
+    expect(await warningsOf(config)).toEqual([]);
+    await target.sql("DELETE FROM d.t LIMIT 1");
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("missing in the target") }]);
+  });
+
   test("are not sampled if it is large and has no key", async () => {
     const config = await prepare(source, target, { copied: "CREATE TABLE t SELECT seq FROM seq_1_to_20100", logged: "DO 0" });
     await target.sql("DELETE FROM d.t LIMIT 1");

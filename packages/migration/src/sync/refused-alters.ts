@@ -1,5 +1,13 @@
 /** Stops the task at an ALTER that would leave different rows in the target. */
-import { type AlterTable, type DdlStatement, type QueryEvent, quoteTable, type StatementOutline, type TableDefinition } from "@skein/mysql";
+import {
+  type AlterTable,
+  type DdlStatement,
+  findColumn,
+  type QueryEvent,
+  quoteTable,
+  type StatementOutline,
+  type TableDefinition,
+} from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
 import { bytesOf, nameLiteral } from "../target/core/meta-tables.ts";
@@ -74,7 +82,7 @@ export async function refuseShiftedTimes(
   for (const change of statement.changes) {
     if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;
     const name = change.kind === "changeColumn" ? change.from : change.column.name;
-    const old = before.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+    const old = findColumn(before.columns, name);
     if (old === undefined || (old.type.name === "timestamp") === (change.column.type.name === "timestamp")) continue;
     const seconds = `NULLIF(UNIX_TIMESTAMP(CAST(${nameLiteral(old.name)} AS DATETIME)), 0)`;
     const { rows } = await target.query(`SELECT MIN(${seconds}), MAX(${seconds}) FROM ${bytesOf(quoteTable(to.schema, to.table))}`, signal);

@@ -1,5 +1,13 @@
 /** What a task cannot do, or cannot promise, if its source logs partial row images. */
-import { type ColumnDefinition, isRowStart, quoteIdentifier, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  findColumn,
+  isRowStart,
+  quoteIdentifier,
+  quoteTable,
+  type ServerFlavor,
+  type TableDefinition,
+} from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { isBlob, isLoggedInPart } from "../../copy/core/row-image.ts";
 import { defaultSqlFor, defaultValue, mayBeRounded } from "../../sync/core/column-defaults.ts";
@@ -51,7 +59,7 @@ function tableFailures({ source, target }: TablePair, { rowImage, subtask, flavo
   if (rowImage === "NOBLOB" && (target ?? source).columns.some(isRowStart))
     failures.push(`${nameOf(source)} has a row start column, so its rows can only be written whole`);
   for (const column of source.columns) {
-    const there = columnNamed(target ?? source, column.name);
+    const there = findColumn((target ?? source).columns, column.name);
     if (there === undefined || there.generated !== undefined || (rowImage === "NOBLOB" && !isBlob(column))) continue;
     const isConstant = column.defaultSql?.startsWith("'") === true && defaultValue(column) === undefined;
     // MySQL logs a generated column whenever it may have changed.
@@ -77,7 +85,7 @@ function tableWarnings({ source, target, extracted }: TablePair, rowImage: strin
 
 /** The columns of a before image. */
 function loggedColumns(table: TableDefinition, rowImage: string): readonly ColumnDefinition[] {
-  const key = uniqueKeys(table).find((names) => names.every((name) => columnNamed(table, name)?.nullable === false));
+  const key = uniqueKeys(table).find((names) => names.every((name) => findColumn(table.columns, name)?.nullable === false));
   if (key === undefined) return table.columns;
   return table.columns.filter((column) => key.includes(column.name) || (rowImage === "NOBLOB" && !isBlob(column)));
 }
@@ -91,10 +99,6 @@ function filtersLackingColumns(table: TableDefinition, { expressionFilters, case
 
 function uniqueKeys({ indexes }: TableDefinition): string[][] {
   return indexes.filter(({ kind }) => kind === "primary" || kind === "unique").map(({ parts }) => parts.map(({ column }) => column ?? ""));
-}
-
-function columnNamed({ columns }: TableDefinition, name: string): ColumnDefinition | undefined {
-  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
 }
 
 const nameOf = ({ schema, name }: TableDefinition) => quoteTable(schema, name);

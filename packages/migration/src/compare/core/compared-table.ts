@@ -3,6 +3,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   type ColumnType,
+  findColumn,
   isRowEnd,
   isRowStart,
   jsonTypesSql,
@@ -64,7 +65,7 @@ export interface ComparedTable {
 export function planComparison(sources: readonly TableFacts[], target: TableFacts, keysOnly: boolean): ComparedTable | string {
   const names = [...new Set(sources.flatMap((source) => comparedNames(source, target.definition)))];
   for (const table of [...sources, target]) {
-    const missing = names.find((name) => findColumn(table.definition, name) === undefined && constantOf(table, name) === undefined);
+    const missing = names.find((name) => findColumn(table.definition.columns, name) === undefined && constantOf(table, name) === undefined);
     if (missing !== undefined)
       return `${nameOf(table.definition)} has no column ${missing} in the ${table === target ? "target" : "source"}`;
   }
@@ -79,7 +80,7 @@ export const canBeSampled = (table: ComparedTable): boolean => table.hasShortRan
 export const nameOf = ({ schema, name }: { readonly schema: string; readonly name: string }): string => quoteTable(schema, name);
 
 function comparedNames({ definition, extracted }: TableFacts, target: TableDefinition): string[] {
-  const own = definition.columns.filter((column) => holdsData(column, findColumn(target, column.name.toLowerCase())));
+  const own = definition.columns.filter((column) => holdsData(column, findColumn(target.columns, column.name)));
   return [...own.map(({ name }) => name), ...extracted.map(({ column }) => column)].map((name) => name.toLowerCase());
 }
 
@@ -93,7 +94,7 @@ function holdsData(column: ColumnDefinition, there: ColumnDefinition | undefined
 
 function planColumns(sourceFacts: readonly TableFacts[], targetFacts: TableFacts, names: readonly string[]): ComparedTable {
   const all = [...sourceFacts, targetFacts];
-  const definitionsOf = (name: string) => all.flatMap(({ definition }) => findColumn(definition, name) ?? []);
+  const definitionsOf = (name: string) => all.flatMap(({ definition }) => findColumn(definition.columns, name) ?? []);
   const where = (test: (column: ColumnDefinition) => boolean) => names.flatMap((name, at) => (definitionsOf(name).every(test) ? [at] : []));
   const columns = names.map((name) => ({ name, ...columnForm(definitionsOf(name).map(({ type }) => type)) }));
   const typedJson = all.every(({ hasJsonTypes }) => hasJsonTypes) ? where(({ type }) => type.name === "json") : [];
@@ -148,7 +149,7 @@ const constantType: ColumnType = { name: "varchar", charset: "utf8mb4" };
 
 function sideOf(facts: TableFacts, compared: readonly ComparedColumn[], typedJson: readonly number[]): Side {
   const columns = compared.map(({ name, select }): SideColumn => {
-    const column = findColumn(facts.definition, name);
+    const column = findColumn(facts.definition.columns, name);
     if (column !== undefined) {
       const sql = nameLiteral(column.name);
       return { sql, select: select(sql, column.type), type: column.type, index: facts.definition.columns.indexOf(column), constant: null };
@@ -158,12 +159,9 @@ function sideOf(facts: TableFacts, compared: readonly ComparedColumn[], typedJso
     return { sql, select: select(sql, constantType), type: constantType, index: -1, constant: bytesOf(value) };
   });
   const types = columns.filter((_, at) => typedJson.includes(at)).map(({ sql }) => jsonTypesSql(sql));
-  const select = [...columns.map((column) => column.select), ...types].join(",");
+  // With only virtual columns, the rows can still be counted.
+  const select = [...columns.map((column) => column.select), ...types].join(",") || "NULL";
   return { ...facts, sql: bytesOf(nameOf(facts.definition)), columns, select };
-}
-
-function findColumn({ columns }: TableDefinition, lowerName: string): ColumnDefinition | undefined {
-  return columns.find(({ name }) => name.toLowerCase() === lowerName);
 }
 
 function constantOf({ extracted }: TableFacts, lowerName: string): string | undefined {

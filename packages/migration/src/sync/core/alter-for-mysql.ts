@@ -3,6 +3,7 @@
 import {
   type AlterTable,
   definitionToStatement,
+  findColumn,
   needsExpression,
   quoteIdentifier,
   type TableDefinition,
@@ -47,7 +48,7 @@ function withHashedKey(change: Change, table: TableDefinition): Change[] {
 function checkChanges(change: Change, { before, after, target }: AlteredTable): Change[] {
   if (change.kind !== "modifyColumn" && change.kind !== "changeColumn" && change.kind !== "renameColumn") return [];
   const name = change.kind === "modifyColumn" ? change.column.name : change.from;
-  const column = before.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+  const column = findColumn(before.columns, name);
   if (column?.check === undefined) return [];
   const wanted = bare(column.check);
   const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));

@@ -1,5 +1,5 @@
 /** The tables whose rows are to be compared, because each server has changed them by itself, or because it is their turn. */
-import { type AlterChange, type AlterTable, type ColumnDefinition, type TableDefinition } from "@skein/mysql";
+import { type AlterChange, type AlterTable, type ColumnDefinition, findColumn, type TableDefinition } from "@skein/mysql";
 import { keyOf } from "./table-key.ts";
 import { isConstant } from "./tool-difference.ts";
 import type { PlaceName } from "./written-statement.ts";
@@ -72,14 +72,13 @@ export function rebuildsTable({ algorithm, ignore, changes }: AlterTable, before
 }
 
 function rebuilds(change: AlterChange, before: TableDefinition, after: TableDefinition): boolean {
-  const named = ({ columns }: TableDefinition, name: string) => columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
   switch (change.kind) {
     case "addColumn":
-      return isComputed(named(after, change.column.name));
+      return isComputed(findColumn(after.columns, change.column.name));
     case "modifyColumn":
     case "changeColumn": {
-      const old = named(before, change.kind === "changeColumn" ? change.from : change.column.name);
-      return storedAs(old, old) !== storedAs(named(after, change.column.name), old);
+      const old = findColumn(before.columns, change.kind === "changeColumn" ? change.from : change.column.name);
+      return storedAs(old, old) !== storedAs(findColumn(after.columns, change.column.name), old);
     }
     case "addIndex":
       return change.index.kind === "primary";

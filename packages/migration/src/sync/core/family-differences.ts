@@ -4,6 +4,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   type ColumnSpec,
+  findColumn,
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
@@ -28,7 +29,7 @@ export function familyDifference(
   if (change.kind !== "addColumn" && change.kind !== "modifyColumn" && change.kind !== "changeColumn") return null;
   const { column } = change;
   const name = change.kind === "changeColumn" ? change.from : column.name;
-  const old = table?.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+  const old = findColumn(table?.columns ?? [], name);
   if (change.kind === "addColumn") return old === undefined ? newColumnDifference(column, targetFlavor) : null;
   if (old === undefined) return null;
   const [from, to] = [old.type.name, column.type.name];
@@ -82,7 +83,7 @@ export function familyDifference(
 export function roundedFractions(change: AlterTable["changes"][number], table: TableDefinition | undefined): ValueDifference | null {
   if ((change.kind !== "modifyColumn" && change.kind !== "changeColumn") || !change.column.type.name.includes("time")) return null;
   const name = change.kind === "changeColumn" ? change.from : change.column.name;
-  const old = table?.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+  const old = findColumn(table?.columns ?? [], name);
   const digits = change.column.type.decimals ?? 0;
   if (old === undefined || (typeFacts[old.type.name].family === "temporal" && (old.type.decimals ?? 0) <= digits)) return null;
   const unit = 10 ** (6 - digits);

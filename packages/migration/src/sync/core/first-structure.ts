@@ -7,6 +7,7 @@ import {
   type ColumnType,
   charsetOfCollation,
   columnType,
+  findColumn,
   fitsLog,
   hiddenColumnCount,
   type TableDefinition,
@@ -63,7 +64,7 @@ export function standsForJson({ check = "" }: ColumnDefinition, sourceType: Colu
 export function withSourceJson(target: TableDefinition, present: TableDefinition): TableDefinition {
   const columns = target.columns.map((column) => {
     const { check: _, ...unchecked } = column;
-    const own = present.columns.find(({ name }) => name.toLowerCase() === column.name.toLowerCase())?.type;
+    const own = findColumn(present.columns, column.name)?.type;
     return own !== undefined && standsForJson(column, own) ? { ...unchecked, type: own } : column;
   });
   return { ...target, columns };

@@ -1,5 +1,5 @@
 /** Outside strict mode, a server whose TIMESTAMP ends in 2038 turns a later time into zero, and one whose ends in 2106 keeps it. */
-import type { AlterTable, ByteString, TableDefinition } from "@skein/mysql";
+import { type AlterTable, type ByteString, findColumn, type TableDefinition } from "@skein/mysql";
 import { bytesOf, nameLiteral } from "../../target/core/meta-tables.ts";
 import type { ValueDifference } from "./family-differences.ts";
 
@@ -7,7 +7,7 @@ export function lateTimes(change: AlterTable["changes"][number], table: TableDef
   if (change.kind !== "addColumn" && change.kind !== "modifyColumn" && change.kind !== "changeColumn") return null;
   const { name, type, defaultSql = "" } = change.column;
   if (type.name !== "timestamp") return null;
-  const columnNamed = (wanted: string) => table?.columns.find((one) => one.name.toLowerCase() === wanted.toLowerCase());
+  const columnNamed = (wanted: string) => findColumn(table?.columns ?? [], wanted);
   const old = columnNamed(change.kind === "changeColumn" ? change.from : name);
   // The margins cover every time zone.
   const lateRows = (value: ByteString) => ({

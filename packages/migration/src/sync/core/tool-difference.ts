@@ -7,6 +7,7 @@ import {
   type ByteString,
   type ColumnDefinition,
   type ColumnType,
+  findColumn,
   type IndexPart,
   type TableDefinition,
   typeFacts,
@@ -189,5 +190,5 @@ function isConvertedAlike(from: ColumnType, to: ColumnType, isGhost: boolean): b
 const isUnique = (kind: string): boolean => kind === "primary" || kind === "unique";
 
 function named({ columns }: TableDefinition, name: string | null): ColumnDefinition | undefined {
-  return columns.find((column) => column.name.toLowerCase() === name?.toLowerCase());
+  return name === null ? undefined : findColumn(columns, name);
 }

@@ -1,10 +1,10 @@
 /** Defaults that the source and the target both accept, but read differently. */
-import { type AlterTable, type ColumnSpec, type ServerFlavor, type TableDefinition, typeFacts } from "@skein/mysql";
+import { type AlterTable, type ColumnSpec, findColumn, type ServerFlavor, type TableDefinition, typeFacts } from "@skein/mysql";
 
 /** A bare number is a member's name in MySQL 9.7 and its position elsewhere, so the member that the source chose is quoted. */
 export function withQuotedMembers(statement: AlterTable, after: TableDefinition): AlterTable {
   const quoted = <Spec extends Pick<ColumnSpec, "name" | "defaultSql">>(spec: Spec): Spec => {
-    const { type, defaultSql } = after.columns.find(({ name }) => name.toLowerCase() === spec.name.toLowerCase()) ?? {};
+    const { type, defaultSql } = findColumn(after.columns, spec.name) ?? {};
     return type?.name === "enum" && defaultSql !== undefined && /^\d+$/.test(spec.defaultSql ?? "") ? { ...spec, defaultSql } : spec;
   };
   return {
