@@ -1,5 +1,7 @@
 /** Small histories whose tables are copied first, and whose changes are replicated by a task that is behind. */
 
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
@@ -111,6 +113,16 @@ const unusual = (name: string) => `SET sql_mode = 'IGNORE_BAD_TABLE_OPTIONS';
   CREATE TABLE ${name}_computed (a INT AS (1), b INT AS (2) STORED); INSERT INTO ${name}_computed VALUES (), (), ();
   DELETE FROM ${name}_computed LIMIT 1;
   SET sql_mode = MSSQL; CREATE TABLE [${name} [x]]] ([it's] INT); INSERT INTO [${name} [x]]] VALUES (1); SET sql_mode = DEFAULT`;
+
+test("tables and partitions with folders of their own get the target's", async () => {
+  await using folder = await mkdtempDisposable(`${tmpdir()}/skein-folder-`);
+  const there = `DATA DIRECTORY '${folder.path}'`;
+  const logged = `CREATE TABLE t (id INT PRIMARY KEY) ${there}, ENGINE InnoDB; CREATE TABLE u LIKE t; INSERT INTO t VALUES (1);
+    ALTER TABLE u PARTITION BY KEY (id) (PARTITION p ${there}, PARTITION q); INSERT INTO u VALUES (2)`;
+  expect(await warningsOf(await prepare(mariadb, other, { copied: "DO 0", logged }))).toEqual([]);
+  expect(await other.sql("SELECT id FROM d.t UNION ALL SELECT id FROM d.u")).toEqual([{ id: "1" }, { id: "2" }]);
+  await mariadb.sql("DROP DATABASE d");
+});
 
 test("unusual definitions are copied and replicated", async () => {
   await check(mariadb, other, { copied: unusual("copied"), logged: unusual("logged") });

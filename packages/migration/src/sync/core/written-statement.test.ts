@@ -65,6 +65,18 @@ describe("the text for the target", () => {
     );
   });
 
+  test.each([
+    ["create table t (a int) data directory = '/d', engine aria, index directory '/i'", "create table t (a int) engine aria"],
+    ["create table t (a int) engine aria, data directory '/d', index directory '/i'", "create table t (a int) engine aria"],
+    [
+      "alter table t partition by key (a) (partition p data directory '/d', partition q)",
+      "alter table t partition by key (a) (partition p , partition q)",
+    ],
+    ["create table t (a int, index directory (a))", "create table t (a int, index directory (a))"],
+  ])("the source's folders are left out: %s", (sql, text) => {
+    expect(written(sql).text.replaceAll(/ +/g, " ").trim()).toBe(text);
+  });
+
   test("a character set is spelled out where the table says none", () => {
     const latin1 = { charset: "latin1", collation: "latin1_bin" };
     expect(written("create table old (a int) engine=innodb", latin1).text).toBe(

@@ -1,4 +1,4 @@
-/** Adapts a statement's text for the target. Only routed names, the source's time limits and a differing default charset are changed. */
+/** Adapts a statement's text for the target. Only routed names, the source's time limits and folders, and a differing default charset are changed. */
 import {
   type NameInText,
   quoteIdentifier,
@@ -51,13 +51,14 @@ export function concernedNames(outline: StatementOutline, defaultSchema: string)
 const limits: ReadonlySet<string> = new Set(["lock_wait_timeout", "innodb_lock_wait_timeout", "max_statement_time"]);
 
 export function writtenStatement(
-  sql: string,
+  logged: string,
   outline: StatementOutline,
   defaultSchema: string,
   routes: NameRoutes,
   /** For a CREATE TABLE without a charset, if the target's default may differ. */
   tableCharset: { readonly charset: string; readonly collation: string } | null = null,
 ): WrittenStatement {
+  const sql = withoutDirectories(logged, outline);
   const subjects = outline.names.filter(({ role }) => role === "subject");
   const schema = defaultSchema === "" ? "" : routes.schema(defaultSchema);
   const routed = (name: NameInText) => routes.table(schemaOfName(name, outline, defaultSchema), name.name);
@@ -101,7 +102,12 @@ export function writtenStatement(
   const isInSchema = (name: NameInText) =>
     name.schema === undefined && name.role !== "referenced" && name.role !== "qualifier" && routed(name).schema === schema;
   const needsSchema = outline.names.length === 0 || outline.names.some(isInSchema);
-  return { text, isAsLogged: text === sql, schema: needsSchema ? schema : "" };
+  return { text, isAsLogged: text === logged, schema: needsSchema ? schema : "" };
+}
+
+/** NO_DIR_IN_CREATE is not enough: in strict mode, MariaDB makes an error of its warning. Blanks keep the outline's offsets valid. */
+function withoutDirectories(sql: string, { directories }: StatementOutline): string {
+  return directories.reduce((text, { start, end }) => text.slice(0, start) + " ".repeat(end - start) + text.slice(end), sql);
 }
 
 /** `t.` or `s.t.` before a column of the table itself. */

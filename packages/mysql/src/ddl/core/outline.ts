@@ -70,6 +70,8 @@ export interface StatementOutline {
   readonly saysAutoIncrement: boolean;
   /** CREATE TABLE with a query that fills it. */
   readonly hasQuery: boolean;
+  /** The tokens of DATA DIRECTORY and INDEX DIRECTORY, for a new table and for partitions. The statement is valid without them. */
+  readonly directories: readonly Pick<Token, "start" | "end">[];
 }
 
 const tableObjects = new Set(["TABLE", "TABLES", "DATABASE", "SCHEMA", "SEQUENCE", "INDEX"]);
@@ -168,6 +170,7 @@ class Outliner {
       saysCharset: optionsStart !== null && this.#saysCharset(optionsStart),
       ...this.#addedDefaults(),
       hasQuery: what === "create table" && this.#hasQuery(head?.next ?? first),
+      directories: this.#directories(verb === "CREATE"),
       saysAutoIncrement: this.#tokens.some(
         ({ kind, keyword }, at) =>
           kind === "word" && (keyword === "SERIAL" || (keyword === "AUTO_INCREMENT" && this.#keyword(at + 1) !== "=")),
@@ -347,6 +350,23 @@ class Outliner {
       if (keyword !== "VALUES") return keyword === "SELECT" || keyword === "TABLE";
       return this.#keyword(at - 2) !== "PARTITION" && (this.#keyword(at + 1) === "(" || this.#keyword(at + 1) === "ROW");
     });
+  }
+
+  #directories(isCreate: boolean): Token[] {
+    const found: Token[] = [];
+    let depth = 0;
+    for (let at = 0; at < this.#tokens.length; at++) {
+      const keyword = this.#keyword(at);
+      if (keyword === "(") depth++;
+      else if (keyword === ")") depth--;
+      if ((keyword !== "DATA" && keyword !== "INDEX") || this.#keyword(at + 1) !== "DIRECTORY" || (depth === 0 && !isCreate)) continue;
+      const path = this.#keyword(at + 2) === "=" ? at + 3 : at + 2;
+      if (this.#tokens[path]?.kind !== "string") continue;
+      // Commas between a table's options are optional, but none may be left at either end.
+      const commaAt = (place: number) => (depth === 0 && this.#keyword(place) === "," ? 1 : 0);
+      found.push(...this.#tokens.slice(at - commaAt(at - 1), path + 1 + commaAt(path + 1)));
+    }
+    return found;
   }
 
   #saysCharset(from: number): boolean {
