@@ -11,7 +11,7 @@
  */
 
 import { TaskGroup, type World } from "@skein/base";
-import { type Connection, formatPosition, type Position } from "@skein/mysql";
+import { type Connection, formatPosition, logOwner, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -30,12 +30,12 @@ import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
-import { refuseLaggingServer } from "./other-server.ts";
+import { createAdmission } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
 import { listTables, lowWatermark } from "./source.ts";
-import { SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
+import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys, targetName } from "./structures.ts";
 import { createEmptySchemas, forgetEmptiedTables, forgetTable } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
@@ -268,17 +268,18 @@ class CopyUnit implements Unit {
     threads: number,
     signal: AbortSignal,
   ): Promise<void> {
+    const admit = createAdmission(run, this.#begin as Position, this.#landmark?.owner);
     await using group = new TaskGroup(signal);
     this.#isOpening = snapshots.length > 0;
     group.spawn(async (inner) => {
       const isStopping = () => this.#stopping;
       const moved = (waiting: AbortSignal) => this.#sleepUntilWoken(waiting);
-      await openSnapshots(run, snapshots, { consistency, threads, isStopping, wake: () => this.#wakeAll(), moved }, inner);
+      await openSnapshots(run, snapshots, { consistency, threads, admit, isStopping, wake: () => this.#wakeAll(), moved }, inner);
       this.#isOpening = false;
       this.#wakeAll();
     });
-    for (let index = 0; index < threads; index++) group.spawn((inner) => this.#work(run, "rows first", inner));
-    for (let index = 0; index < builders(threads); index++) group.spawn((inner) => this.#work(run, "indexes", inner));
+    for (let index = 0; index < threads; index++) group.spawn((inner) => this.#work(run, "rows first", admit, inner));
+    for (let index = 0; index < builders(threads); index++) group.spawn((inner) => this.#work(run, "indexes", admit, inner));
     await group.join();
   }
 
@@ -310,8 +311,7 @@ class CopyUnit implements Unit {
     if (begin === undefined) {
       const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
       this.#begin = low;
-      // Replication needs it to tell that the watermarks are still of the source's binlog. A `full` task may lack the privileges.
-      if (this.#config.mode !== "full") this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, signal), signal);
+      this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, connection, low, signal), signal);
       await saveWhole(run, low, low, this.#landmark);
     } else this.#begin = begin.low;
     const filter = askedTables(asked, (this.#options.selection ?? selectionOf(this.#config)).filter);
@@ -369,8 +369,7 @@ class CopyUnit implements Unit {
    * A worker copies chunks over its own source connection until none remain. A builder only finishes tables: index builds use one core
    * and wait for the disk, so overlapping them with row copies saves time.
    */
-  async #work(run: CopyRun, takes: "rows first" | "indexes", signal: AbortSignal): Promise<void> {
-    const admit = (connection: Connection) => refuseLaggingServer(run, this.#landmark?.owner, connection, signal);
+  async #work(run: CopyRun, takes: "rows first" | "indexes", admit: Admission, signal: AbortSignal): Promise<void> {
     await using link = new SourceLink(this.#world, this.#config.from, signal, admit);
     for (;;) {
       await this.#options.pace?.(signal);
@@ -433,7 +432,16 @@ class CopyUnit implements Unit {
   }
 }
 
-async function readLandmark(world: World, { from }: SubtaskConfig, signal: AbortSignal): Promise<Landmark | undefined> {
+/** Tells later which server and which binlog the watermarks belong to. */
+async function readLandmark(
+  world: World,
+  { from, mode }: SubtaskConfig,
+  connection: Connection,
+  low: Position,
+  signal: AbortSignal,
+): Promise<Landmark | undefined> {
+  // Its account may not be allowed to read the binlog.
+  if (mode === "full") return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
   return await landmarkOf(world, await readSourceLog(world, endpointOf(from), signal), signal);
 }
 

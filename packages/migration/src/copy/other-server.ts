@@ -1,28 +1,59 @@
-/** The source's address may lead to another server in the middle of a copy, and that one may be behind. */
-
-import { type Connection, currentPosition, formatPosition, gtidSetSubtract, logOwner } from "@skein/mysql";
-import { dmErrors } from "../errors.ts";
-import type { CopyRun } from "./copy-run.ts";
-
 /**
- * For each new connection that reads chunks. Replication skips a table's changes up to its low watermark, so the rows must have them.
- *
- * @param owner the server on which the copy began; unknown if no replication follows
+ * The source's address may lead to another server in the middle of a copy, and that one may be behind. The rows must have every change
+ * up to the copy's start and, if replication follows, up to their table's low watermark, since it skips those.
  */
-export async function refuseLaggingServer(
-  run: CopyRun,
-  owner: string | undefined,
-  connection: Connection,
-  signal: AbortSignal,
-): Promise<void> {
-  const lows = run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low ?? []) : []));
-  if (owner === undefined || lows.length === 0) return;
-  const server = await logOwner(connection, signal);
-  if (server === owner) return;
-  const { gtidSet: present } = await currentPosition(connection, signal);
-  for (const low of lows) {
-    if (!run.config.enableGtid || low.gtidSet === null) throw dmErrors.otherSource([formatPosition(low), owner, server]);
-    const lacking = present === null ? low.gtidSet : gtidSetSubtract(low.gtidSet, present);
-    if (!lacking.isEmpty) throw dmErrors.sourceBehind([server, lacking.toString()]);
-  }
+
+import {
+  type Connection,
+  formatPosition,
+  type GtidSet,
+  gtidSetSubtract,
+  gtidSetUnion,
+  logOwner,
+  type Position,
+  parseGtidSet,
+} from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import { galeraCluster } from "../relay/source-log.ts";
+import type { CopyRun } from "./copy-run.ts";
+import type { Admission } from "./source-link.ts";
+
+/** A replica that keeps up has caught up by then. */
+const waitCountMax = 10;
+const waitMs = 100;
+
+/** @param owner the server on which the copy began; unknown if an earlier version began it */
+export function createAdmission(run: CopyRun, begin: Position, owner: string | undefined): Admission {
+  const servers = new WeakMap<Connection, string>();
+  let isAlone = true;
+  return async (connection, signal) => {
+    if (owner === undefined) return;
+    const server = servers.get(connection) ?? (await logOwner(connection, signal));
+    servers.set(connection, server);
+    // Once another server may have given a watermark, the first one can be behind too.
+    isAlone &&= server === owner;
+    if (isAlone) return;
+    const isReplicated = run.config.mode !== "full";
+    // Its nodes have the same rows, but may number their transactions differently.
+    if (!isReplicated && (await galeraCluster(connection, signal)) !== null) return;
+    if (begin.gtidSet === null || (isReplicated ? !run.config.enableGtid : begin.gtidSet.isEmpty)) {
+      if (server === owner) return;
+      throw dmErrors.otherSource([formatPosition(begin), owner, server]);
+    }
+    const lows = isReplicated ? run.tables.flatMap(({ row }) => (row.state === "copying" ? (row.low?.gtidSet ?? []) : [])) : [];
+    const needed = lows.reduce((all, set) => gtidSetUnion(all, set), begin.gtidSet);
+    for (let waits = 0; ; waits++) {
+      const lacking = gtidSetSubtract(needed, await appliedGtids(connection, signal));
+      if (lacking.isEmpty) return;
+      if (waits === waitCountMax) throw dmErrors.sourceBehind([server, lacking.toString()]);
+      await run.world.clock.sleep(waitMs, signal);
+    }
+  };
+}
+
+/** A MariaDB replica need not log what it applies. */
+async function appliedGtids(connection: Connection, signal: AbortSignal): Promise<GtidSet> {
+  const { flavor } = connection;
+  const sets = flavor === "mysql" ? "@@GLOBAL.gtid_executed" : "CONCAT_WS(',', @@GLOBAL.gtid_binlog_pos, @@GLOBAL.gtid_slave_pos)";
+  return parseGtidSet((await connection.query(`SELECT ${sets}`, signal)).rows[0]?.[0] ?? "", flavor);
 }

@@ -16,7 +16,7 @@ import { isRead } from "./core/table-state.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
 import { leanestRowImage, logsCascades, openSource, readDefinition, type SourceDefinition } from "./source.ts";
-import { sourceWork } from "./source-link.ts";
+import { type Admission, sourceWork } from "./source-link.ts";
 import { targetHasStricterKey } from "./structures.ts";
 import { clearTable } from "./table-place.ts";
 
@@ -96,6 +96,7 @@ export async function openSnapshots(
   options: {
     readonly consistency: Consistency | null;
     readonly threads: number;
+    readonly admit: Admission;
     readonly isStopping: () => boolean;
     /** Tables were released. */
     readonly wake: () => void;
@@ -104,17 +105,19 @@ export async function openSnapshots(
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const { consistency, threads, isStopping, wake, moved } = options;
+  const { consistency, threads, admit, isStopping, wake, moved } = options;
   for (const { tables, isLocked } of plans) {
     if (isStopping()) return;
     for (const table of tables) if (table.row.state !== "waiting" || table.row.isTargetOurs) await clearTable(run, table, signal);
     const bytes = tables.reduce((sum, { bytesEstimate }) => sum + bytesEstimate, 0);
     const connections = Math.max(1, Math.min(threads, Math.ceil(bytes / run.limits.chunkBytes)));
     await using control = await sourceWork(() => openSource(run.world, run.config.from, signal), signal);
+    await sourceWork(() => admit(control, signal), signal);
     const before = await readDefinitions(tables, control, signal);
     await using opened = isLocked
       ? await openLocked(run.world, run.config, tables, signal)
       : await openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables }, signal);
+    for (const connection of opened.connections) await sourceWork(() => admit(connection, signal), signal);
     // A structure is that of the snapshot when it was the same before and after.
     const after = await readDefinitions(tables, control, signal);
     if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;

@@ -15,16 +15,18 @@ export interface SourceReader {
   recover(failure: SourceFailure, tries: number, signal: AbortSignal): Promise<"again" | "broken">;
 }
 
+/** May refuse, by throwing, a connection that is about to read rows. */
+export type Admission = (connection: Connection, signal: AbortSignal) => Promise<void>;
+
 export class SourceLink implements SourceReader, AsyncDisposable {
   readonly #world: World;
   readonly #db: DbConfig;
   readonly #signal: AbortSignal;
   #connection: Connection | null = null;
   readonly #backoff: Backoff;
-  readonly #admit: ((connection: Connection) => Promise<void>) | undefined;
+  readonly #admit: Admission | undefined;
 
-  /** @param admit may refuse a new connection by throwing */
-  constructor(world: World, db: DbConfig, signal: AbortSignal, admit?: (connection: Connection) => Promise<void>) {
+  constructor(world: World, db: DbConfig, signal: AbortSignal, admit?: Admission) {
     this.#admit = admit;
     this.#world = world;
     this.#db = db;
@@ -33,13 +35,8 @@ export class SourceLink implements SourceReader, AsyncDisposable {
   }
 
   async get(): Promise<Connection> {
-    if (this.#connection === null || !this.#connection.isOpen) {
-      this.#connection = await openSource(this.#world, this.#db, this.#signal);
-      await this.#admit?.(this.#connection).catch((error: unknown) => {
-        this.#drop();
-        throw error;
-      });
-    }
+    if (this.#connection === null || !this.#connection.isOpen) this.#connection = await openSource(this.#world, this.#db, this.#signal);
+    await this.#admit?.(this.#connection, this.#signal);
     return this.#connection;
   }
 

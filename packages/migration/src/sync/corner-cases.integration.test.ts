@@ -545,15 +545,21 @@ describe("a task that is started again with other settings", () => {
   });
 
   test.each([
-    [true, 32031],
-    [false, 36102],
-  ])("with enable-gtid %s, does not continue a table's copy on a server that is behind", async (enableGtid, code) => {
-    for (const source of [mysql8, mysql]) await prepare(source, other, { copied: "DO 0", logged: twoRows });
-    await other.sql("DROP DATABASE dm_meta");
-    await copyWith(testSubtask(mysql, other, { mode: "all", enableGtid }));
-    await other.sql("UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'");
-    await expect(copyWith(testSubtask(mysql8, other, { mode: "all", enableGtid }))).rejects.toMatchObject({ code });
-  });
+    ["all", true, "copying", 32031],
+    ["all", false, "copying", 36102],
+    ["all", false, "waiting", 36102],
+    ["full", false, "copying", 32031],
+    ["full", false, "waiting", 32031],
+  ] as const)(
+    "in mode %s with enable-gtid %s, does not read a %s table on a server that is behind",
+    async (mode, enableGtid, state, code) => {
+      for (const source of [mysql8, mysql]) await prepare(source, other, { copied: "DO 0", logged: twoRows });
+      await other.sql("DROP DATABASE dm_meta");
+      await copyWith(testSubtask(mysql, other, { mode, enableGtid }));
+      await other.sql(`UPDATE dm_meta.task_copy_table SET state = '${state}', high_file = NULL WHERE cp_table = 't'`);
+      await expect(copyWith(testSubtask(mysql8, other, { mode, enableGtid }))).rejects.toMatchObject({ code });
+    },
+  );
 
   test("becomes incremental only after it has passed the copy", async () => {
     const incremental = await prepare(mariadb, other, { copied: twoRows, logged: "DELETE FROM t LIMIT 1" });

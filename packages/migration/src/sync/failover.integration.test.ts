@@ -1,8 +1,10 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import type { World } from "@skein/base";
 import { currentPosition, openConnection, type Position, parseCreateTable } from "@skein/mysql";
 import { type DatabaseServer, type DatabaseServerOptions, startMariadb, startMysql } from "@skein/servers";
 import { describe, expect, test } from "vitest";
+import { emptyTableFilter } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { createDumpUnit } from "../copy/dump-unit.ts";
@@ -10,7 +12,7 @@ import { createLoadUnit } from "../copy/load-unit.ts";
 import { endpointOf } from "../endpoint.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
-import { contents, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
+import { contents, expectEqual, hasStarted, never, start, synced, world } from "./testing/running-unit.ts";
 
 const families = [
   ["mariadb", startMariadb],
@@ -20,7 +22,7 @@ const families = [
 /** A primary and its replica, whose binlog file names sort before the primary's. */
 async function startPair(start: typeof startMariadb, options: DatabaseServerOptions = {}) {
   const first = await start(world, { ...options, gtid: true, settings: { "log-bin": "second-half" } });
-  const second = await start(world, { ...options, gtid: true, settings: { "log-bin": "first-half" } });
+  const second = await start(world, { ...options, gtid: true, password: first.password, settings: { "log-bin": "first-half" } });
   const account = `='${first.user}', `;
   if (first.family === "mariadb") {
     await second.sql(
@@ -46,7 +48,19 @@ async function promote({ first, second }: { readonly first: DatabaseServer; read
   const [answer] = await second.sql(`SELECT ${wait}('${gtidSet?.toString() ?? ""}', 60) a`);
   expect(answer?.["a"]).toBe("0");
   await second.sql(first.family === "mariadb" ? "STOP SLAVE; RESET SLAVE ALL" : "STOP REPLICA; RESET REPLICA ALL");
-  await first.kill("SIGKILL");
+}
+
+/** A World in which the address of `server` leads wherever `leadsTo` says, and the looks at it follow each other quickly. */
+function withMovingAddress(server: DatabaseServer, leadsTo: () => DatabaseServer): World {
+  const { clock, network } = world;
+  return {
+    ...world,
+    clock: { ...clock, sleep: (ms, signal) => clock.sleep(ms === 5000 ? 50 : ms, signal) },
+    network: {
+      ...network,
+      connect: (to, ...rest) => network.connect(to.port === server.port ? { ...to, port: leadsTo().port } : to, ...rest),
+    },
+  };
 }
 
 describe.each(families)("%s: the source fails over to a replica with other file names", (_family, startServer) => {
@@ -76,6 +90,7 @@ describe.each(families)("%s: the source fails over to a replica with other file 
     await synced(before, config);
     await before.kill(); // no last checkpoint: the next run begins where it may have been before
     await promote(pair);
+    await pair.first.kill("SIGKILL");
     await pair.second.sql(
       "UPDATE f.t SET v = 10 WHERE id = 1; INSERT INTO f.t VALUES (3, 3); INSERT INTO f.k VALUES (1, 1); DELETE FROM f.k LIMIT 1",
     );
@@ -91,17 +106,26 @@ describe.each(families)("%s: the source fails over to a replica with other file 
     }
   });
 
-  test("a task that counts by file and offset says that the files are another server's", async () => {
+  test("a task follows the address while the old server stays up, or says that its files are another server's", async () => {
     const pair = await startPair(startServer);
     await using _first = pair.first;
     await using _second = pair.second;
     await using target = await startMariadb(world);
-    const config = testSubtask(pair.first, target, { name: "by_file" });
-    const before = start(config);
-    await synced(before, config);
-    await before.unit.stop(10_000);
-    const moved = { ...config, from: testSubtask(pair.second, target).from };
-    expect((await start(moved).ended).error).toMatchObject({ code: 36102 });
+    const config = testSubtask(pair.first, target, { name: "by_file", blockAllowList: { ...emptyTableFilter, doDbs: ["none"] } });
+    const byGtid = testSubtask(pair.first, target, { name: "by_gtid", enableGtid: true, serverId: config.serverId + 1 });
+    let primary = pair.first;
+    const moving = withMovingAddress(pair.first, () => primary);
+    const [stopping, following] = [start(config, "w1", moving), start(byGtid, "w1", moving)];
+    try {
+      await expect.poll(() => hasStarted(stopping) && hasStarted(following), { timeout: 30_000 }).toBe(true);
+      await synced(following, byGtid);
+      await promote(pair);
+      primary = pair.second;
+      await synced(following, { ...byGtid, from: testSubtask(pair.second, target).from });
+      expect((await stopping.ended).error).toMatchObject({ code: 36102 });
+    } finally {
+      await Promise.all([stopping.kill(), following.kill()]);
+    }
   });
 });
 

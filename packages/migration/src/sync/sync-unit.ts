@@ -60,6 +60,7 @@ import { Structures } from "./structures.ts";
 import { type CopyWatermarks, Tables } from "./tables.ts";
 import { TargetDefinitions } from "./target-definitions.ts";
 import { defaultZone } from "./time-zones.ts";
+import { untilSourceMoves } from "./watch-address.ts";
 
 type Stream = AsyncIterable<readonly BinlogEvent[]>;
 
@@ -213,7 +214,7 @@ class Syncer implements SyncUnit {
     return await runSchemaCommand({ world, config, flavor: this.#flavor, target, router: this.#selection().router }, command, signal);
   }
 
-  /** Returns true if the stream has to start again from its checkpoint, which is how it goes back for released shards, and gets new plans. */
+  /** Returns true if the stream has to start again from its checkpoint: for released shards, for new plans, or on another server. */
   async #run(startOptions: StartOptions, signal: AbortSignal): Promise<boolean> {
     const { world, worker, copy, gate = (stream) => stream } = this.#options;
     const config = this.#config;
@@ -262,9 +263,10 @@ class Syncer implements SyncUnit {
     const uncompared = stored.global?.alteredTables ?? [];
     const altered = syncer.compareRows !== false ? new AlteredTables(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
     const watermarks = watermarksOf(copy);
+    const endpoint = endpointOf(config.from);
     const logWatch = new LogWatch({
       world,
-      endpoint: endpointOf(config.from),
+      endpoint,
       source: this.#source,
       order,
       landmark: isAnew ? null : ((stored.global ?? copy)?.landmark ?? null),
@@ -281,7 +283,7 @@ class Syncer implements SyncUnit {
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
-    const history = new LogHistory(world, endpointOf(config.from), () => this.#source.get(signal), this.#options.relay);
+    const history = new LogHistory(world, endpoint, () => this.#source.get(signal), this.#options.relay);
     if (config.mode === "load&sync" && copy !== null && stored.global === null)
       await warnOfDumpGaps({ source, history, filter, copy, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
@@ -408,15 +410,23 @@ class Syncer implements SyncUnit {
     const watched = { world, log, config, subtasks, warnings, target, router, tables, hasApplied, pace };
     const rowGuard = altered === null ? null : new RowGuard({ ...watched, altered }, this.#rowGuard?.waiting ?? null);
     this.#rowGuard = rowGuard;
+    let hasMoved = false;
     const guards = [
+      async (s: AbortSignal) => {
+        await untilSourceMoves({ world, endpoint, source: this.#source, hasApplied: (end) => order.reaches(applier.applied, end) }, s);
+        log.warn("replication starts again, since the source's address leads to another server");
+        hasMoved = true;
+        reader.stop();
+      },
       (s: AbortSignal) => this.#definitions.watch(replication, s),
       (s: AbortSignal) => logWatch.watch(s),
       async (s: AbortSignal) => await rowGuard?.watch(s),
     ];
     const parts = { log, order, target, reader, applier, statements, tables, targets, shards, altered, warnings };
     const wasStopped = await followStream({ ...parts, clock: world.clock, sourceEnd: master, progress: this.#progress }, guards, signal);
-    if (config.until !== undefined) await shards?.untilReleased(() => this.#isStopAsked, signal);
-    return !this.#isStopAsked && ((await shards?.goBack(store, signal)) === true || wasStopped);
+    if (hasMoved) this.#source.close();
+    else if (config.until !== undefined) await shards?.untilReleased(() => this.#isStopAsked, signal);
+    return !this.#isStopAsked && ((await shards?.goBack(store, signal)) === true || wasStopped || hasMoved);
   }
 
   #openStream(start: Position, owner: string, logWatch: LogWatch, signal: AbortSignal): Stream {
