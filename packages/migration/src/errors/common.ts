@@ -145,8 +145,8 @@ export const commonErrors = {
   ),
   filterGap: check(
     26131,
-    (table: string, gap: string) => `rows of ${table} may be removed or changed in the target in spite of the filters: ${gap}`,
-    "No action is needed if you intend this. Otherwise please add the missing filter, or drop the foreign key that cascades in the target.",
+    (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
+    "No action is needed if you intend this. Otherwise please add the missing filter or key, or drop the foreign key that cascades in the target.",
   ),
   targetTrigger: check(
     26112,

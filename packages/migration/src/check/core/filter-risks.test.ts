@@ -30,8 +30,14 @@ test.each([
   ["SET NULL", ["*: delete"], 0, 1],
   ["RESTRICT", ["c: all"], 0, 0],
 ])("ON DELETE %s with the filters %j: %i warnings, and %i if the source logs cascades", (action, ignored, unlogged, logged) => {
-  const child = `(id int, FOREIGN KEY (id) REFERENCES p (id) ON DELETE ${action})`;
+  const child = `(n int PRIMARY KEY, id int, FOREIGN KEY (id) REFERENCES p (id) ON DELETE ${action})`;
   expect([risks(child, ignored).length, risks(child, ignored, true).length]).toEqual([unlogged, logged]);
+});
+
+test("a row without a key is not found after a filtered update", () => {
+  expect(risks("(id int UNIQUE)", ["c: update"])).toEqual([expect.stringContaining("it has no key")]);
+  expect(risks("(id int)", ["c: update", "c: delete"])).toEqual([]);
+  expect(risks("(id int NOT NULL UNIQUE)", ["c: update"])).toEqual([]);
 });
 
 test("partitions are emptied in spite of a filter for their table", () => {

@@ -1,6 +1,6 @@
-/** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see. */
+/** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see, and a row without a key is found by its values. */
 import type { CodedError } from "@skein/base";
-import { ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
+import { findColumn, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { createEventFilter, type EventFilter } from "../../filter/core/event-filter.ts";
@@ -38,10 +38,21 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ? `its ${effect}s are filtered, but the target's foreign key cascades the ${cause}s in ${parentName}`
         : [];
     });
+  const keyGaps = (source: TableDefinition) => {
+    const isFoundLater = heldBack(source, "update") === "some" || heldBack(source, "delete") !== "all";
+    return heldBack(source, "update") !== "none" && isFoundLater && !hasRowKey(source)
+      ? ["it has no key, so after a filtered update, later changes do not find the row"]
+      : [];
+  };
   return (source, existing, logsCascades) =>
-    [...new Set([...cascadeGaps(source, existing, logsCascades), ...partitionGaps(events, source)])].map((gap) =>
+    [...new Set([...cascadeGaps(source, existing, logsCascades), ...partitionGaps(events, source), ...keyGaps(source)])].map((gap) =>
       dmErrors.filterGap([quoteTable(source.schema, source.name), gap]),
     );
+}
+
+function hasRowKey({ indexes, columns }: TableDefinition): boolean {
+  const isNotNull = (name: string | null) => findColumn(columns, name ?? "")?.nullable === false;
+  return indexes.some(({ kind, parts }) => (kind === "primary" || kind === "unique") && parts.every(({ column }) => isNotNull(column)));
 }
 
 function cascadesOf(table: TableDefinition) {
