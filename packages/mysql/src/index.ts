@@ -101,6 +101,7 @@ export type {
 export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
 export { canonicalDefault } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
+export { ddlEventTypes } from "./ddl/core/event-types.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";
 export {
   type NameInText,
@@ -123,7 +124,6 @@ export {
   type TrackerSnapshot,
 } from "./ddl/core/schema-tracker.ts";
 export {
-  ddlEventTypes,
   mapTables,
   type QualifiedName,
   splitStatement,

@@ -246,6 +246,9 @@ export class DdlHandler {
       if (partly !== null) return partly;
     }
     const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
+    // Filters tell a narrower type or a unique key by the table as it was.
+    if (!this.#options.eventFilter.isEmpty && /^(?:alter table|(?:create|drop) index)$/.test(outline.what) && names.every(isDue))
+      await this.#trackExisting(outline, event, signal);
     if (outline.hasQuery && names.some(isDue) && logged.isLetPass()) throw dmErrors.statementInBinlog([sql]);
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
@@ -297,15 +300,16 @@ export class DdlHandler {
         if (outline.what === "rename table" && !(await this.#areThere(outline, event, signal)))
           return await this.#rebuilt.run(logged.statements(), event, signal);
         // Track only the tables that exist before the statement.
-        if (!/^create (?:table|sequence)/.test(outline.what)) {
-          for (const place of existing(outline, event.schema)) {
-            await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
-          }
-        }
+        if (!/^create (?:table|sequence)/.test(outline.what)) await this.#trackExisting(outline, event, signal);
         return await this.#asWritten(outline, names, logged, signal);
       default:
         return way satisfies never;
     }
+  }
+
+  async #trackExisting(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<void> {
+    for (const place of existing(outline, event.schema))
+      await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
   }
 
   /** MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists: its columns then say nothing about the rows that follow. */

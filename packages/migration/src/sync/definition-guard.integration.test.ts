@@ -178,6 +178,15 @@ test("DROP DATABASE heeds the filters of its tables", async () => {
   expect(await tables()).toBe("a,n");
 });
 
+test.each([
+  ["precision decrease", "ALTER TABLE t MODIFY at DATETIME"],
+  ["drop unique key", "DROP INDEX at ON t"],
+  ["drop unique key", "CREATE OR REPLACE INDEX at ON t (at)"],
+])("a filter for %s stops %s, though it is the first change of the table", async (event, logged) => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (at DATETIME(6) UNIQUE)", logged });
+  await expect(catchUp({ ...config, filters: [filter("t", event, "Error")] })).rejects.toMatchObject({ code: 36015 });
+});
+
 test("a cascade that goes round a filter is a warning until the target's foreign key is dropped", async () => {
   const config = { ...(await prepare(source, target, { copied: family, logged: "DO 0" })), filters: [filter("c", "delete")] };
   expect(await warningsOf(config)).toMatchObject([{ code: 26131, detail: expect.stringContaining("`d`.`c`") }]);

@@ -2,12 +2,13 @@ import { CodedError } from "@skein/base";
 import { runScenario, type ScenarioStep, scenarioFiles, updateScenarios } from "@skein/sim";
 import { expect, test } from "vitest";
 import type { DdlDialect } from "./core/collations.ts";
+import { ddlEventTypes } from "./core/event-types.ts";
 import type { ServerFlavor } from "./core/lexer.ts";
 import { outlineStatement, renameInText, schemaOfName } from "./core/outline.ts";
 import { parseStatements } from "./core/parser.ts";
 import { printStatement } from "./core/printer.ts";
 import { parseCreateTable } from "./core/schema-tracker.ts";
-import { ddlEventTypes, splitStatement } from "./core/statement-operations.ts";
+import { splitStatement } from "./core/statement-operations.ts";
 import { targetCreateTable } from "./core/target-table.ts";
 
 const version = { mysql: 90_700, mariadb: 101_100 };

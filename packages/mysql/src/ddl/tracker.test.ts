@@ -1,6 +1,7 @@
 import { isCodedError } from "@skein/base";
 import { describe, expect, test } from "vitest";
 import { ddlErrors } from "./core/errors.ts";
+import { ddlEventTypes } from "./core/event-types.ts";
 import { parseStatement, parseStatements } from "./core/parser.ts";
 import { printStatement } from "./core/printer.ts";
 import {
@@ -10,7 +11,7 @@ import {
   type SessionFacts,
   type TrackerOptions,
 } from "./core/schema-tracker.ts";
-import { ddlEventTypes, mapTables, statementRenames, statementTables, withDefaultSchema } from "./core/statement-operations.ts";
+import { mapTables, statementRenames, statementTables, withDefaultSchema } from "./core/statement-operations.ts";
 
 function follow(tracker: SchemaTracker, flavor: "mysql" | "mariadb", sql: string, schema = "s") {
   return parseStatements(sql, { flavor }).flatMap((statement) => tracker.apply(statement, { defaultSchema: schema }));

@@ -144,7 +144,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     for (const rule of compiled) {
       if (!covers(rule, place.schema, place.table)) continue;
       const type = types.find((each) => rule.events.has(each));
-      const isSqlHit = sql !== undefined && rule.sqlPatterns.some((pattern) => pattern.test(sql));
+      const isSqlHit = sql !== undefined && matchesText(rule.sqlPatterns, sql);
       if (rule.action === "Do") {
         hasDoRules ||= rule.hasEvents || rule.sqlPatterns.length > 0;
         // Where a rule has both, a statement must be named by both.
@@ -162,7 +162,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
   return {
     isEmpty: compiled.length === 0,
     ignoresText: (schema, table, sql) =>
-      compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && rule.sqlPatterns.some((each) => each.test(sql))),
+      compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && matchesText(rule.sqlPatterns, sql)),
     dependsOnTable: (schema, eventTypes) =>
       compiled.some((rule) => {
         if (!rule.schema.matches(schema) || rule.table.text === "*") return false;
@@ -171,6 +171,15 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
     decide: (event) => decideStatement(event, [event.eventType], event.sql).decision,
     decideStatement: (statement) => decideStatement(statement, statement.eventTypes, statement.sql),
   };
+}
+
+/** Clients and frameworks put comments before a statement, which would defeat a pattern that begins with `^`. */
+function matchesText(patterns: readonly ReturnType<typeof safeRegExp>[], sql: string): boolean {
+  if (patterns.length === 0) return false;
+  const lead = /\s+|\/\*(?!M?!).*?\*\/|(?:--(?=\s)|#)[^\n]*/sy;
+  let start = 0;
+  while (lead.test(sql)) start = lead.lastIndex;
+  return patterns.some((pattern) => pattern.test(sql) || (start > 0 && pattern.test(sql.slice(start))));
 }
 
 function expand(event: string): readonly string[] {

@@ -193,6 +193,15 @@ describe("event filters", () => {
   });
 });
 
+test.each([
+  ["/* app=shop */ truncate table a", "ignore"],
+  ["\n-- nightly\n# job\n/* a *//* b\n */TRUNCATE TABLE a", "ignore"],
+  ["/* TRUNCATE TABLE a */ ALTER TABLE a FORCE", "do"],
+])("an anchored pattern looks behind the comments of %j", (sql, decision) => {
+  const rule = { schemaPattern: "", tablePattern: "", events: [], sqlPatterns: ["^TRUNCATE\\s+TABLE"], action: "Ignore" as const };
+  expect(createEventFilter([rule], { caseSensitive: false }).decide({ schema: "s", table: "a", eventType: "", sql })).toBe(decision);
+});
+
 describe("the groups of events", () => {
   const taken = (group: string, sql: string) => {
     const rule = { schemaPattern: "", tablePattern: "", events: [group], sqlPatterns: [], action: "Ignore" as const };

@@ -1,0 +1,71 @@
+/** What a column can no longer hold after its type has changed. */
+import type { ColumnType } from "../../core/table.ts";
+import { typeFacts } from "../../core/type-facts.ts";
+import { charsetBytesMax } from "./collations.ts";
+
+const integerBits: Readonly<Record<string, number>> = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
+const floatDigits: Readonly<Record<string, number>> = { float: 6, double: 15 };
+const temporalWidths: Readonly<Record<string, number>> = { date: 10, time: 10, datetime: 19, timestamp: 19 };
+
+const familyOf = ({ name }: ColumnType) => typeFacts[name].family;
+const isString = (type: ColumnType) => familyOf(type) === "text" || familyOf(type) === "bytes" || type.name === "binary";
+
+/** Whether some old value is too large, too small or too long for the new type, or is not of its kind. */
+export function losesRange(old: ColumnType, now: ColumnType): boolean {
+  if (isString(now)) return lengthAs(old, now) > (typeFacts[now.name].bytesMax ?? now.length ?? (now.name === "char" ? 1 : Infinity));
+  const [from, to] = [rangeOf(old), rangeOf(now)];
+  if (from !== null && to !== null) return to.lowest > from.lowest || to.highest < from.highest;
+  if (old.members !== undefined && now.members !== undefined)
+    return (old.name === "set" && now.name === "enum") || old.members.some((member, at) => now.members?.[at] !== member);
+  if (old.name === now.name) return now.length !== undefined && now.length < (old.length ?? 0);
+  if (now.name === "geometry") return familyOf(old) !== "geometry";
+  // MariaDB's JSON is a LONGTEXT.
+  if (now.name === "json") return old.name !== "longtext";
+  const isDated = old.name === "date" || old.name === "datetime" || old.name === "timestamp";
+  return !(isDated && (now.name === "date" || now.name === "datetime"));
+}
+
+/** Whether the new type rounds or cuts digits of some old value. */
+export function losesPrecision(old: ColumnType, now: ColumnType): boolean {
+  const isNumeric = rangeOf(old) !== null && rangeOf(now) !== null;
+  if (!isNumeric && (familyOf(old) !== "temporal" || familyOf(now) !== "temporal")) return false;
+  return fractionDigits(now) < fractionDigits(old) || (floatDigits[now.name] ?? Infinity) < significantDigits(old);
+}
+
+/** Null if it is not a number. */
+function rangeOf(type: ColumnType): { readonly lowest: number; readonly highest: number } | null {
+  const { name, length, decimals } = type;
+  const isUnsigned = type.unsigned === true || type.zerofill === true;
+  const bits = integerBits[name];
+  if (bits !== undefined)
+    return isUnsigned ? { lowest: 0, highest: 2 ** bits - 1 } : { lowest: -(2 ** (bits - 1)), highest: 2 ** (bits - 1) - 1 };
+  if (name === "bit") return { lowest: 0, highest: 2 ** (length ?? 1) - 1 };
+  if (name !== "decimal" && familyOf(type) !== "float") return null;
+  const isCounted = name === "decimal" || decimals !== undefined;
+  const highest = isCounted ? 10 ** ((length ?? 10) - (decimals ?? 0)) - 1 : name === "float" ? 3.4e38 : Number.MAX_VALUE;
+  return { lowest: isUnsigned ? 0 : -highest, highest };
+}
+
+/** A date has less than whole seconds. */
+function fractionDigits(type: ColumnType): number {
+  return type.name === "date" ? -1 : (type.decimals ?? (familyOf(type) === "float" ? Infinity : 0));
+}
+
+function significantDigits(type: ColumnType): number {
+  return floatDigits[type.name] ?? Math.ceil(Math.log10((rangeOf(type)?.highest ?? 0) + 1)) + (type.decimals ?? 0);
+}
+
+/** The longest old value, in the unit in which the new string type counts. */
+function lengthAs(old: ColumnType, now: ColumnType): number {
+  const { bytesMax, textForm, displayWidths } = typeFacts[old.name];
+  const fraction = old.decimals ? old.decimals + 1 : 0;
+  const countsBytes = familyOf(now) !== "text" || typeFacts[now.name].bytesMax !== undefined;
+  if (isString(old)) return bytesMax ?? (old.length ?? 1) * (countsBytes && old.charset != null ? charsetBytesMax(old.charset) : 1);
+  if (old.members !== undefined)
+    return old.name === "set" ? old.members.join().length : old.members.reduce((most, { length }) => Math.max(most, length), 0);
+  if (displayWidths !== undefined) return displayWidths[old.unsigned === true ? 1 : 0];
+  if (familyOf(old) === "temporal") return (temporalWidths[old.name] ?? 0) + fraction;
+  if (old.name === "decimal") return (old.length ?? 10) + 2;
+  if (old.name === "year") return 4;
+  return textForm?.length ?? (rangeOf(old) === null ? (typeFacts.longtext.bytesMax ?? 0) : 23);
+}
