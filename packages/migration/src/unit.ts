@@ -71,6 +71,8 @@ export interface LoadStatus extends ProgressStatus {
   /** The classic consistent snapshot cannot continue at another worker; the chunked copy can. */
   readonly movable: boolean;
   readonly tables: readonly TableProgress[];
+  /** That rows may differ; known at the end. */
+  readonly warnings?: readonly CodedError[];
 }
 
 export interface TableProgress {

@@ -21,6 +21,7 @@ import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { listWarnings, type StoredWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
@@ -79,6 +80,7 @@ class CopyUnit implements Unit {
   #target: Target | null = null;
   #begin: Position | null = null;
   #landmark: Landmark | undefined;
+  #warnings: readonly StoredWarning[] = [];
   #stopping = false;
   #ended: Promise<void> = Promise.resolve();
   #wake: (() => void)[] = [];
@@ -161,6 +163,7 @@ class CopyUnit implements Unit {
       totalRows,
       metaBinlog: lowest === null ? "" : formatPosition(lowest),
       metaBinlogGtid: lowest?.gtidSet?.toString() ?? "",
+      warnings: this.#warnings.map(({ warning }) => warning),
       movable: this.#tables.every(({ state, snapshot }) => snapshot === null || state.kind === "finished"),
       tables: this.#tables.map((table) => ({
         source: `\`${table.schema}\`.\`${table.table}\``,
@@ -245,6 +248,7 @@ class CopyUnit implements Unit {
         for (const { row, route } of this.#tables) {
           if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
         }
+        this.#warnings = await listWarnings(target, config, signal);
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {

@@ -85,6 +85,7 @@ describe.each([
   const loadAll = async () => {
     await using unit = createLoadUnit(world, config({ mode: "load" }), { worker: "w" });
     await unit.run(never);
+    return unit.status();
   };
   const dumpAnew = async () => {
     await using unit = createDumpUnit(world, config({ mode: "dump" }, "-T d.keyless"));
@@ -160,7 +161,7 @@ describe.each([
       "d.f-schema.sql": "CREATE TABLE f (a FLOAT);",
     };
     for (const [name, text] of Object.entries(files)) await writeFile(join(folder, "dump", name), text);
-    await loadAll();
+    expect(await loadAll()).toMatchObject({ load: { warnings: [{ code: 36173 }] } });
     expect(await target.sql("SHOW TABLES FROM d")).toEqual([{ Tables_in_d: "f" }, { Tables_in_d: "keyless" }]);
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });

@@ -23,7 +23,7 @@ import { protectsShards, type TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
 import { bytesOf, metaTable, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { strictMode } from "../target/core/strictness.ts";
-import { storeWarning } from "../target/row-warning-store.ts";
+import { listWarnings, type StoredWarning, storeWarning } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
@@ -112,6 +112,7 @@ class LoadUnit implements Unit {
   #files: DataFile[] = [];
   #position: Position | null = null;
   #rows = 0;
+  #warnings: readonly StoredWarning[] = [];
 
   constructor(world: World, config: SubtaskConfig, { worker, subtasks }: LoadOptions, pace?: Pace) {
     this.#subtasks = subtasks;
@@ -171,6 +172,7 @@ class LoadUnit implements Unit {
         totalRows: done === 0 ? 0 : Math.round((this.#rows * total) / done),
         metaBinlog: this.#position === null ? "" : formatPosition(this.#position),
         metaBinlogGtid: this.#position?.gtidSet?.toString() ?? "",
+        warnings: this.#warnings.map(({ warning }) => warning),
         movable: isUrl(this.#config.loader.dir),
         tables: [...tables].map(([source, sum]) => ({
           source,
@@ -204,6 +206,7 @@ class LoadUnit implements Unit {
       const cause = signal.aborted ? null : await dump.confirm().catch((found: unknown) => found);
       throw dmErrors.dumpReplaced.is(cause) ? cause : error;
     });
+    this.#warnings = await listWarnings(target, this.#config, signal);
     if (isLoaded && mode === "load&sync" && cleanDumpFile) await folder.remove();
   }
 

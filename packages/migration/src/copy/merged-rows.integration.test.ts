@@ -40,10 +40,11 @@ function shard(id: string, loader: Partial<LoaderConfig> = {}, change: Partial<S
   });
 }
 
-async function copy(config: SubtaskConfig, options: Partial<CopyUnitOptions> = {}, inWorld = world): Promise<void> {
+async function copy(config: SubtaskConfig, options: Partial<CopyUnitOptions> = {}, inWorld = world) {
   const subtasks = async () => [shard("a"), shard("b")];
   await using unit = createCopyUnit(inWorld, config, { worker: "w1", chunkBytes: 5000, subtasks, ...options });
   await unit.run(never);
+  return unit.status();
 }
 
 const merged = () => target.sql("SELECT * FROM merged.t ORDER BY id");
@@ -87,7 +88,8 @@ test("a shard that joins while a chunk of the first is being written loses no ro
 test.each(["", "--consistency auto"])("equal rows and those of an earlier task are no collisions (%s)", async (extraArgs) => {
   const dumper = { ...shard("a").dumper, extraArgs };
   await source.sql("INSERT b.t SELECT * FROM a.t WHERE id = 1501");
-  for (const id of ["a", "b"]) await copy(shard(id, {}, { dumper }));
+  await copy(shard("a", {}, { dumper }));
+  expect(await copy(shard("b", {}, { dumper }))).toMatchObject({ load: { warnings: [{ code: 36153 }] } });
   expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining('"code":36153') }]);
   await target.sql("DROP DATABASE dm_meta");
   await source.sql("UPDATE a.t SET v = 0 WHERE id < 1000; UPDATE b.t SET v = 0, id = id + 10000 WHERE id > 2000");

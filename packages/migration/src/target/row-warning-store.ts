@@ -39,7 +39,7 @@ export function warningStatement(place: WarningPlace, key: string, warning: Code
   return `REPLACE INTO ${table} (id, digest, warning) VALUES (${id}, ${digest}, ${textLiteral(JSON.stringify({ key, ...fields }))})`;
 }
 
-/** For the copy and a load, which leave it to replication to show. */
+/** For the copy and a load, which show the stored warnings when they end. */
 export const storeWarning = (
   target: Pick<Target, "ensure">,
   place: WarningPlace,

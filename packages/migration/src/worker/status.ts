@@ -61,6 +61,7 @@ export function subtaskStatus(facts: {
       const { load } = unit;
       return {
         ...base,
+        ...shownWarnings(load.warnings),
         load: {
           finishedBytes: whole(load.finishedBytes),
           totalBytes: whole(load.totalBytes),
@@ -74,12 +75,9 @@ export function subtaskStatus(facts: {
     }
     case "Sync": {
       const { sync } = unit;
-      const { warnings = [] } = sync;
       return {
         ...base,
-        ...(warnings.length === 0
-          ? {}
-          : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } }),
+        ...shownWarnings(sync.warnings),
         sync: {
           totalEvents: whole(sync.totalEvents),
           totalTps: whole(sync.totalTps),
@@ -167,4 +165,8 @@ function percent(done: number, all: number): string {
 /** 64-bit fields take whole numbers only. */
 function whole(value: number): number {
   return Number.isFinite(value) ? Math.round(value) : 0;
+}
+
+function shownWarnings(warnings: readonly CodedError[] = []): Pick<SubTaskStatusMessage, "warnings"> {
+  return warnings.length === 0 ? {} : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } };
 }
