@@ -111,6 +111,9 @@ describe.each([
     const swap = async () => void (await (swapped ??= source.sql("RENAME TABLE w.a TO w.x, w.b TO w.a, w.x TO w.b")));
     await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T w.a,w.b"), swap);
     await expect(dump.run(never)).rejects.toMatchObject({ code: 32001, detail: expect.stringContaining("`w`.`a` was renamed") });
+    const comment = async () => void (await source.sql("ALTER TABLE w.a COMMENT 'drop it'"));
+    await using harmless = createDumpUnit(world, config({ mode: "dump" }, "-T w.a"), comment);
+    await harmless.run(never);
     await source.sql("DROP DATABASE w");
   });
 

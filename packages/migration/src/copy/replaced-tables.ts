@@ -2,23 +2,17 @@
  * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
  */
-import {
-  type Connection,
-  comparePositions,
-  outlineStatement,
-  type Position,
-  type QueryEvent,
-  type StatementOutline,
-  sqlModeNames,
-} from "@skein/mysql";
+import { type Connection, comparePositions, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
+import { outlineEvent } from "../sync/core/logged-statement.ts";
 import { renamesOf } from "../sync/core/rename-evidence.ts";
 import { keyOf } from "../sync/core/table-key.ts";
 import { concernedNames, type PlaceName } from "../sync/core/written-statement.ts";
 import { LogHistory } from "../sync/log-history.ts";
+import { commentVersion } from "../sync/server-defaults.ts";
 import { isSignedCreate, isToolTrigger } from "../sync/tool-runs.ts";
 import { textOf } from "../target/core/meta-tables.ts";
 import { type CopyRun, type CopyTable, isMerged, move } from "./copy-run.ts";
@@ -64,7 +58,7 @@ async function* loggedRenames(run: CopyRun, connection: Connection, begin: Posit
     isWorthReading ||= await hasNewerTable(run, connection, event.timestamp, signal);
     if (!isWorthReading) return;
     if (event.kind !== "query") continue;
-    const outline = outlineOf(event, run.flavor);
+    const outline = outlineOf(event, connection);
     if (outline === null) continue;
     shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
@@ -103,9 +97,9 @@ async function hasNewerTable(run: CopyRun, connection: Connection, sinceSeconds:
   return rows.some(([schema, name]) => find(run, { schema: textOf(schema ?? ""), name: textOf(name ?? "") }) !== undefined);
 }
 
-function outlineOf({ role, sql, sqlMode }: QueryEvent, flavor: CopyRun["flavor"]): StatementOutline | null {
-  if (role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(sql)) return null;
-  return outlineStatement(sql, { flavor, sqlMode: sqlModeNames(sqlMode ?? 0n, flavor).join(",") });
+function outlineOf(event: QueryEvent, { flavor, serverVersion }: Connection): StatementOutline | null {
+  if (event.role !== "statement" || !/\b(?:RENAME|CREATE)\b/i.test(event.sql)) return null;
+  return outlineEvent(event, { flavor, sourceVersion: commentVersion(serverVersion) });
 }
 
 function find({ tables }: CopyRun, { schema, name }: PlaceName): CopyTable | undefined {

@@ -18,12 +18,14 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { type Route, type Router, withRoutedKeys } from "../filter/core/router.ts";
+import { hasIndex, nameOf } from "../shard/core/structure.ts";
+import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { definitionDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
-import { holdsAllValues, lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
+import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
@@ -285,22 +287,12 @@ export function explainDuplicate(error: unknown, place: TargetTablePlace): unkno
 }
 
 /** Whether the table has been altered so that rows which were written for `place` may have been cut, garbled or replaced. */
-export async function hasLeftPlace(
-  target: Target,
-  source: TableDefinition,
-  route: Route,
-  place: TargetTablePlace,
-  signal: AbortSignal,
-): Promise<boolean> {
+export async function hasLeftPlace(target: Target, route: Route, { definition }: TargetTablePlace, signal: AbortSignal): Promise<boolean> {
   const now = (await readTargetTable(target, route, signal))?.definition;
   if (now === undefined) return true;
-  if (!place.hasStricterKey && hasStricterKey(source, now, dialectOf(target))) return true;
-  return place.definition.columns.some(({ name, type, nullable }) => {
-    const there = now.columns.find((column) => column.name === name);
-    return (
-      there !== undefined && (there.type.charset !== type.charset || !holdsAllValues(type, there.type) || (nullable && !there.nullable))
-    );
-  });
+  // A key that is gone has cost no row.
+  const indexes = definition.indexes.filter((index) => hasIndex(now, nameOf(index)));
+  return outdatesPlans({ ...definition, indexes }, now);
 }
 
 /** Also for a table that the copy has yet to create. */

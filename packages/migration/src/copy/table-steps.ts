@@ -134,9 +134,8 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
     }),
     signal,
   );
-  const { place, row } = table;
-  const isAltered =
-    place !== undefined && row.definition !== null && (await hasLeftPlace(run.target, row.definition, table.route, place, signal));
+  const { place } = table;
+  const isAltered = place !== undefined && (await hasLeftPlace(run.target, table.route, place, signal));
   if (isAltered) await leaveToUser(run, table, signal);
   if (!isBroken && !isAltered && (snapshot !== null || now?.text === table.reading?.text)) {
     await refuseLostDigits(run, table, await link.get(), signal);

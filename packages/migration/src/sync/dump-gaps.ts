@@ -1,11 +1,12 @@
 /** What replication cannot make up for after a load. Only now is the source at hand to be compared with the dump. */
-import { type Connection, comparePositions, outlineStatement, type Position, quoteTable, sqlModeNames } from "@skein/mysql";
+import { type Connection, comparePositions, type Position, quoteTable } from "@skein/mysql";
 import { hasRowKey } from "../check/core/structure.ts";
 import { needsOneMoment } from "../copy/core/row-rules.ts";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { isCascading } from "./core/foreign-key-roles.ts";
+import { outlineEvent } from "./core/logged-statement.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames } from "./core/written-statement.ts";
 import type { LogHistory } from "./log-history.ts";
@@ -49,8 +50,7 @@ async function undumpedTables({ source, history, filter, copy, start }: DumpGapF
   if (open.size === 0) return [];
   for await (const event of history.since({ ...start, gtidSet: null }, signal)) {
     if (event.kind !== "query") continue;
-    const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
-    const outline = outlineStatement(event.sql, { flavor, version: commentVersion(source.serverVersion), sqlMode });
+    const outline = outlineEvent(event, { flavor, sourceVersion: commentVersion(source.serverVersion) });
     if (outline === null) continue;
     // MySQL logs IF NOT EXISTS even if the table exists.
     const creates = outline.what.startsWith("create table") && !(outline.ifExists && flavor === "mysql");

@@ -2,7 +2,8 @@
  * For CREATE TABLE … SELECT, and for LIKE with a temporary table, the server logs a statement that it generates itself. Running
  * that statement under the logged session does not always produce the same table.
  */
-import { outlineStatement, type QueryEvent, quoteText, sqlModeNames } from "@skein/mysql";
+import { type QueryEvent, quoteText, sqlModeNames } from "@skein/mysql";
+import { outlineEvent } from "./core/logged-statement.ts";
 import { concernedNames } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { inheritedCollation } from "./unlogged-options.ts";
@@ -22,15 +23,10 @@ export async function correctGeneratedCreate(options: DdlHandlerOptions, event: 
     return { ...event, sqlMode, sql: Buffer.from(event.sqlBytes).toString("utf8"), clientCollation: utf8mb4GeneralCi };
   }
   if (!generatedLayout.test(event.sql)) return event;
-  const { flavor, sourceVersion, tables } = options;
-  const outline = outlineStatement(event.sql, {
-    flavor,
-    version: sourceVersion,
-    sqlMode: sqlModeNames(event.sqlMode ?? 0n, flavor).join(),
-  });
+  const outline = outlineEvent(event, options);
   if (outline === null || outline.optionsStart === null || outline.saysCharset) return event;
   const [place] = concernedNames(outline, event.schema);
-  if (place === undefined || !tables.isWanted(place.schema, place.name)) return event;
+  if (place === undefined || !options.tables.isWanted(place.schema, place.name)) return event;
   const collation = await inheritedCollation(options, place, event.sql, signal);
   if (collation === null) return event;
   const sql = `${event.sql.slice(0, outline.optionsStart)} COLLATE ${quoteText(collation)}${event.sql.slice(outline.optionsStart)}`;

@@ -3,16 +3,15 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
   ddlEventTypes,
-  outlineStatement,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
   splitStatement,
-  sqlModeNames,
   statementTables,
   type TableName,
 } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { outlineEvent, parseEvent, sqlModeOf } from "./core/logged-statement.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -28,11 +27,11 @@ export class LoggedDdl {
   #isLetPass: boolean | null = null;
 
   constructor(options: LoggedDdlOptions, event: QueryEvent) {
-    const { flavor, sourceVersion, lowerCaseTableNames } = options;
+    const { flavor, lowerCaseTableNames } = options;
     this.#options = options;
     this.event = event;
-    this.sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
-    const written = outlineStatement(event.sql, { flavor, version: sourceVersion, sqlMode: this.sqlMode });
+    this.sqlMode = sqlModeOf(event, flavor);
+    const written = outlineEvent(event, options);
     this.outline = written !== null && lowerCaseTableNames === 1 ? inLowerCase(written) : written;
   }
 
@@ -72,12 +71,10 @@ export class LoggedDdl {
   }
 
   #parse(): DdlStatement[] {
-    const { flavor, sourceVersion, eventFilter } = this.#options;
-    const { event, outline, sqlMode } = this;
+    const { eventFilter } = this.#options;
+    const { event, outline } = this;
     try {
-      // Skip SET STATEMENT … FOR: the event's session already has its settings.
-      const start = outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart;
-      return parseStatements(event.sql.slice(start), { flavor, version: sourceVersion, sqlMode });
+      return parseEvent(event, this.#options, outline);
     } catch (error) {
       if (isSystemSchema(event.schema)) return [];
       // A filter on the SQL text alone can skip a statement that does not parse.

@@ -3,22 +3,12 @@
  * current ones. The binlog is read ahead once, on demand.
  */
 import { isCodedError } from "@skein/base";
-import {
-  comparePositions,
-  type DdlStatement,
-  outlineStatement,
-  type Position,
-  parseStatements,
-  type QueryEvent,
-  sqlModeNames,
-  withDefaultSchema,
-} from "@skein/mysql";
+import { comparePositions, type DdlStatement, type Position, type QueryEvent, withDefaultSchema } from "@skein/mysql";
+import { type LoggingServer, parseEvent } from "./core/logged-statement.ts";
 import type { LogHistory } from "./log-history.ts";
 
-export interface PendingAltersOptions {
+export interface PendingAltersOptions extends LoggingServer {
   readonly history: Pick<LogHistory, "since">;
-  readonly flavor: "mysql" | "mariadb";
-  readonly version: number;
   /** Where the transaction or statement at hand begins. */
   readonly position: () => Position;
 }
@@ -57,13 +47,8 @@ export class PendingAlters {
 
   #altersIn(event: QueryEvent): DdlStatement[] {
     if (event.role !== "statement" || !/\b(?:ALTER|RENAME|DROP|REPLACE|INDEX)\b/i.test(event.sql)) return [];
-    const { flavor, version } = this.#options;
-    const sqlMode = event.sqlMode === null ? "" : sqlModeNames(event.sqlMode, flavor).join(",");
     try {
-      const dialect = { flavor, version, sqlMode };
-      // Skips SET STATEMENT … FOR.
-      const outline = outlineStatement(event.sql, dialect);
-      return parseStatements(event.sql.slice(outline === null || outline.variables.length === 0 ? 0 : outline.bodyStart), dialect)
+      return parseEvent(event, this.#options)
         .filter((statement) => !statement.kind.startsWith("createTable") || "orReplace" in statement)
         .map((statement) => withDefaultSchema(statement, event.schema));
     } catch (error) {

@@ -287,7 +287,7 @@ class Syncer implements SyncUnit {
     if (config.mode === "load&sync" && copy !== null && stored.global === null)
       await warnOfDumpGaps({ source, history, filter, copy, start, warnings }, signal);
     const position = () => this.#reader?.position ?? start;
-    const pending = new PendingAlters({ history, flavor, version: defaults.version, position });
+    const pending = new PendingAlters({ history, flavor, sourceVersion: defaults.version, position });
     const operators = this.#operators;
     const shards = await openSourceShards(
       { world, config, flavor, target, order, router, online, operators, isAnew, checkpoint: start, subtasks: this.#options.subtasks },

@@ -1,5 +1,6 @@
 /** Detects renames of temporary tables that shadow a real table in the source. */
-import { outlineStatement, type QueryEvent, quoteText, type StatementOutline, sqlModeNames } from "@skein/mysql";
+import { type QueryEvent, quoteText, type StatementOutline } from "@skein/mysql";
+import { outlineEvent } from "./core/logged-statement.ts";
 import {
   certainlyTemporary,
   keyOfPlace,
@@ -43,15 +44,13 @@ async function kindOf(
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<RenameKind> {
-  const { flavor, sourceVersion: version } = options;
   if (!present.has(keyOfPlace(rename.from))) return "real";
   const evidence = new RenameEvidence(rename, renames);
   for await (const later of options.history.since(event.end, signal)) {
     let kind: RenameKind | null = null;
     if (later.kind === "rows") kind = evidence.ofRows(later.table);
     else if (later.kind === "query" && later.role === "statement") {
-      const sqlMode = later.sqlMode === null ? "" : sqlModeNames(later.sqlMode, flavor).join(",");
-      const outline = outlineStatement(later.sql, { flavor, version, sqlMode });
+      const outline = outlineEvent(later, options);
       kind = outline === null ? null : evidence.ofStatement(outline, later.schema);
     }
     if (kind !== null) return kind;

@@ -1,5 +1,6 @@
 /** Reads ahead in the binlog where only its next step shows that a statement is pt-online-schema-change's. */
-import { type BinlogEvent, outlineStatement, type QueryEvent, type StatementOutline, sqlModeNames } from "@skein/mysql";
+import { type BinlogEvent, type QueryEvent, type StatementOutline } from "@skein/mysql";
+import { outlineEvent } from "./core/logged-statement.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import { concernedNames, type PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -66,8 +67,8 @@ async function lookAhead({ history, clock }: Options, statement: QueryEvent, jud
   return false;
 }
 
-function outlineOf({ flavor, sourceVersion: version }: Options, { role, sql, sqlMode }: QueryEvent): StatementOutline | null {
-  return role === "statement" ? outlineStatement(sql, { flavor, version, sqlMode: sqlModeNames(sqlMode ?? 0n, flavor).join() }) : null;
+function outlineOf(options: Options, event: QueryEvent): StatementOutline | null {
+  return event.role === "statement" ? outlineEvent(event, options) : null;
 }
 
 const sameAs = (table: PlaceName) => (other: PlaceName) => other.schema === table.schema && other.name === table.name;

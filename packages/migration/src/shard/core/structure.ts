@@ -1,5 +1,5 @@
 /** Compares the structures of shards, which may be on servers of different families and versions. */
-import type { ColumnDefinition, TableDefinition } from "@skein/mysql";
+import type { ColumnDefinition, IndexPart, TableDefinition } from "@skein/mysql";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 
 /** Without its name, so that equal shards share one value. */
@@ -26,6 +26,15 @@ export function hasKey(structure: Structure): boolean {
 }
 
 export const isUnique = (kind: string): boolean => kind === "primary" || kind === "unique";
+
+/** Each by what makes two rows equal. A key also changes when one of its columns is dropped or gets another collation. */
+export function uniqueKeys(table: Structure): string[] {
+  const partOf = ({ column, expression, prefixLength }: IndexPart) => {
+    const { type, generated } = columnOf(table, column?.toLowerCase() ?? "") ?? {};
+    return [column?.toLowerCase(), prefixLength, type?.collation, generated?.expression ?? expression];
+  };
+  return table.indexes.filter(({ kind }) => isUnique(kind)).map(({ parts }) => JSON.stringify(parts.map(partOf)));
+}
 
 const signatures = new WeakMap<Structure, string>();
 

@@ -1,21 +1,14 @@
 import { type ColumnDefinition, type TableDefinition, typeFacts } from "@skein/mysql";
-import { columnOf, holds, nameOf } from "../../shard/core/structure.ts";
+import { columnOf, holds, nameOf, uniqueKeys } from "../../shard/core/structure.ts";
 
 /** Whether statements that were planned for the target's table as it `was` may do something else `now`, without an error. */
 export function outdatesPlans(was: TableDefinition, now: TableDefinition): boolean {
-  if (was.engine !== now.engine || keysOf(was) !== keysOf(now)) return true;
+  if (was.engine !== now.engine || uniqueKeys(was).toSorted().join() !== uniqueKeys(now).toSorted().join()) return true;
   return was.columns.some((column) => {
     const present = columnOf(now, nameOf(column));
     return present !== undefined && !takesAlike(column, present);
   });
 }
-
-const keysOf = ({ indexes }: TableDefinition): string =>
-  indexes
-    .filter(({ kind }) => kind === "primary" || kind === "unique")
-    .map(({ parts }) => JSON.stringify(parts))
-    .toSorted()
-    .join();
 
 /** Text is sent in the column's charset, and members by their numbers. */
 function takesAlike(was: ColumnDefinition, now: ColumnDefinition): boolean {

@@ -8,10 +8,10 @@ import {
   type ColumnDefinition,
   type ColumnType,
   findColumn,
-  type IndexPart,
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { isUnique, uniqueKeys } from "../../shard/core/structure.ts";
 import { nameLiteral } from "../../target/core/meta-tables.ts";
 import { holdsAllValues } from "../../target/core/strictness.ts";
 
@@ -57,15 +57,6 @@ export function mayLoseRows({ before, after, changes }: ToolChange): boolean {
     after.columns.some(({ name, check }) => check !== undefined && check !== named(before, name)?.check) ||
     uniqueKeys(after).some((key) => !oldKeys.includes(key))
   );
-}
-
-/** Each by what makes two rows equal. A key also changes when one of its columns is dropped or gets another collation. */
-function uniqueKeys(table: TableDefinition): string[] {
-  const partOf = ({ column, prefixLength }: IndexPart) => {
-    const { type, generated } = named(table, column) ?? {};
-    return [column?.toLowerCase(), prefixLength, type?.collation, generated?.expression];
-  };
-  return table.indexes.filter(({ kind }) => isUnique(kind)).map(({ parts }) => JSON.stringify(parts.map(partOf)));
 }
 
 /** On which rows the table has. The values of columns are judged by the two definitions. */
@@ -186,8 +177,6 @@ function isConvertedAlike(from: ColumnType, to: ColumnType, isGhost: boolean): b
   if (own.charset !== to.charset && (isGhost || own.members?.some((member) => /[^ -~]/.test(member)) === true)) return false;
   return holdsAllValues(own, to);
 }
-
-const isUnique = (kind: string): boolean => kind === "primary" || kind === "unique";
 
 function named({ columns }: TableDefinition, name: string | null): ColumnDefinition | undefined {
   return name === null ? undefined : findColumn(columns, name);
