@@ -56,6 +56,48 @@ test.each(["json_extract(`a`,'$.b')", "st_x(`a`)", "`a` / 3", "`a` regexp 'b'", 
   },
 );
 
+const inputs = "s VARCHAR(9), n DECIMAL(9,2), f DOUBLE, t6 DATETIME(6), tm TIME, b BINARY(4), e ENUM('x'), y YEAR, j JSON";
+
+test.each([
+  "DATE AS (t6)",
+  "BIGINT AS (t6)",
+  "INT AS (extract(hour from tm))",
+  "TEXT AS (n * n)",
+  "TEXT AS (concat(f))",
+  "INT AS (f)",
+  "INT AS (s + 1)",
+  "INT AS (e + 0)",
+  "TEXT AS (hex(b | b))",
+  "TEXT AS (hex(cast(s as binary(4))))",
+  "INT AS (year(y))",
+  "TEXT AS (char(a))",
+])("the families convert the values of %s differently", (column) => {
+  expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column}`, false, true)]).toEqual([[], [26106]]);
+});
+
+test.each([
+  "DATE AS (date(t6))",
+  "DATE AS (cast(t6 as date))",
+  "DATE AS (date_format(d, '%Y-%m-01'))",
+  "DATE AS (d + interval a day)",
+  "INT AS (year(d) * 100 + month(d))",
+  "INT AS (if(t6 is null, 1, null))",
+  "INT AS (case when e = 'x' and d > '2020-01-01' then a end)",
+  "INT AS (a & 255)",
+  "DECIMAL(9,2) AS (round(if(s = 'x', n * a, 0), 2))",
+  "DOUBLE AS (f * a)",
+  "TEXT AS (concat_ws(' ', s, a, n, d, e))",
+  "TEXT AS (lower(hex(b)))",
+  "BINARY(16) AS (unhex(md5(coalesce(s, ''))))",
+])("%s is portable", (column) => {
+  expect(codes(`${inputs}, g ${column} STORED`, false, true)).toEqual([]);
+});
+
+test.each(["DATE AS (s)", "INT AS (year(s))", "DATE AS (cast(a as date))", "DATE AS (str_to_date(s, '%d.%m.%Y'))", "DATE AS (j->>'$.d')"])(
+  "%s depends on what counts as a date",
+  (column) => expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column} STORED`)]).toEqual([[], [26104]]),
+);
+
 test("a generated time with fewer fractional digits than its input differs between the families", () => {
   expect(codes("t6 DATETIME(6), g DATETIME AS (`t6`)", false, true)).toEqual([26106]);
 });

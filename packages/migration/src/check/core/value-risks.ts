@@ -11,6 +11,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
+import { conversionsOf } from "./conversions.ts";
 
 /** Whether MySQL and MariaDB may compute different values from an expression. */
 export function dependsOnFamily(expression = ""): boolean {
@@ -53,7 +54,10 @@ export function columnRisks(
     const settings = settingsOf(column, target.columns);
     if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
   }
-  const isUnportable = dependsOnFamily(column.generated?.expression) || callsUncommon(column) || losesFractions(column, target.columns);
+  const isUnportable =
+    dependsOnFamily(column.generated?.expression) ||
+    !conversionsOf(column, target.columns).arePortable ||
+    losesFractions(column, target.columns);
   const differs = isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source));
   if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
@@ -103,23 +107,6 @@ function dependsOnCharset({ generated }: ColumnDefinition): boolean {
     code,
   );
   return readsBytes && literals.some((text) => /[^\0-~]/.test(text));
-}
-
-/** Functions that the families compute alike, those that have a warning of their own, and keywords that may precede a bracket. */
-const commonCalls: ReadonlySet<string> = new Set(
-  `abs ceil ceiling floor mod round sign truncate char_length character_length concat concat_ws left right lower lcase upper ucase
-  ltrim rtrim trim replace reverse substr substring substring_index coalesce if ifnull isnull nullif cast convert date year quarter
-  month day dayofmonth dayofweek dayofyear weekday hour minute second extract date_add date_sub datediff to_days date_format
-  hex unhex length octet_length bit_length md5 sha sha1 sha2 crc32 ascii ord charset collation week monthname dayname
-  from_unixtime unix_timestamp json_array json_object char decimal binary and or xor not in case when then else between like div interval`.split(
-    /\s+/,
-  ),
-);
-
-/** The families differ in many corners, such as LOCATE under a Unicode collation. */
-function callsUncommon({ generated }: ColumnDefinition): boolean {
-  const code = (generated?.expression ?? "").replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "''");
-  return [...code.matchAll(/(\w+)\s*\(/g)].some(([, name = ""]) => !commonCalls.has(name.toLowerCase()));
 }
 
 /** Skein's SQL server gives all branches their common type, which shows once a number or a date is stored as text. */
@@ -215,9 +202,11 @@ function settingsOf(column: ColumnDefinition, columns: readonly ColumnDefinition
     const formatsDates = /\b(?:date_format|from_unixtime)\(/i.test(expression);
     code += ` ${expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => (formatsDates && /%[MWab]/.test(text) ? "%name" : ""))}`;
   }
-  return Object.entries(settingUses)
+  const settings = Object.entries(settingUses)
     .filter(([, use]) => use.test(code.toLowerCase()))
     .map(([setting]) => setting);
+  const parsesDates = [...inputs].some((input) => conversionsOf(input, columns).parsesDates);
+  return parsesDates ? [...settings, "what sql_mode makes of an invalid date"] : settings;
 }
 
 /** Servers print definitions in three-byte UTF-8, with `?` for any other character. */

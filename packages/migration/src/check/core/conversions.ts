@@ -1,0 +1,215 @@
+/**
+ * Finds where a generated column turns one kind of value into another. Servers agree on what the common functions do with the values that
+ * they are meant for, and differ in how they round, print and parse on the way there.
+ */
+import { type Ast, type ColumnDefinition, type ColumnType, findColumn, typeFacts } from "@skein/mysql";
+import { ExpressionError, parseFilter } from "../../expression/core/parse.ts";
+import { bytesOf } from "../../target/core/meta-tables.ts";
+
+/** `computed` is a decimal whose digits the server has chosen, `formatted` a literal or a printed date, `fraction` has parts of seconds. */
+type Kind =
+  | ("null" | "integer" | "decimal" | "computed" | "float")
+  | ("formatted" | "text" | "member" | "bytes")
+  | ("date" | "datetime" | "fraction" | "time")
+  | "other";
+
+export interface Conversions {
+  /** It uses only functions and conversions that all kinds of server are known to perform alike. */
+  readonly arePortable: boolean;
+  /** Whether 30 February becomes a date or NULL then depends on `sql_mode`. */
+  readonly parsesDates: boolean;
+}
+
+const numbers: readonly Kind[] = ["integer", "decimal", "computed", "float"];
+const moments: readonly Kind[] = ["date", "datetime", "fraction"];
+
+/** Besides its own kind. */
+const portableInto: Readonly<Record<Kind, readonly Kind[]>> = {
+  null: [],
+  integer: ["decimal", "computed", "float", "text"],
+  decimal: ["integer", "computed", "float", "text"],
+  computed: ["integer", "decimal", "float"],
+  float: [],
+  formatted: ["text", "member", "bytes", "time", ...moments],
+  text: ["member", "bytes"],
+  member: ["text"],
+  bytes: [],
+  date: ["datetime", "fraction", "text"],
+  datetime: ["date", "fraction", "text"],
+  fraction: ["text"],
+  time: [],
+  other: [],
+};
+
+/** A `string` is text or bytes, and a `moment` has a date. The last parameter repeats. */
+type Parameter = Kind | "string" | "moment";
+type Signature = readonly [result: Kind, first: Parameter, ...rest: Parameter[]];
+
+/** The functions that the families compute alike, and those that have a warning of their own. */
+const signatures = new Map(
+  (
+    [
+      ["concat concat_ws lower lcase upper ucase ltrim rtrim trim replace reverse", ["text", "text"]],
+      ["left right substr substring", ["text", "text", "integer"]],
+      ["substring_index", ["text", "text", "text", "integer"]],
+      ["char_length character_length length octet_length bit_length crc32 ascii ord", ["integer", "string"]],
+      ["md5 sha sha1 hex charset collation", ["text", "string"]],
+      ["sha2", ["text", "string", "integer"]],
+      ["unhex", ["bytes", "text"]],
+      ["date", ["date", "moment"]],
+      ["year quarter month day dayofmonth dayofweek dayofyear weekday hour minute second to_days datediff", ["integer", "moment"]],
+      ["week", ["integer", "moment", "integer"]],
+      ["extract", ["integer", "text", "moment"]],
+      ["monthname dayname date_format", ["formatted", "moment", "text"]],
+      ["from_unixtime", ["datetime", "integer", "text"]],
+      ["unix_timestamp", ["integer", "moment"]],
+    ] satisfies [string, Signature][]
+  ).flatMap(([names, signature]) => names.split(" ").map((name): [string, Signature] => [name, signature])),
+);
+
+const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
+const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
+
+export function conversionsOf({ type, generated }: ColumnDefinition, columns: readonly ColumnDefinition[]): Conversions {
+  const walk = new Walk(columns);
+  try {
+    if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
+  } catch (error) {
+    if (!(error instanceof ExpressionError)) throw error;
+    walk.arePortable = false;
+  }
+  return walk;
+}
+
+class Walk {
+  arePortable = true;
+  parsesDates = false;
+  readonly #columns: readonly ColumnDefinition[];
+
+  constructor(columns: readonly ColumnDefinition[]) {
+    this.#columns = columns;
+  }
+
+  store(node: Ast.Expression, type: ColumnType): void {
+    this.#convert(this.#kind(node), kindOfType(type));
+  }
+
+  #kind(node: Ast.Expression): Kind {
+    if (node.kind === "literal") return literalKinds[node.type];
+    if (node.kind === "column") return kindOfType(findColumn(this.#columns, node.name)?.type);
+    if (node.kind === "collate") return this.#kind(node.operand);
+    if (node.kind === "cast") return this.#cast(this.#kind(node.operand), node.type);
+    if (node.kind === "operation") return this.#operation(node.operator, node.args);
+    if (node.kind === "call") return this.#call(node.name, node.args);
+    if (node.kind !== "case") return this.#unknown();
+    for (const { when } of node.branches) this.#common(node.operand === undefined ? [when] : [node.operand, when]);
+    return this.#common([...node.branches.map(({ result }) => result), ...(node.otherwise === undefined ? [] : [node.otherwise])]);
+  }
+
+  #cast(from: Kind, type: ColumnType): Kind {
+    const to = kindOfType(type);
+    if (to === "bytes" && type.length !== undefined) this.#unknown();
+    this.#convert(from, to === "date" ? "moment" : to);
+    return to;
+  }
+
+  #operation(operator: Ast.Operator, args: readonly Ast.Expression[]): Kind {
+    if (/^(?:[-+*/%]|div|negate)$/.test(operator)) return this.#arithmetic(args);
+    if (/^(?:[<=>]=?|<=>|<>|in|between)$/.test(operator)) this.#common(args);
+    else for (const kind of args.map((arg) => this.#kind(arg))) this.#convert(kind, operandOf(operator, kind));
+    return "integer";
+  }
+
+  #call(name: string, args: readonly Ast.Expression[]): Kind {
+    if (numericCalls.test(name)) return this.#arithmetic(args);
+    if (name === "isnull") return this.#operation("isNull", args);
+    if (name === "coalesce" || name === "ifnull" || name === "nullif") return this.#common(args);
+    if (name === "if") {
+      this.#operation("isTrue", args.slice(0, 1));
+      return this.#common(args.slice(1));
+    }
+    const kinds = args.map((arg) => this.#kind(arg));
+    const [first = "null", second = "null"] = kinds;
+    if (name === "date_add" || name === "date_sub") {
+      this.#convert(first, "moment");
+      const unit = args[2];
+      if (second !== "integer" || unit?.kind !== "literal" || unit.value.includes("microsecond")) this.#unknown();
+      return first === "fraction" ? first : "datetime";
+    }
+    const signature = signatures.get(name);
+    if (signature !== undefined) {
+      for (const [at, kind] of kinds.entries()) this.#convert(kind, signature[Math.min(at + 1, signature.length - 1)] as Parameter);
+      return signature[0];
+    }
+    if (args.length === 0 && /^json_(?:array|object)$/.test(name)) return "null";
+    if (otherDateCalls.test(name) && kinds.includes("text")) this.parsesDates = true;
+    this.#unknown();
+    return /^json_|^regexp_|^(?:[lr]pad|mid|insert)$/.test(name) ? "text" : "other";
+  }
+
+  #arithmetic(args: readonly Ast.Expression[]): Kind {
+    const kinds = args.map((arg) => this.#kind(arg));
+    const result = kinds.includes("float") ? "float" : kinds.every((kind) => kind === "integer") ? "integer" : "computed";
+    for (const kind of kinds) this.#convert(kind, result);
+    return result;
+  }
+
+  /** The kind in which values are compared, or chosen from. */
+  #common(args: readonly Ast.Expression[]): Kind {
+    const kinds = new Set(args.map((arg) => this.#kind(arg)));
+    kinds.delete("null");
+    const [first = "null"] = kinds;
+    if (kinds.size <= 1) return first;
+    const isAll = (group: readonly Kind[]) => [...kinds].every((kind) => group.includes(kind));
+    let result: Kind = "text";
+    if (isAll(numbers)) result = kinds.has("float") ? "float" : "computed";
+    else if (isAll([...moments, "formatted"])) result = moments.findLast((kind) => kinds.has(kind)) ?? "date";
+    else if (isAll(["bytes", "text", "formatted"]) && kinds.has("bytes")) result = "bytes";
+    for (const kind of kinds) this.#convert(kind, result);
+    return result;
+  }
+
+  #convert(from: Kind, to: Parameter): void {
+    if (from === to || from === "null") return;
+    if (to === "string") return from === "bytes" ? undefined : this.#convert(from, "text");
+    if (to === "moment") return moments.includes(from) ? undefined : this.#convert(from, "datetime");
+    if (portableInto[from].includes(to)) return;
+    this.arePortable = false;
+    if (moments.includes(to) && !moments.includes(from) && from !== "time" && from !== "other") this.parsesDates = true;
+  }
+
+  #unknown(): Kind {
+    this.arePortable = false;
+    return "other";
+  }
+}
+
+const literalKinds: Readonly<Record<Ast.Literal["type"], Kind>> = {
+  null: "null",
+  boolean: "integer",
+  integer: "integer",
+  decimal: "decimal",
+  double: "float",
+  string: "formatted",
+  hex: "bytes",
+  bit: "other",
+  date: "date",
+  time: "time",
+  timestamp: "datetime",
+};
+
+/** Only MySQL applies bit operators to bytes. */
+function operandOf(operator: Ast.Operator, kind: Kind): Parameter {
+  if (operator === "isNull") return kind;
+  return operator === "like" || operator === "regexp" ? "text" : "integer";
+}
+
+function kindOfType(type: ColumnType | undefined): Kind {
+  if (type === undefined || type.name === "year") return "other";
+  if (type.name === "date" || type.name === "time") return type.name;
+  if (type.name === "binary") return "bytes";
+  const { family } = typeFacts[type.name];
+  if (family === "temporal") return type.decimals ? "fraction" : "datetime";
+  if (family === "members") return "member";
+  return family === "integer" || family === "decimal" || family === "float" || family === "text" || family === "bytes" ? family : "other";
+}
