@@ -24,7 +24,7 @@ const tableSteps: ReadonlyMap<number, string> = new Map([
   ],
   [
     1416,
-    "A geometry is empty, as MariaDB leaves it in a new NOT NULL column, and no server accepts that. Please change the target's column to LONGBLOB until the source has filled it, then `resume-task`.",
+    "A geometry is empty, as MariaDB leaves it in a new NOT NULL column, and no server accepts that as a value. Please change the target's column to LONGBLOB until the source has filled it, then `resume-task`.",
   ],
   [1901, otherColumn],
   [3102, otherColumn],

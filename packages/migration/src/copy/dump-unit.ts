@@ -191,7 +191,7 @@ class DumpUnit implements Unit {
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     this.#hasOtherEngines ||= kind === "table" && ignoresSnapshots(source.definition);
-    const columns = copyColumns(source.definition, null, [], false, hasJsonTable(connection));
+    const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection) });
     if ("missing" in columns) return;
     const where = asked.where || this.#config.dumper.where;
     const encoder = createRowEncoder(columns.encoded, {

@@ -63,6 +63,13 @@ describe("MariaDB to MariaDB", () => {
       "CREATE TABLE d.t (id INT PRIMARY KEY, size ENUM('s','m') NOT NULL); INSERT IGNORE INTO d.t VALUES (1, 's'), (2, 'xl')",
     ],
     [
+      "empty geometries among others",
+      `CREATE TABLE d.t (id INT PRIMARY KEY); INSERT INTO d.t VALUES (1), (2), (3); ALTER TABLE d.t ADD g POINT NOT NULL;
+       UPDATE d.t SET g = POINT(1, 2) WHERE id = 2`,
+    ],
+    ["an empty geometry in the only row", "CREATE TABLE d.t (id INT); INSERT INTO d.t VALUES (1); ALTER TABLE d.t ADD g POINT NOT NULL"],
+    ["empty JSON", "CREATE TABLE d.t (id INT PRIMARY KEY); INSERT INTO d.t VALUES (1); ALTER TABLE d.t ADD j JSON NOT NULL"],
+    [
       "rows that are older than a check",
       "CREATE TABLE d.t (id INT PRIMARY KEY, age INT); INSERT INTO d.t VALUES (1, -5); SET check_constraint_checks = 0; ALTER TABLE d.t ADD CONSTRAINT grown CHECK (age > 0)",
     ],

@@ -152,7 +152,11 @@ export async function prepareTargetTable(
   const constants = route.extracted.map(({ column }) => column);
   const takesHistory = target.flavor === "mariadb" && commentVersion(target.serverVersion) >= historySince;
   const keepsRowStart = takesHistory && found.definition.columns.some(isRowStart);
-  const columns = copyColumns(definition, found.definition, constants, keepsRowStart, options.isJsonExact);
+  const columns = copyColumns(definition, found.definition, constants, {
+    takesRowStart: keepsRowStart,
+    isJsonExact: options.isJsonExact,
+    keepsEmptyGeometry: options.flavor === "mariadb" && dialectOf(target) === "mariadb",
+  });
   if ("missing" in columns) {
     throw dmErrors.loadRun(
       [],

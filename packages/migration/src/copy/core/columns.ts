@@ -9,6 +9,7 @@
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
  *   bit, geometry    hexadecimal; a BIT goes into a number or text as its number, as in replication
+ *   empty geometry   no literal gives it; the column's own name in VALUES leaves it as a new row has it
  *   numbers          unquoted, where the target would read their digits as bits or as a name
  *   year(2)          the server prints two digits of the year that it stores
  *   generated        left out, the target makes it; except for the start time of a system-versioned row
@@ -44,6 +45,15 @@ export interface ColumnMismatch {
   readonly missing: readonly string[];
 }
 
+interface ServerAbilities {
+  /** The target's server takes the source's times for a column that is ROW START. */
+  readonly takesRowStart?: boolean;
+  /** Both servers can keep the types inside JSON documents. */
+  readonly isJsonExact?: boolean | undefined;
+  /** Both are MariaDB, where a spatial NOT NULL column is empty until it gets a value. */
+  readonly keepsEmptyGeometry?: boolean;
+}
+
 const nameOf = (name: string) => quoteIdentifier(bytesOf(name));
 
 /** Whether the server makes the column's values by itself. */
@@ -56,10 +66,7 @@ export function copyColumns(
   source: TableDefinition,
   target: TableDefinition | null,
   constants: readonly string[],
-  /** The target's server takes the source's times for a column that is ROW START. */
-  takesRowStart = false,
-  /** Both servers can keep the types inside JSON documents. */
-  isJsonExact = false,
+  { takesRowStart = false, isJsonExact = false, keepsEmptyGeometry = false }: ServerAbilities = {},
 ): CopyColumns | ColumnMismatch {
   const targets = new Map((target ?? source).columns.map((column) => [column.name.toLowerCase(), column]));
   // A generated column that the target stores as a plain one is data like any other.
@@ -74,13 +81,16 @@ export function copyColumns(
   });
   if (written.length === 0) return onlyRows(target ?? source, constants);
   const numbered = new Set(written.filter((column) => target !== null && needsNumbers(column, targets.get(column.name.toLowerCase()))));
-  const encoded = written.map(
-    (column): EncodedColumn =>
-      numbered.has(column)
-        ? { kind: "plain", introducer: "" }
-        : encodedColumn(column, targets.get(column.name.toLowerCase()) ?? column, isJsonExact),
-  );
-  const hasLiterals = numbered.size > 0 || written.some((column) => misreadsDigits(column, targets.get(column.name.toLowerCase())));
+  const encoded = written.map((column): EncodedColumn => {
+    if (numbered.has(column)) return { kind: "plain", introducer: "" };
+    const there = targets.get(column.name.toLowerCase()) ?? column;
+    const usual = encodedColumn(column, there, isJsonExact);
+    return keepsEmptyGeometry && mayBeEmpty(source, column, there) ? { ...usual, empty: nameOf(there.name) } : usual;
+  });
+  const hasLiterals =
+    numbered.size > 0 ||
+    encoded.some(({ empty }) => empty !== undefined) ||
+    written.some((column) => misreadsDigits(column, targets.get(column.name.toLowerCase())));
   return {
     select: written
       .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column)))
@@ -112,6 +122,12 @@ function selected({ name, type }: ColumnDefinition): ByteString {
 }
 
 const familyOf = (column: ColumnDefinition | undefined): string => (column === undefined ? "" : typeFacts[column.type.name].family);
+
+/** A spatial index refuses the empty value. */
+function mayBeEmpty({ indexes }: TableDefinition, column: ColumnDefinition, target: ColumnDefinition): boolean {
+  const isIndexed = indexes.some(({ kind, parts }) => kind === "spatial" && parts[0]?.column === column.name);
+  return !isIndexed && target.defaultSql === undefined && [column, target].every((one) => familyOf(one) === "geometry" && !one.nullable);
+}
 
 function misreadsDigits(column: ColumnDefinition, target: ColumnDefinition | undefined): boolean {
   return /^(?:integer|decimal)$/.test(familyOf(column)) && /^(?:bit|members|temporal)$/.test(familyOf(target));

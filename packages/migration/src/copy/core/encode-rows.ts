@@ -17,6 +17,8 @@ export interface EncodedColumn {
   readonly kind: LiteralKind;
   /** Before the quote: `_latin1`. SQL only. */
   readonly introducer: string;
+  /** Stands for a `hex` value of no bytes. SQL only. */
+  readonly empty?: ByteString;
 }
 
 export interface EncoderOptions {
@@ -77,11 +79,12 @@ export function createRowEncoder(columns: readonly EncodedColumn[], options: Enc
   const kinds = Uint8Array.from(columns, ({ kind }) => ["plain", "quoted", "escaped", "hex", "json"].indexOf(kind));
   const introducers = columns.map(({ introducer }) => (isSql && introducer !== "" ? Buffer.from(introducer, "latin1") : null));
   const introducerBytes = introducers.reduce((sum, one) => sum + (one?.length ?? 0), 0);
+  const emptyBytes = columns.reduce((sum, { empty = "" }) => sum + empty.length, 0);
   const head = Buffer.from(options.head, "latin1");
   const tail = Buffer.from(options.tail ?? "", "latin1");
   const separator = Buffer.from(options.separator ?? ",", "latin1");
   const constants = Buffer.from(options.constants.map((text) => (isSql ? `,${text}` : `\t${text}`)).join(""), "latin1");
-  const overhead = introducerBytes + constants.length + separator.length + tail.length + columns.length * 6 + 8;
+  const overhead = introducerBytes + emptyBytes + constants.length + separator.length + tail.length + columns.length * 6 + 8;
 
   let out = Buffer.allocUnsafeSlow(head.length + options.pieceBytes + (options.pieceBytes >> 2) + 4096);
   let at = 0;
@@ -178,6 +181,11 @@ export function createRowEncoder(columns: readonly EncodedColumn[], options: Enc
         if (kind === 0) {
           while (position < to) out[at++] = bytes[position++] as number;
         } else if (kind === 3) {
+          const empty = length === 0 ? columns[column]?.empty : undefined;
+          if (empty !== undefined) {
+            at += out.write(empty, at, "latin1");
+            continue;
+          }
           out[at++] = 0x78;
           out[at++] = quote;
           for (; position < to; position++) {
