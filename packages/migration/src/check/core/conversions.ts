@@ -76,7 +76,7 @@ export function conversionsOf({ type, generated }: ColumnDefinition, columns: re
     if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
-    walk.arePortable = false;
+    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)) };
   }
   return walk;
 }
@@ -114,14 +114,14 @@ class Walk {
   }
 
   #operation(operator: Ast.Operator, args: readonly Ast.Expression[]): Kind {
-    if (/^(?:[-+*/%]|div|negate)$/.test(operator)) return this.#arithmetic(args);
+    if (/^(?:[-+*/%]|div|negate)$/.test(operator)) return this.#arithmetic(operator, args);
     if (/^(?:[<=>]=?|<=>|<>|in|between)$/.test(operator)) this.#common(args);
     else for (const kind of args.map((arg) => this.#kind(arg))) this.#convert(kind, operandOf(operator, kind));
     return "integer";
   }
 
   #call(name: string, args: readonly Ast.Expression[]): Kind {
-    if (numericCalls.test(name)) return this.#arithmetic(args);
+    if (numericCalls.test(name)) return this.#arithmetic(name, args);
     if (name === "isnull") return this.#operation("isNull", args);
     if (name === "coalesce" || name === "ifnull" || name === "nullif") return this.#common(args);
     if (name === "if") {
@@ -147,11 +147,12 @@ class Walk {
     return /^json_|^regexp_|^(?:[lr]pad|mid|insert)$/.test(name) ? "text" : "other";
   }
 
-  #arithmetic(args: readonly Ast.Expression[]): Kind {
+  #arithmetic(name: string, args: readonly Ast.Expression[]): Kind {
     const kinds = args.map((arg) => this.#kind(arg));
     const result = kinds.includes("float") ? "float" : kinds.every((kind) => kind === "integer") ? "integer" : "computed";
     for (const kind of kinds) this.#convert(kind, result);
-    return result;
+    // Only MySQL keeps the sign of a remainder that is zero.
+    return result === "float" && (name === "%" || name === "mod") ? this.#unknown() : result;
   }
 
   /** The kind in which values are compared, or chosen from. */

@@ -65,6 +65,7 @@ test.each([
   "TEXT AS (n * n)",
   "TEXT AS (concat(f))",
   "INT AS (f)",
+  "DOUBLE AS (f mod 0.1)",
   "INT AS (s + 1)",
   "INT AS (e + 0)",
   "TEXT AS (hex(b | b))",
@@ -93,9 +94,15 @@ test.each([
   expect(codes(`${inputs}, g ${column} STORED`, false, true)).toEqual([]);
 });
 
-test.each(["DATE AS (s)", "INT AS (year(s))", "DATE AS (cast(a as date))", "DATE AS (str_to_date(s, '%d.%m.%Y'))", "DATE AS (j->>'$.d')"])(
-  "%s depends on what counts as a date",
-  (column) => expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column} STORED`)]).toEqual([[], [26104]]),
+test.each([
+  "DATE AS (s)",
+  "INT AS (year(s))",
+  "DATE AS (cast(a as date))",
+  "DATE AS (str_to_date(s, '%d.%m.%Y'))",
+  "DATE AS (j->>'$.d')",
+  "DATE AS (json_value(j, '$.d' returning char(512)))",
+])("%s depends on what counts as a date", (column) =>
+  expect([codes(`${inputs}, g ${column}`), codes(`${inputs}, g ${column} STORED`)]).toEqual([[], [26104]]),
 );
 
 test("a generated time with fewer fractional digits than its input differs between the families", () => {
