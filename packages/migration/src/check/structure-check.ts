@@ -8,7 +8,7 @@ import { createFilterRisks } from "./core/filter-risks.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
-import { cascadeRisks, jsonRisks, valueRisks } from "./core/value-risks.ts";
+import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
@@ -66,6 +66,7 @@ export async function structureProblems(
       if (isBegun) continued.add(quoteTable(schema, table));
       const risks = [
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
+        ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),

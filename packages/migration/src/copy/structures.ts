@@ -26,6 +26,7 @@ import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
 import { lenientMode, strictMode, takesSameValues } from "../target/core/strictness.ts";
+import { withFreeCheckNames } from "../target/free-check-names.ts";
 import type { Target } from "../target/target.ts";
 import { duplicateIn, isMissingTable, refusalIn } from "../target/target-errors.ts";
 import { type CopyColumns, copyColumns } from "./core/columns.ts";
@@ -132,7 +133,7 @@ export async function prepareTargetTable(
       });
       for (const note of notes) options.log?.warn("the statement differs in the target", { note, table: textOf(name) });
       // MySQL needs a default schema to report a function that generated columns cannot use (MD5).
-      await target.ddl(bytesOf(sql), { signal, schema: route.schema });
+      await withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { signal, schema: route.schema }));
     }
     const exact = floatDefaults.map(([column, value]) => `ALTER COLUMN ${quoteIdentifier(bytesOf(column))} SET DEFAULT ${value}`);
     if (exact.length > 0) await target.ddl(`ALTER TABLE ${name} ${exact.join(", ")}`, { signal, assignments: asInSource });

@@ -148,6 +148,12 @@ export const commonErrors = {
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
     "No action is needed if you intend this. Otherwise please add the missing filter or key, or drop the foreign key that cascades in the target.",
   ),
+  misreadPartitions: check(
+    26132,
+    (table: string) =>
+      `rows of ${table} may land in other partitions, or be refused: MySQL misreads non-ASCII partition values of a column that is not UTF-8`,
+    "Please convert the column to utf8mb4 in the source, or create the table in the target without partitions.",
+  ),
   targetTrigger: check(
     26112,
     (trigger: string, table: string) =>

@@ -373,6 +373,28 @@ test("to MySQL: long texts stay unique", async () => {
   await expect(mysql.sql("INSERT INTO d.t (v) VALUES ('A ')")).rejects.toMatchObject({ errno: 1062 });
 });
 
+test("to MySQL 8.0: an insert may omit the same columns as in the source", async () => {
+  const logged = `ALTER TABLE t ADD b LONGBLOB NOT NULL DEFAULT (X''), ADD s TEXT DEFAULT 'x', ADD n INT DEFAULT 1;
+    ALTER TABLE t ALTER s DROP DEFAULT, ALTER n DROP DEFAULT`;
+  expect(await warningsOf(await prepare(mariadb, mysql8, { copied: twoRows, logged }))).toEqual([]);
+  await mysql8.sql("INSERT INTO d.t (k) VALUES (9)");
+  expect(await mysql8.sql("SELECT LENGTH(b) b, s, n FROM d.t WHERE k = 9")).toEqual([{ b: "0", s: null, n: null }]);
+});
+
+test("from MySQL: a dropped column leaves the unique keys that it was part of", async () => {
+  const copied =
+    "CREATE TABLE t (a INT, b INT, c INT, e INT, PRIMARY KEY (a, b), UNIQUE u (b, c), UNIQUE v (b, e)); INSERT t VALUES (1, 2, 3, 4)";
+  expect(await warningsOf(await prepare(mysql, other, { copied, logged: "ALTER TABLE t DROP b, DROP e" }))).toEqual([]);
+});
+
+test("between families: a new column that the target cannot place stops the task", async () => {
+  const config = await prepare(mariadb, mysql, { copied: twoRows, logged: "ALTER TABLE t ADD b INT" });
+  await catchUp(config);
+  await mysql.sql("ALTER TABLE d.t DROP b");
+  await mariadb.sql("ALTER TABLE d.t ADD c INT DEFAULT 1 AFTER b");
+  await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
+});
+
 test("to MySQL 8.0: a delete cascades into a table that was copied before its parent", async () => {
   await check(mariadb, mysql8, { copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1)`, logged: "DELETE FROM p WHERE id = 1" });
 });

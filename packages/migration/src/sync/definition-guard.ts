@@ -9,7 +9,7 @@
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
-import { cascadeRisks, memberRisks, valueRisks } from "../check/core/value-risks.ts";
+import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
 import { listTables, logsCascades } from "../copy/source.ts";
@@ -261,6 +261,7 @@ async function warningsOf(
   return [
     ...warnings,
     ...valueRisks(own.definition, there, target.isTiDB, own.flavor !== target.flavor),
+    ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
     ...memberRisks(own.definition, there),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
     ...filterRisks(own.definition, there, hasCascades),

@@ -29,6 +29,7 @@ import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { retiredBy } from "../shard/core/change.ts";
 import { tableName } from "../shard/core/group.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
+import { withFreeCheckNames } from "../target/free-check-names.ts";
 import { alterForMariadb, withFreeKeyNames } from "./core/alter-for-mariadb.ts";
 import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
@@ -294,7 +295,8 @@ export class RebuiltDdl {
         tables,
         ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
         isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
-        execute: (hasRun) => target.ddl(bytesOf(sql), { signal, schema, assignments, hasRun, expects: wasThereErrors }),
+        execute: (hasRun) =>
+          withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { signal, schema, assignments, hasRun, expects: wasThereErrors })),
       },
       signal,
     );

@@ -59,6 +59,8 @@ function obstacle({ changes }: AlterTable, columns: readonly { readonly name: st
   for (const change of changes) {
     if (change.kind === "convertPartitionToTable") return `the target already has a table named ${change.table.name}; rename or drop it`;
     if (change.kind === "convertTableToPartition") return `the target already has a partition named ${change.partition}; drop it`;
+    if (change.kind === "addColumn" && !present.has(change.column.name.toLowerCase()))
+      return `the target cannot add ${quoteIdentifier(change.column.name)}, since it has or lacks something that the statement names; add it there`;
     const [[from], [to]] = [retiredBy(change), givenBy(change)];
     if (from === undefined || to === undefined || !present.has(from) || given.has(from)) continue;
     return present.has(to) && !retired.has(to)

@@ -283,10 +283,12 @@ export class Tables {
   /** Sequences are created only in MariaDB targets, but their counters are logged as rows. */
   async #isOmittedSequence({ schema, table, columns }: TableMap, signal: AbortSignal): Promise<boolean> {
     const { sourceFlavor, target, router } = this.#options;
-    if (sourceFlavor !== "mariadb" || target.flavor === "mariadb" || columns.length !== sequenceColumnCount) return false;
+    if (sourceFlavor !== "mariadb" || target.flavor === "mariadb" || !fitsSequence(columns)) return false;
     const route = router.route(schema, table);
     if ((await this.targetDefinition(route.schema, route.table, signal)) !== null) return false;
-    return (await this.#fromSource(schema, table, signal))?.options?.includes("SEQUENCE=1") === true;
+    // The source may have dropped or renamed it since.
+    const present = await this.#fromSource(schema, table, signal);
+    return present?.columns.length !== columns.length || present.options?.includes("SEQUENCE=1") === true;
   }
 
   async #resolveWanted(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
@@ -424,7 +426,13 @@ export class Tables {
   }
 }
 
-const sequenceColumnCount = 8;
+/** Four values of the sequence's own type, then its step, its cache, whether it cycles, and its round. */
+function fitsSequence(columns: TableMap["columns"]): boolean {
+  const { longlong, tiny } = columnType;
+  const own = columns[0]?.type;
+  const types = [own, own, own, own, longlong, longlong, tiny, longlong];
+  return columns.length === types.length && columns.every(({ type, nullable }, at) => type === types[at] && !nullable);
+}
 
 const columnNames = ({ columns }: TableDefinition): string => JSON.stringify(columns.map(({ name }) => name.toLowerCase()));
 

@@ -1,6 +1,6 @@
 import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { jsonRisks, valueRisks } from "./value-risks.ts";
+import { jsonRisks, partitionRisks, valueRisks } from "./value-risks.ts";
 
 function codes(columns: string, isTiDB = false, isOtherFamily = false): number[] {
   const table = parseCreateTable(`CREATE TABLE t (a INT, d DATE, ${columns}) ENGINE=InnoDB CHARSET=utf8mb4`, {
@@ -22,6 +22,15 @@ test.each(["concat(`a`,'/')", "week(`d`,3)", "date_format(`d`,'%Y/%m')"])("%s de
 
 test.each(["if(`a`, 1, 0.50)", "locate('e', `a`)"])("TiDB may compute %s differently from MySQL", (sql) => {
   expect([codes(`g TEXT AS (${sql})`), codes(`g TEXT AS (${sql})`, true)]).toEqual([[], [26106]]);
+});
+
+test.each([
+  ["latin1", "'Århus'", [26132]],
+  ["latin1", "'Odense'", []],
+  ["utf8mb4", "'Århus'", []],
+])("partitions of a %s column with the value %s", (charset, value, expected) => {
+  const sql = `CREATE TABLE t (town CHAR(9)) CHARSET ${charset} PARTITION BY LIST COLUMNS (town) (PARTITION ø VALUES IN (${value}))`;
+  expect(partitionRisks(parseCreateTable(sql, { flavor: "mysql", schema: "d" }), null).map(({ code }) => code)).toEqual(expected);
 });
 
 test("a name counts without its quotes", () => {

@@ -78,6 +78,17 @@ export function memberRisks({ schema, name }: TableDefinition, existing: TableDe
     .map((column) => dmErrors.unprintableMember([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
+/** For a task with MySQL on either side, which reads such values anew in the charset of each session that opens the table. */
+export function partitionRisks(source: TableDefinition, existing: TableDefinition | null): CodedError[] {
+  const { partitioning = "", columns } = existing ?? source;
+  const listed = /^\s*(?:RANGE|LIST)\s+COLUMNS\s*\(([^)]*)\)(.*)/is.exec(partitioning);
+  const [, names = "", values = ""] = listed ?? [];
+  const hasOtherCharset = columns.some(({ name, type }) => mentions(names, name) && !/^(?:utf8|binary)/.test(type.charset ?? "binary"));
+  const literals = values.match(/`[^`]*`|COMMENT = '(?:[^'\\]|\\.)*'|'(?:[^'\\]|\\.)*'/g) ?? [];
+  const isMisread = hasOtherCharset && literals.some((text) => text.startsWith("'") && /[^\0-~]/.test(text));
+  return isMisread ? [dmErrors.misreadPartitions([quoteTable(source.schema, source.name)])] : [];
+}
+
 /** For a source that does not log cascades. */
 export function cascadeRisks(source: TableDefinition, isMigrated: (schema: string, table: string) => boolean): CodedError[] {
   return (ignoresForeignKeys(source) ? [] : source.foreignKeys).flatMap(({ referencedSchema, referencedTable, onDelete, onUpdate }) => {

@@ -5,7 +5,26 @@ import type { AlteredTable } from "./explicit-alter.ts";
 type Change = AlterTable["changes"][number];
 
 export function alterForMariadb(statement: AlterTable, table: AlteredTable): AlterTable {
-  return withoutConvertedJson({ ...statement, changes: statement.changes.flatMap(withChecksApart) }, table);
+  const changes = [...statement.changes.flatMap(withChecksApart), ...shortenedKeys(statement, table)];
+  return withoutConvertedJson({ ...statement, changes }, table);
+}
+
+/** MySQL takes a dropped column out of a unique key. MariaDB refuses that, so the key is replaced. */
+function shortenedKeys({ changes }: AlterTable, { after, target }: AlteredTable): Change[] {
+  const droppedAs = (kind: "dropColumn" | "dropIndex" | "dropConstraint") =>
+    changes.flatMap((change) => (change.kind === kind ? [change.name.toLowerCase()] : []));
+  const [columns, keys] = [droppedAs("dropColumn"), [...droppedAs("dropIndex"), ...droppedAs("dropConstraint")]];
+  return target.indexes.flatMap(({ kind, name, parts }): Change[] => {
+    const losesColumn = parts.some(({ column }) => column !== null && columns.includes(column.toLowerCase()));
+    if ((kind !== "unique" && kind !== "primary") || parts.length === 1 || !losesColumn || keys.includes(name.toLowerCase())) return [];
+    const index = definitionToStatement(after).indexes.find((one) => (one.name ?? "PRIMARY") === name);
+    return index === undefined
+      ? []
+      : [
+          { kind: "dropIndex", name },
+          { kind: "addIndex", index },
+        ];
+  });
 }
 
 /**

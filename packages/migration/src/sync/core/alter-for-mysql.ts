@@ -18,9 +18,18 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
     ...statement,
     changes: statement.changes.flatMap((change) => [
       ...checkChanges(change, table),
-      ...withHashedKey(withLongDefault(change, table.target), table.after),
+      ...withHashedKey(withLongDefault(withNullDefault(change, table.after), table.target), table.after),
     ]),
   };
+}
+
+/** After DROP DEFAULT, MariaDB fills a nullable column with NULL, but MySQL would refuse an insert that omits it. */
+function withNullDefault(change: Change, { columns }: TableDefinition): Change {
+  if (change.kind !== "alterColumnDefault" || change.defaultSql !== undefined) return change;
+  const column = findColumn(columns, change.name);
+  return column?.nullable === true && column.generated === undefined && column.autoIncrement !== true
+    ? { ...change, defaultSql: "NULL" }
+    : change;
 }
 
 /** MySQL gives a TEXT or BLOB a default only together with its whole definition. */

@@ -169,6 +169,15 @@ export const toMysql: Record<string, History> = {
       CREATE TABLE c (id INT PRIMARY KEY, g INT, FOREIGN KEY (g) REFERENCES p (g))`,
     logged: "CREATE TABLE e (id INT PRIMARY KEY, g INT, FOREIGN KEY (g) REFERENCES p (g)); INSERT c VALUES (1, 1)",
   },
+  "checks of several tables have one name": {
+    copied: ["a", "b"].map((t) => `CREATE TABLE ${t} (n INT, CONSTRAINT Größer CHECK (n > 0)); INSERT INTO ${t} VALUES (1);`).join(""),
+    logged: `CREATE TABLE c (n INT, CONSTRAINT größer CHECK (n > 0)); CREATE TABLE e (n INT); ALTER TABLE e ADD CONSTRAINT Größer CHECK (n > 1);
+      ALTER TABLE c DROP CONSTRAINT größer; INSERT INTO c VALUES (0)`,
+  },
+  "sequences that are gone when their rows are read": {
+    copied: `${twoRows}; CREATE SEQUENCE q; CREATE SEQUENCE r`,
+    logged: "UPDATE t SET a = NEXTVAL(q) + NEXTVAL(r); RENAME TABLE q TO s; DO SETVAL(s, 5000); DROP SEQUENCE r, s",
+  },
   "UUID and INET values": {
     copied: "CREATE TABLE t (u UUID PRIMARY KEY, a INET6, b INET4); INSERT INTO t (u) VALUES (UUID())",
     logged: "DELETE FROM t; INSERT INTO t VALUES (UUID(), '2001:db8::', '10.0.0.0')",

@@ -76,6 +76,25 @@ test("the index of a foreign key may have other leading underscores, but no othe
   expect(differences(table("KEY _f (a)"), table("UNIQUE KEY f (a)"))).toHaveLength(2);
 });
 
+test("a full-text index without its parser is a difference", () => {
+  const table = (parser: string) => `(s text, FULLTEXT KEY f (s) ${parser})`;
+  expect(differences(["mysql", table("/*!50100 WITH PARSER `ngram` */")], ["mariadb", table("")])).toEqual([
+    "index f: definition is fulltext (s) WITH PARSER ngram in the source and fulltext (s) in the target",
+  ]);
+});
+
+test("members that MariaDB prints in hex are compared by value", () => {
+  const table = (one: string, many: string) =>
+    ["mariadb", `(e enum('no','sí') CHARSET binary DEFAULT ${one}, s set('a','b','c') CHARSET binary DEFAULT ${many})`] as const;
+  expect(differences(table("'sí'", "'a,c'"), table("x'73c3ad'", "x'612c63'"))).toEqual([]);
+  expect(differences(table("'sí'", "'b'"), table("x'6e6f'", "x'612c63'"))).toHaveLength(2);
+});
+
+test("a nullable column without a default is a difference if the target would refuse an insert", () => {
+  expect(differences(["mysql", "(a int)"], ["mariadb", "(a int DEFAULT NULL)"])).toEqual([]);
+  expect(differences(["mariadb", "(a int DEFAULT NULL)"], ["mysql", "(a int)"])).toHaveLength(1);
+});
+
 test("a column that TiDB cannot hide is a difference", () => {
   const parse = (word: string) => parseCreateTable(`CREATE TABLE t (a int, b int ${word})`, { flavor: "mysql", schema: "s" });
   expect(definitionDifferences(parse("INVISIBLE"), parse(""), { source: "mysql", target: "tidb" })).toEqual([

@@ -161,13 +161,18 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
     charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
     collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
     nullability: generated !== undefined ? undefined : column.nullable ? "NULL" : "NOT NULL",
-    default: defaultText(column, isSameFamily),
+    default: defaultText(column, isSameFamily) ?? (getsDefaultNull(column, families) ? "NULL" : undefined),
     "automatic value": column.autoIncrement ? "AUTO_INCREMENT" : column.onUpdateSql && "ON UPDATE",
     generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
     visibility: column.invisible ? "INVISIBLE" : undefined,
     comment: column.comment,
     attributes: isSameFamily ? column.attributes?.join(" ") : undefined,
   };
+}
+
+/** MySQL's DROP DEFAULT leaves a nullable column without any. MariaDB has no statement for that, and takes every insert that MySQL took. */
+function getsDefaultNull({ nullable }: ColumnDefinition, { source, target }: Families): boolean {
+  return nullable && source === "mysql" && target === "mariadb";
 }
 
 const computed = "an expression";
@@ -182,8 +187,9 @@ function collationOf(collation: string, { source, target }: Families): string {
 function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefinition, isSameFamily: boolean): string | undefined {
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
-  const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*)\)$/s, "$1");
+  const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
+  if (bare === "x''") return "''";
   const holdsBytes = /binary$|blob$/.test(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
@@ -191,7 +197,8 @@ function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefin
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
 }
 
-function indexText({ kind, parts, invisible, using }: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
+function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
+  const { kind, parts, invisible, using, options = [] } = index;
   const isSameFamily = families.source === families.target;
   const texts = parts.flatMap(({ column, expression = "", prefixLength, descending }) => {
     // MySQL keeps a whole TEXT unique by a key on its hash.
@@ -201,7 +208,8 @@ function indexText({ kind, parts, invisible, using }: IndexDefinition, columns: 
     return [`${name.toLowerCase()}${prefix}${descending && families.target !== "tidb" ? " DESC" : ""}`];
   });
   const method = isSameFamily && using === "hash" ? " USING HASH" : "";
-  return `${kind} (${texts.join()})${method}${invisible ? " invisible" : ""}`;
+  const parser = options.find((option) => option.startsWith("WITH PARSER"))?.replaceAll("`", "");
+  return `${kind} (${texts.join()})${method}${parser === undefined ? "" : ` ${parser}`}${invisible ? " invisible" : ""}`;
 }
 
 /** The method, and the partitions' names and values. Those of system versioning come and go with each server's own history. */

@@ -61,6 +61,12 @@ function canonicalValue(value: string, isNumber: boolean, type: ColumnType, flav
     )
       .map((pair) => String.fromCharCode(Number.parseInt(pair, 16)))
       .join("");
+  // MariaDB 11.8 prints the members of a binary ENUM or SET in hex.
+  if (isHex && type.members !== undefined) {
+    const text = new TextDecoder().decode(Uint8Array.from(hexText(), (character) => character.charCodeAt(0)));
+    const names = type.name === "set" ? text.split(",") : [text];
+    if (names.every((name) => type.members?.includes(name))) return text;
+  }
   const digits = isHex ? BigInt(value).toString() : value.trim();
   if (integers.has(type.name)) {
     const rounded = decimalText(digits, 0);

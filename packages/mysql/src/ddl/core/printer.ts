@@ -320,6 +320,8 @@ class Printer {
   #default(sql: string, type: TypeSpec): string {
     if (this.#dialect === "mariadb") return sql.startsWith("(") ? this.#expression(sql) : sql;
     if (!plainDefault.test(sql)) return `(${sql})`;
+    // MySQL 8.0 stores an empty hex string in an expression as `0x`, and then takes that for a column.
+    if (/^\(?x''\)?$/i.test(sql)) return this.#default("_binary''", type);
     // MySQL: a literal default of a BLOB, TEXT, JSON or GEOMETRY column has to be an expression.
     if (needsExpression(type.name) && sql !== "NULL" && !sql.startsWith("(")) return `(${sql})`;
     return fittedNow(sql, type);
