@@ -180,6 +180,11 @@ describe.each([
     expect(await problems([{ schema: "shop", table: "ord" }])).toBe("");
     const byPattern = subtask({ mode: "full", blockAllowList: only("shop*") }, { user: "few", password: "few" });
     expect((await problemsOf(byPattern)).join()).toContain("databases that the account cannot see are not copied");
+    if (name !== "MySQL") return;
+    await server.sql(`SET GLOBAL partial_revokes = 1; GRANT SELECT, RELOAD, REPLICATION CLIENT ON *.* TO few;
+      REVOKE SELECT ON shop_2.* FROM few; REVOKE SELECT ON mysql.* FROM few; REVOKE SELECT ON lost.* FROM few`);
+    expect((await problemsOf(byPattern)).join().match(/without SELECT on \S+/g)).toEqual(["without SELECT on `shop_2`.*,"]);
+    await server.sql("DROP USER few; SET GLOBAL partial_revokes = 0");
   });
 
   test("a task that keeps the records of an earlier copy says what it will not copy", async () => {

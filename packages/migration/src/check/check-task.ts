@@ -19,7 +19,7 @@ import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { routedTables } from "../filter/core/table-selection.ts";
+import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
@@ -408,10 +408,12 @@ async function dumpPrivilegeProblems(
     : warn(
         "without SELECT on *.*, databases that the account cannot see are not copied; list them by name in `do-dbs` to have them checked",
       );
-  if (areListed(doTables.map(({ table }) => table))) return problems;
-  for (const schema of new Set(tables.map((table) => table.schema)))
-    if (!grants.has("SELECT", schema))
-      problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`));
+  const { filter } = selectionOf(subtask);
+  const revoked = grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
+  const visible = new Set(tables.map((table) => table.schema));
+  const unlisted = areListed(doTables.map(({ table }) => table)) ? [] : [...visible].filter((schema) => !grants.has("SELECT", schema));
+  for (const schema of new Set([...revoked.filter((each) => !visible.has(each)), ...unlisted]))
+    problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`));
   return problems;
 }
 

@@ -7,6 +7,8 @@ import { createLexer, type SqlToken } from "@skein/mysql";
 export interface Grants {
   /** Everywhere; or on a schema; or on a table. A privilege on some columns only does not count. */
   has(privilege: string, schema?: string, table?: string): boolean;
+  /** Those that a partial revoke takes out of a global privilege. */
+  schemasWithout(privilege: string): string[];
 }
 
 interface Grant {
@@ -50,6 +52,7 @@ export function parseGrants(lines: readonly string[]): Grants {
       if (!granted.some((grant) => covers(grant, privilege, schema, table))) return false;
       return schema === undefined || !revoked.some((grant) => grant.schema !== "*" && covers(grant, privilege, schema, table));
     },
+    schemasWithout: (privilege) => revoked.filter((grant) => covers(grant, privilege, grant.schema)).map(({ schema }) => schema),
   };
 }
 
