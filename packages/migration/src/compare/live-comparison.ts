@@ -25,7 +25,7 @@ export interface LiveOptions extends CatalogOptions {
   /** After a scan, a table rests for this multiple of the time that it took. */
   readonly scanRestFactor: number;
   /** Makes each scan a sample. */
-  readonly firstRows?: number | undefined;
+  readonly isSample?: boolean;
   /** Awaited between the ranges of a scan, with the time that the last one took. */
   readonly rest?: (workedMs: number, signal: AbortSignal) => Promise<void>;
 }
@@ -175,11 +175,11 @@ export class LiveComparison {
   }
 
   async #scan(table: ComparedTable, ledger: Ledger, look: Look, signal: AbortSignal): Promise<void> {
-    const { world, firstRows, rest } = this.#options;
+    const { world, isSample, rest } = this.#options;
     let startedMs = world.clock.monotonicMs();
     const { differences, isComplete } = await this.#comparer.scan(table, signal, {
       counts: (each) => this.#counts(table, ledger, each),
-      firstRows,
+      isSample,
       betweenRanges: async () => {
         await rest?.(world.clock.monotonicMs() - startedMs, signal);
         startedMs = world.clock.monotonicMs();

@@ -23,13 +23,16 @@ export interface CompareLimits {
 export interface ScanOptions {
   /** Other differences are not kept. */
   readonly counts?: (difference: Difference) => boolean;
-  /** Only about this many rows: those with the lowest keys, or without short ranges, those that each side lists first. */
-  readonly firstRows?: number | undefined;
+  /** Only the rows with the lowest and the highest keys. */
+  readonly isSample?: boolean | undefined;
   readonly betweenRanges?: () => Promise<void>;
 }
 
 const usualLimits: CompareLimits = { rangeRowsMax: 20_000, heldBytesMax: 16 * 1024 * 1024 };
 const firstRangeRows = 500;
+export const sampleRows = 20_000;
+/** Rows cost more one by one than in ranges. */
+const sampleKeys = 2000;
 const sampleKeysPerLookup = 500;
 /** A value that the other table's charset or type cannot hold. */
 const unfitKeyErrors = [1267, 1270, 1271, 1292, 1300, 1525, 3854, 3988];
@@ -56,12 +59,11 @@ export class RowComparer {
   async scan(
     table: ComparedTable,
     signal: AbortSignal,
-    { counts = () => true, firstRows, betweenRanges }: ScanOptions = {},
+    { counts = () => true, isSample, betweenRanges }: ScanOptions = {},
   ): Promise<Findings> {
-    const isByKeys = firstRows !== undefined && !table.hasShortRanges;
     const differences: Difference[] = [];
     let heldBytes = 0;
-    for await (const { found, isLast } of isByKeys ? this.#byKeys(table, firstRows, signal) : this.#byRanges(table, firstRows, signal)) {
+    for await (const { found, isLast } of isSample === true ? this.#sample(table, signal) : this.#byRanges(table, undefined, signal)) {
       for (const difference of found.differences.filter(counts)) {
         differences.push(difference);
         heldBytes += sizeOf(difference);
@@ -82,10 +84,16 @@ export class RowComparer {
     }
   }
 
-  async *#byKeys(table: ComparedTable, rows: number, signal: AbortSignal): AsyncGenerator<Portion> {
+  /** The highest keys are usually the rows that replication wrote last. */
+  async *#sample(table: ComparedTable, signal: AbortSignal): AsyncGenerator<Portion> {
+    const isFindable = table.isKeyUnique && table.isKeyIndexed;
+    if (table.hasShortRanges)
+      for await (const { found, isLast } of this.#byRanges(table, sampleRows, signal)) yield { found, isLast: isLast && !isFindable };
+    if (!isFindable) return;
     const listed = new Set<RowKey>();
-    for (const side of [...table.sources, table.target]) {
-      const share = side === table.target ? rows : Math.ceil(rows / table.sources.length);
+    // Without ranges, only the target's own keys lead to rows that the sources lack.
+    for (const side of table.hasShortRanges ? table.sources : [...table.sources, table.target]) {
+      const share = side === table.target ? sampleKeys : Math.ceil(sampleKeys / table.sources.length);
       const result = await this.#servers.at(side.server).pool.query(someKeysSql(table, side, share), signal);
       for (const values of result.rows) listed.add(keyFrom(table, values));
     }

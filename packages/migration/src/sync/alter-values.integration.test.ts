@@ -274,9 +274,9 @@ describe("the rows of a table", () => {
   const differing = (id: number) => [
     { code: 36174, detail: expect.stringContaining(`id="${id}": different: v is "${id}" in the source and "0" in the target`) },
   ];
-  async function spoilt(rows: number, logged: string) {
+  async function spoilt(rows: number, logged: string, id = rows) {
     const config = await prepare(source, target, { copied: numbered(rows), logged });
-    await target.sql(`UPDATE d.t SET v = 0 WHERE id = ${rows}`);
+    await target.sql(`UPDATE d.t SET v = 0 WHERE id = ${id}`);
     return config;
   }
 
@@ -345,18 +345,22 @@ describe("the rows of a table", () => {
   });
 
   test("are sampled if it is large, also if the target has none", async () => {
-    const config = await prepare(source, target, { copied: numbered(20_100), logged: "DO 0" });
+    const config = await prepare(source, target, { copied: numbered(22_100), logged: "DO 0" });
     await target.sql("TRUNCATE d.t");
-    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(20000 found)") }]);
+    expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(22000 found)") }]);
+  });
+
+  test("are sampled at its end too", async () => {
+    expect(await warningsOf(await spoilt(22_100, "DO 0"))).toMatchObject(differing(22_100));
   });
 
   test("are sampled by their keys if one range would hold them all", async () => {
     const copied = `CREATE TABLE t (tenant INT, at DATETIME, PRIMARY KEY (tenant, at));
       INSERT t SELECT 1, FROM_UNIXTIME(seq) FROM seq_1_to_20100`;
     const config = await prepare(source, target, { copied, logged: "DO 0" });
-    await target.sql("DELETE FROM d.t ORDER BY tenant DESC, at DESC LIMIT 1");
+    await target.sql("DELETE FROM d.t WHERE at = FROM_UNIXTIME(10000)");
     expect(await warningsOf(config), "beyond the sample").toEqual([]);
-    await target.sql("UPDATE d.t SET tenant = 0 ORDER BY tenant, at LIMIT 1");
+    await target.sql("UPDATE d.t SET tenant = 0 ORDER BY tenant DESC, at DESC LIMIT 1");
     expect(await warningsOf(config)).toMatchObject([{ code: 36174, detail: expect.stringContaining("(2 found)") }]);
   });
 
@@ -375,7 +379,7 @@ describe("the rows of a table", () => {
   });
 
   test("beyond the sample are compared only if it was rebuilt, also by the next worker", async () => {
-    const config = await spoilt(20_001, "ALTER TABLE t ADD n INT");
+    const config = await spoilt(22_001, "ALTER TABLE t ADD n INT", 20_001);
     expect(await warningsOf(config)).toEqual([]);
     await source.sql("ALTER TABLE d.t MODIFY id BIGINT");
     const held = Promise.withResolvers<void>();

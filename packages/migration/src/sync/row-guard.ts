@@ -13,6 +13,7 @@ import { type ComparedTable, canBeSampled, nameOf } from "../compare/core/compar
 import { describeDifference } from "../compare/core/rows.ts";
 import { type Scope, scopeOfTask } from "../compare/core/scope.ts";
 import { type Confirmed, LiveComparison } from "../compare/live-comparison.ts";
+import { sampleRows } from "../compare/row-comparer.ts";
 import { createServers, type Servers } from "../compare/servers.ts";
 import { settle } from "../compare/task-comparison.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
@@ -42,9 +43,6 @@ export interface RowGuardOptions {
 type Finding = CodedError | "equal" | "unknown";
 
 const gently = { keysOnly: false, lookupKeysMax: 500, lanes: 1, scanRestFactor: 0 };
-const sampleRows = 20_000;
-/** Rows cost more one by one than in ranges. */
-const sampleKeys = 2000;
 /** The comparison rests this many times as long as it has worked. */
 const restFactor = 3;
 const restMsMax = 20_000;
@@ -156,11 +154,11 @@ export class RowGuard {
     const sharesTarget = isRouted || config.shardMode !== "" || config.filters.length > 0 || ((await subtasks?.())?.length ?? 1) > 1;
     const ends = async () => [await this.#caughtUp(servers, signal)];
     const scopes = [this.#scope((id) => id === pairing.id)];
-    const firstRows = isWhole ? undefined : pairing.table?.hasShortRanges === true ? sampleRows : sampleKeys;
+    const isSample = !isWhole;
     const rest = (workedMs: number, own: AbortSignal) => this.#rest(workedMs, own);
     // Each change of a parent would start the scan again. A cascade that is on its way has arrived by the second look.
     const alone = { ...pairing, ancestors: [] };
-    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, firstRows, rest, ...gently }, [alone]);
+    const live = new LiveComparison({ world, servers, scopes, starts: await ends(), sharesTarget, isSample, rest, ...gently }, [alone]);
     live.tables.get(pairing.id)?.ledger.changeAll();
     await settle(live, ends, signal);
     if (live.open.length === 0) return isWhole ? "equal" : "unknown";

@@ -34,9 +34,12 @@ export function nextBoundSql(table: ComparedTable, side: Side, after: TextRow | 
   return `SELECT ${list("select")} FROM ${side.sql} WHERE ${where} ORDER BY ${list("sql")} LIMIT 1 OFFSET ${rows - 1}`;
 }
 
-/** Selects the keys of the first rows in whatever order costs least. */
+/** Selects a source's highest keys. The target's index may sort otherwise, so it gives those that cost least. */
 export function someKeysSql(table: ComparedTable, side: Side, rows: number): ByteString {
-  return `SELECT ${table.key.map((at) => side.columns[at]?.select).join(",")} FROM ${side.sql} LIMIT ${rows}`;
+  const columns = table.key.flatMap((at) => side.columns[at] ?? []);
+  const stored = columns.filter(({ constant }) => constant === null).map(({ sql }) => `${side.sql}.${sql} DESC`);
+  const order = side === table.target ? "" : ` ORDER BY ${stored.join(",")}`;
+  return `SELECT ${columns.map(({ select }) => select).join(",")} FROM ${side.sql}${order} LIMIT ${rows}`;
 }
 
 /** Spelled out, because servers use no index for `(a, b) > (1, 2)`. */
