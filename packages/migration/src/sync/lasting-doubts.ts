@@ -9,7 +9,8 @@ import {
   type TableDefinition,
   type TrackedChange,
 } from "@skein/mysql";
-import { cascadeRisks, columnRisks, mentions } from "../check/core/value-risks.ts";
+import { mentions } from "../check/core/generated-risks.ts";
+import { cascadeRisks, columnRisks } from "../check/core/value-risks.ts";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
