@@ -23,12 +23,17 @@ test.each([
   [["SAVEPOINT `a`", "rows", "SAVEPOINT `b`", "rows", "ROLLBACK TO `a`", "rows", "ROLLBACK TO `A`"], []],
   [["SAVEPOINT `s`", "rows", "SAVEPOINT `s`", "rows", "ROLLBACK TO `s`"], [1]],
   [
-    ["rows", "SAVEPOINT `s`", "rows", "RELEASE SAVEPOINT `s`", "ROLLBACK TO `s`"],
+    ["rows", "SAVEPOINT `s`", "rows", "RELEASE SAVEPOINT `s`"],
     [1, 2],
   ],
+  [["rows", 'SAVEPOINT "a""b"', "rows", 'ROLLBACK TO `a"b`'], [1]],
   [["rows", "SAVEPOINT `odd``name`", "rows", "ROLLBACK WORK TO SAVEPOINT `odd``name`"], [1]],
   [["rows", 'SAVEPOINT "é 1"', "rows", 'SAVEPOINT "é 2"', "rows", 'ROLLBACK TO "E 1"'], [1]],
   [["rows", "savepoint s", "rows", "rollback to s"], [1]],
 ])("of %j the rows %j count", (steps, expected) => {
   expect(kept(...steps)).toEqual(expected);
+});
+
+test("a rollback to an unknown savepoint stops the task", () => {
+  expect(() => kept("rows", "SAVEPOINT `s`", "rows", "RELEASE SAVEPOINT `s`", "ROLLBACK TO `s`")).toThrow(/names no savepoint/);
 });

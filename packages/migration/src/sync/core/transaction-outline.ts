@@ -4,6 +4,8 @@
  *
  *   begin ─ rows 1 ─ SAVEPOINT s ─ rows 2 ─ rows 3 ─ ROLLBACK TO s ─ rows 4 ─ commit     rows 1 and 4 count
  */
+import { dmErrors } from "../../errors.ts";
+
 export class TransactionOutline {
   #rowsEvents = 0;
   #savepoints: { readonly name: string; readonly rowsEvents: number }[] = [];
@@ -20,14 +22,13 @@ export class TransactionOutline {
     return ++this.#rowsEvents;
   }
 
-  /** `SAVEPOINT`, `RELEASE SAVEPOINT`, `ROLLBACK TO`, as logged. */
+  /** `SAVEPOINT`, `RELEASE SAVEPOINT`, `ROLLBACK TO`, as logged. Throws if the rows that a rollback undid are unknown. */
   addSavepoint(sql: string): void {
     const match = form.exec(sql);
     if (match === null) return;
     const verb = (match[1] as string).toLowerCase();
     // Servers compare these names without regard to case and accents.
-    const name = (match[2] ?? match[3] ?? match[4] ?? "")
-      .replaceAll("``", "`")
+    const name = (match[2]?.replaceAll("``", "`") ?? match[3]?.replaceAll('""', '"') ?? match[4] ?? "")
       .normalize("NFD")
       .replaceAll(/[\u0300-\u036f]/g, "")
       .toLowerCase();
@@ -39,6 +40,8 @@ export class TransactionOutline {
       const isRelease = verb.startsWith("release");
       this.#savepoints = this.#savepoints.slice(0, isRelease ? at : at + 1);
       if (!isRelease && rowsEvents < this.#rowsEvents) this.#undone.push({ from: rowsEvents + 1, to: this.#rowsEvents });
+    } else if (verb.startsWith("rollback")) {
+      throw dmErrors.binlogEvent([`${sql} names no savepoint of its transaction, so the rows that it undid are unknown`]);
     }
   }
 
