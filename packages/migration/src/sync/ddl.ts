@@ -103,7 +103,8 @@ export class DdlHandler {
       definitions.mark(concernedNames(outline, event.schema));
       warnOfFilteredRows(this.#options, outline, event);
     }
-    if (outline?.what.endsWith("database") === true) definitions.markSchemas();
+    if (outline?.what.endsWith("database") === true)
+      definitions.markSchemas(outline.what === "drop database" || outline.orReplace ? (outline.names[0]?.schema ?? null) : null);
     if (outline?.what === "create table" && !outline.saysCharset) await this.#learnCharset(outline, event, signal);
     await this.#steps.begin(event, signal);
     const outcome = await (shards === null

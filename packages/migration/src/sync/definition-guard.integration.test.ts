@@ -54,6 +54,20 @@ test("a MEMORY table is a warning, since a restart of the target would empty it"
   expect(await warningsOf(config)).toMatchObject([{ code: 26118 }]);
 });
 
+test("what was known of a table ends with its schema", async () => {
+  const config = await prepare(source, target, { copied: "CREATE TABLE t (a INT) ENGINE=MEMORY", logged: "DO 0" });
+  const running = start(config);
+  try {
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toHaveLength(1);
+    await source.sql("DROP DATABASE d");
+    await synced(running, config);
+    expect(await comparedWarnings(running)).toEqual([]);
+  } finally {
+    await running.kill();
+  }
+});
+
 test("a trigger that the target gets while the task runs is a warning", async () => {
   const config = await prepare(source, target, { copied: "CREATE TABLE `tä` (a INT PRIMARY KEY)", logged: "DO 0" });
   const running = start(config);

@@ -87,9 +87,10 @@ export class DefinitionGuard {
     }
   }
 
-  /** Call before a statement creates, alters or drops a schema. */
-  markSchemas(): void {
+  /** Call before a statement creates, alters or drops a schema. `emptied` loses its tables without the statement naming them. */
+  markSchemas(emptied: string | null): void {
     this.#schemasMark = {};
+    if (emptied !== null) this.mark([...this.#known.values()].filter(({ schema }) => schema === emptied));
   }
 
   /** Call whenever the applied position has moved. */
