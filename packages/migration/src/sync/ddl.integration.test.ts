@@ -339,6 +339,34 @@ describe.each([
     }
   });
 
+  test("a routed table loses the constraints that the source drops by its own generated names", async () => {
+    const route = { schemaPattern: "s", tablePattern: "c", targetSchema: "s", targetTable: "kid" };
+    const config = testSubtask(source, target, {
+      name: "names",
+      routes: [{ ...route, extractTable: null, extractSchema: null, extractSource: null }],
+    });
+    await source.sql("DROP DATABASE IF EXISTS s");
+    await target.sql("DROP DATABASE IF EXISTS s");
+    const running = start(config);
+    try {
+      await synced(running, config);
+      const key = (column: string) => `FOREIGN KEY (${column}) REFERENCES p (id) ON DELETE CASCADE`;
+      await source.sql(`CREATE DATABASE s; USE s; CREATE TABLE p (id INT PRIMARY KEY);
+        CREATE TABLE c (a INT, b INT, e INT, f INT, ${key("a")}, CHECK (f > 0)); ALTER TABLE c ADD ${key("b")}; ALTER TABLE c ADD ${key("e")};
+        ALTER TABLE c DROP FOREIGN KEY c_ibfk_2; ALTER TABLE c DROP CONSTRAINT ${family === "MySQL" ? "c_chk_1" : "CONSTRAINT_1"};
+        ALTER TABLE c DROP FOREIGN KEY c_ibfk_1`);
+      await synced(running, config);
+      const shown = async () => (await target.sql("SHOW CREATE TABLE s.kid"))[0]?.["Create Table"]?.match(/FOREIGN KEY \S+|CHECK/g);
+      expect(await shown()).toEqual(["FOREIGN KEY (`e`)"]);
+      await target.sql("ALTER TABLE s.kid DROP FOREIGN KEY kid_ibfk_3");
+      await source.sql("ALTER TABLE s.c ADD g INT; ALTER TABLE s.c DROP FOREIGN KEY c_ibfk_3");
+      await synced(running, config);
+      expect(await shown()).toBeNull();
+    } finally {
+      await running.kill();
+    }
+  });
+
   test("a rename does not overwrite a table that exists only in the target", async () => {
     const config = testSubtask(source, target, { name: "stranger" });
     const running = start(config);

@@ -36,7 +36,7 @@ import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
 import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
-import { ReadBack } from "./read-back.ts";
+import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
@@ -258,7 +258,9 @@ export class DdlHandler {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);
     }
-    const way = this.#way(outline, names, logged);
+    let way = this.#way(outline, names, logged);
+    if (way.kind === "asWritten" && (await this.#dropsByOtherName(outline, event, signal)))
+      way = { kind: "rebuilt", why: "the target has other names for the table's constraints" };
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
@@ -317,6 +319,13 @@ export class DdlHandler {
   async #createsNothing({ what, ifExists }: StatementOutline, [table]: readonly PlaceName[], signal: AbortSignal): Promise<boolean> {
     if (this.#options.flavor !== "mysql" || !what.startsWith("create table") || !ifExists || table === undefined) return false;
     return !this.#steps.isRepeat && (await this.#readBack.isThere(table, signal));
+  }
+
+  async #dropsByOtherName(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {
+    const [table] = existing(outline, event.schema);
+    if (outline.what !== "alter table" || table === undefined || !/\bDROP\s+(?:FOREIGN|CHECK|CONSTRAINT)\b/i.test(event.sql)) return false;
+    await this.#readBack.track(table, nameAfter(table, renamesOf(outline, event.schema)), signal);
+    return hasOtherNames(await this.#readBack.before([table], signal));
   }
 
   async #areThere(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {

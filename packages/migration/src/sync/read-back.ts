@@ -3,6 +3,7 @@
  * column, a table created in advance), the tracker interprets the statement instead.
  */
 
+import { isCodedError } from "@skein/base";
 import {
   type ColumnDefinition,
   type DdlStatement,
@@ -16,6 +17,7 @@ import type { Router } from "../filter/core/router.ts";
 import type { Target } from "../target/target.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 import { defaultValue } from "./core/column-defaults.ts";
+import { withSourceNames } from "./core/source-names.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { Tables } from "./tables.ts";
@@ -71,18 +73,25 @@ export class ReadBack {
   }
 
   async after(names: readonly PlaceName[], before: Before, followed: Followed, signal: AbortSignal): Promise<TrackedChange[]> {
-    const { tracker, tables } = this.#options;
+    const { tracker, tables, router } = this.#options;
     tables.forget();
     if (names.length === 0) return this.#follow(followed);
     const wasSame = [...before.values()].every(({ tracked, target }) =>
       tracked === undefined ? target === null : target !== null && hasSameColumns(tracked, target),
     );
     if (!wasSame) return this.#follow(followed);
+    const found = [];
+    for (const place of names)
+      found.push({ place, tracked: tracker.table(place.schema, place.name), there: await this.#fromTarget(place, signal) });
+    const mayDiffer =
+      found.some(({ there }) => there !== null && there.foreignKeys.length + there.checks.length > 0) &&
+      (names.some(({ schema, name }) => router.route(schema, name).table !== name) || hasOtherNames(before));
+    const knowsNames = mayDiffer && this.#tryFollow(followed);
     const changes: TrackedChange[] = [];
-    for (const { schema, name } of names) {
-      const tracked = tracker.table(schema, name);
-      const table = await this.#fromTarget({ schema, name }, signal);
-      if (table !== null) {
+    for (const { place, tracked, there } of found) {
+      const { schema, name } = place;
+      if (there !== null) {
+        const table = knowsNames ? withSourceNames(there, tracker.table(schema, name) ?? there) : there;
         tracker.setTable(table);
         changes.push(tracked === undefined ? { kind: "tableCreated", table } : { kind: "tableAltered", table, before: tracked });
       } else if (tracked !== undefined) {
@@ -113,6 +122,17 @@ export class ReadBack {
     ]);
   }
 
+  /** False if the tracker cannot interpret the statement, since it knows less than the server. */
+  #tryFollow(followed: Followed): boolean {
+    try {
+      this.#follow(followed);
+      return true;
+    } catch (error) {
+      if (isCodedError(error)) return false;
+      throw error;
+    }
+  }
+
   /** Under the source's names, without the columns that the route adds. */
   async #fromTarget({ schema, name }: PlaceName, signal: AbortSignal): Promise<TableDefinition | null> {
     const { router, tables, tracker } = this.#options;
@@ -137,6 +157,14 @@ export class ReadBack {
       foreignKeys,
     };
   }
+}
+
+/** Whether the target knows a foreign key or a check by another name than the source. */
+export function hasOtherNames(before: Before): boolean {
+  const namesOf = ({ foreignKeys, checks }: TableDefinition) => JSON.stringify([...foreignKeys, ...checks].map(({ name }) => name).sort());
+  return [...before.values()].some(
+    ({ tracked, target }) => tracked !== undefined && target !== null && namesOf(tracked) !== namesOf(target),
+  );
 }
 
 /** Whether values that fit one fit the other, and read the same. */
