@@ -161,5 +161,6 @@ export { SqlParseError } from "./query/core/errors.ts";
 export { parseSql, parseSqlExpression, parseSqlQuery } from "./query/core/parse-sql.ts";
 export { qualifyTables } from "./query/core/qualify-tables.ts";
 export { reservedWords } from "./query/core/reserved-words.ts";
+export { isSameExpression } from "./query/core/same-expression.ts";
 export { type StatementShape, statementShape } from "./query/core/statement-shape.ts";
 export { subexpressions } from "./query/core/subexpressions.ts";

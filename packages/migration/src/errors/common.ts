@@ -146,7 +146,7 @@ export const commonErrors = {
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
-    "No action is needed if you intend this. Otherwise please add the missing filter or key, or drop the foreign key that cascades in the target.",
+    "No action is needed if you intend this. Otherwise please add the missing filter or key, or drop the unique or cascading key in the target.",
   ),
   misreadPartitions: check(
     26132,

@@ -344,7 +344,7 @@ export const unitErrors = {
   ),
   filteredRows: syncUnit(
     36172,
-    (table: string, former: string) => `${table} got the rows of ${former}, whose changes an event filter kept from the target`,
+    (table: string, former: string) => `${table} got the rows of ${former}, whose changes a filter kept from the target`,
     "Please run `validation repair --all-rows` for the table, and remove the filter if its tables often replace others.",
     { level: "medium" },
   ),

@@ -489,7 +489,12 @@ export class ShardDdl {
   }
 
   #isFiltered(statement: DdlStatement, { schema, table }: TableRef, before?: TableDefinition): boolean {
-    const question = { schema, table, eventTypes: ddlEventTypes(statement, before), sql: this.#eventOf(statement).sql };
+    const question = {
+      schema,
+      table,
+      eventTypes: ddlEventTypes(statement, before, this.#options.tracker),
+      sql: this.#eventOf(statement).sql,
+    };
     const { decision, eventType } = this.#options.eventFilter.decideStatement(question);
     if (decision === "error") throw dmErrors.eventFilter([eventType, tableName({ schema, table })]);
     return decision === "ignore";

@@ -2,6 +2,7 @@
 
 import type { Logger, World } from "@skein/base";
 import type { Connection, Position, SchemaTracker, TrackedChange } from "@skein/mysql";
+import type { ExpressionFilter } from "../expression/core/expression-filter.ts";
 import type { EventFilter } from "../filter/core/event-filter.ts";
 import type { OnlineDdl, OnlineDdlRecord } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
@@ -33,6 +34,7 @@ export interface DdlHandlerOptions {
   readonly altered: AlteredTables | null;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
+  readonly expressionFilter: ExpressionFilter;
   readonly router: Router;
   readonly online: OnlineDdl | null;
   readonly shadowRows: ShadowRows;

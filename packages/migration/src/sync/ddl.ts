@@ -21,6 +21,7 @@ import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { nullWhenClosed, refusalIn } from "../target/target-errors.ts";
 import { type SessionDefaults, sessionFacts, writtenSession } from "./core/ddl-session.ts";
 import { type DdlWay, ddlWay } from "./core/ddl-way.ts";
+import { isIgnored, judgeSequences } from "./core/judge-statement.ts";
 import type { EventPlace } from "./core/log-order.ts";
 import { type Rename, renamesOf } from "./core/rename-evidence.ts";
 import { encodingDifference, modeDifference } from "./core/session-differences.ts";
@@ -250,6 +251,8 @@ export class DdlHandler {
     // Filters tell a narrower type or a unique key by the table as it was.
     if (!this.#options.eventFilter.isEmpty && /^(?:alter table|(?:create|drop) index)$/.test(outline.what) && names.every(isDue))
       await this.#trackExisting(outline, event, signal);
+    const ofSequences = names.some(isDue) ? judgeSequences(this.#options, outline, event) : null;
+    if (ofSequences !== null && isIgnored(ofSequences)) return nothingDone;
     if (outline.hasQuery && names.some(isDue) && logged.isLetPass()) throw dmErrors.statementInBinlog([sql]);
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
@@ -287,6 +290,7 @@ export class DdlHandler {
           ),
         );
       case "leave": {
+        if (!logged.isLetPass()) return await this.#rebuilt.run(logged.statements(), event, signal);
         log.warn("dropping tables that were renamed out of the task", { sql });
         const drop: DdlStatement = { kind: "dropTables", tables: way.names, ifExists: true };
         return await this.#rebuilt.run([drop], event, signal);

@@ -1,6 +1,6 @@
 import { type Logger, nodeWorld, silentLogger, unlessAborted, type World } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
@@ -199,6 +199,47 @@ test.each([
 ])("a filter for %s stops %s, though it is the first change of the table", async (event, logged) => {
   const config = await prepare(source, target, { copied: "CREATE TABLE t (at DATETIME(6) UNIQUE)", logged });
   await expect(catchUp({ ...config, filters: [filter("t", event, "Error")] })).rejects.toMatchObject({ code: 36015 });
+});
+
+describe("a filter judges", () => {
+  const copied =
+    "CREATE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY HASH (id); CREATE TABLE u (id INT PRIMARY KEY, v INT); CREATE SEQUENCE s";
+
+  test.each([
+    ["u", "rename table", "RENAME TABLE u TO retired"],
+    ["u", "rename table", "ALTER TABLE u RENAME TO retired"],
+    ["u", "multi schema change", "ALTER TABLE u ADD w INT, DROP v"],
+    ["u", "all ddl", "ALTER TABLE t EXCHANGE PARTITION p0 WITH TABLE u"],
+    ["s", "drop table", "DROP SEQUENCE s"],
+  ])("%s by its event %s in %s", async (table, event, logged) => {
+    const prepared = await prepare(source, target, { copied, logged });
+    const config = { ...prepared, blockAllowList: { ...prepared.blockAllowList, ignoreTables: [{ schema: "d", table: "retired" }] } };
+    const before = await target.sql(`SHOW CREATE TABLE d.${table}`);
+    await expect(catchUp({ ...config, filters: [filter(table, event, "Error")] })).rejects.toMatchObject({ code: 36015 });
+    await catchUp({ ...config, filters: [filter(table, event)] });
+    expect(await target.sql(`SHOW CREATE TABLE d.${table}`)).toEqual(before);
+  });
+
+  test("a sequence like a table, so that Do lets it pass", async () => {
+    const config = await prepare(source, target, { copied, logged: "ALTER SEQUENCE s INCREMENT BY 10" });
+    await catchUp({ ...config, filters: [{ ...filter("*", "all"), action: "Do" }] });
+    expect(await target.sql("SELECT CONCAT(increment) step FROM d.s")).toEqual([{ step: "10" }]);
+  });
+
+  test("an insert for good, although the row is updated later", async () => {
+    const filled =
+      "CREATE TABLE t (id INT PRIMARY KEY, v INT); CREATE TABLE u (id INT, v INT); INSERT t VALUES (1, 1); INSERT u VALUES (1, 1)";
+    const logged = ["t", "u"].map((name) => `INSERT ${name} SELECT seq, 1 FROM seq_2_to_9; UPDATE ${name} SET v = 5`).join(";");
+    await catchUp({ ...(await prepare(source, target, { copied: filled, logged })), filters: [filter("*", "insert")] });
+    for (const name of ["t", "u"]) expect(await target.sql(`SELECT * FROM d.${name}`)).toEqual([{ id: "1", v: "5" }]);
+  });
+
+  test("rows by their table's name, so a swap is a warning", async () => {
+    const config = await prepare(source, target, { copied, logged: "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u" });
+    expect(await warningsOf({ ...config, filters: [filter("*", "delete")] })).toMatchObject([
+      { code: 36173, detail: expect.stringContaining("replaced by `d`.`n`") },
+    ]);
+  });
 });
 
 test("a cascade that goes round a filter is a warning until the target's foreign key is dropped", async () => {

@@ -1,4 +1,4 @@
-/** Event filters go by a table's name, so rows that they kept from the target may turn up under a name whose rows are wanted. */
+/** Filters go by a table's name, so rows that they kept from the target may turn up under a name whose rows are wanted. */
 import {
   type DdlStatement,
   type QueryEvent,
@@ -14,9 +14,11 @@ import { renamesOf } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 
-/** Warns if the statement renames or exchanges a table with ignored changes into one where they are not ignored. */
+const rowEvents = ["insert", "update", "delete"];
+
+/** Warns if the statement renames or exchanges a table into one with other filters, or replaces a table that has some. */
 export function warnOfFilteredRows(
-  { eventFilter, tables, definitions }: DdlHandlerOptions,
+  { eventFilter, expressionFilter, tables, definitions, online }: DdlHandlerOptions,
   outline: StatementOutline,
   event: QueryEvent,
 ): void {
@@ -32,12 +34,22 @@ export function warnOfFilteredRows(
         ]
       : renamesOf(outline, event.schema);
   const ignores = ({ schema, name }: PlaceName, eventType: string) => eventFilter.decide({ schema, table: name, eventType }) === "ignore";
+  // The target runs the tool's ALTER instead.
+  if (moves.some(({ from, to }) => online?.isToolRename(from.schema, from.name, to.name) === true)) return;
+  const hasRules = ({ schema, name }: PlaceName) => expressionFilter.hasRulesFor(schema, name);
+  const losesFilter = (one: PlaceName, other: PlaceName) =>
+    hasRules(one) || rowEvents.some((type) => ignores(one, type) && !ignores(other, type));
+  const givenUp = new Set(moves.map(({ from }) => quoteTable(from.schema, from.name)));
   for (const { from, to } of moves) {
     if (!tables.isWanted(from.schema, from.name) || !tables.isWanted(to.schema, to.name) || tables.isCopied(to.schema, to.name, event.end))
       continue;
-    if (!["insert", "update", "delete"].some((eventType) => ignores(from, eventType) && !ignores(to, eventType))) continue;
     const names = [quoteTable(to.schema, to.name), quoteTable(from.schema, from.name)] as const;
-    definitions.warnOfRows(names.join(), () => dmErrors.filteredRows([...names]));
+    const reason = `it was replaced by ${names[1]}, whose rows did not pass through its filters`;
+    if (losesFilter(from, to)) definitions.warnOfRows(names.join(), () => dmErrors.filteredRows([...names]));
+    // Nobody expects particular rows in a table that the task does not fill.
+    else if (rowEvents.every((type) => ignores(to, type))) continue;
+    else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
+      definitions.warnOfRows(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
   }
 }
 

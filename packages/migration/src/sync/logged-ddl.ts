@@ -2,7 +2,6 @@
 import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
-  ddlEventTypes,
   parseStatements,
   type QueryEvent,
   type StatementOutline,
@@ -11,6 +10,7 @@ import {
   type TableName,
 } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
+import { judgeSequences, judgeStatement } from "./core/judge-statement.ts";
 import { outlineEvent, parseEvent, sqlModeOf } from "./core/logged-statement.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -52,6 +52,8 @@ export class LoggedDdl {
 
   /** Whether the event filter allows the statement and all its parts. */
   isLetPass(): boolean {
+    const ofSequences = this.outline === null ? null : judgeSequences(this.#options, this.outline, this.event);
+    if (ofSequences !== null) return ofSequences.decision === "do";
     return (this.#isLetPass ??=
       this.#options.eventFilter.isEmpty || this.#parts().every((part) => isLetPass(this.#options, part, this.event)));
   }
@@ -85,12 +87,8 @@ export class LoggedDdl {
 }
 
 /** Whether the event filter allows a statement that stands for the event, or for a part of it. */
-export function isLetPass({ eventFilter, tracker }: LoggedDdlOptions, statement: DdlStatement, event: QueryEvent): boolean {
-  const [first] = statementTables(statement);
-  const schema = first?.schema ?? event.schema;
-  const table = first?.name ?? "";
-  const eventTypes = ddlEventTypes(statement, tracker.table(schema, table));
-  return eventFilter.decideStatement({ schema, table, eventTypes, sql: event.sql }).decision === "do";
+export function isLetPass(options: LoggedDdlOptions, statement: DdlStatement, event: QueryEvent): boolean {
+  return judgeStatement(options, statement, event).decision === "do";
 }
 
 /** Row events use the names as the server stores them. */

@@ -9,11 +9,9 @@ import { isCodedError } from "@skein/base";
 import {
   type DdlDialect,
   type DdlStatement,
-  ddlEventTypes,
   mapTables,
   printStatement,
   type QueryEvent,
-  quoteTable,
   splitStatement,
   statementRenames,
   statementSchema,
@@ -35,6 +33,7 @@ import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
+import { isIgnored, judgeStatement } from "./core/judge-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -142,7 +141,7 @@ export class RebuiltDdl {
   }
 
   async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
-    const { tables, tracker, eventFilter, filter, router, log, target, flavor } = this.#options;
+    const { tables, tracker, filter, router, log, target, flavor } = this.#options;
     const names = statementTables(statement).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     const database = statementSchema(statement);
     if (database !== undefined && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
@@ -150,7 +149,10 @@ export class RebuiltDdl {
     if (names.some(({ schema, name }) => !tables.isWanted(schema, name))) {
       if (rename === undefined || !tables.isWanted(rename.from.schema ?? event.schema, rename.from.name)) return nothingDone;
       // It is renamed out of the task, so the target drops it.
-      return await this.#real({ kind: "dropTables", tables: [rename.from], ifExists: true }, event, signal);
+      const drop: DdlStatement = { kind: "dropTables", tables: [rename.from], ifExists: true };
+      return isIgnored(judgeStatement(this.#options, statement, event))
+        ? this.#trackOnly(drop, event)
+        : await this.#real(drop, event, signal);
     }
 
     // The copy already includes this statement's effect.
@@ -206,14 +208,12 @@ export class RebuiltDdl {
     }
     const [first] = names;
     const place = first ?? { schema: database ?? event.schema, name: "" };
-    const eventTypes = ddlEventTypes(statement, before);
-    const { decision, eventType } = eventFilter.decideStatement({ schema: place.schema, table: place.name, eventTypes, sql: event.sql });
-    if (decision === "error") throw dmErrors.eventFilter([eventType, quoteTable(place.schema, place.name)]);
+    const isFiltered = isIgnored(judgeStatement(this.#options, statement, event, before));
     // The tracker follows a rename within a route, and the target needs none.
     const isRenamedInPlace =
       rename !== undefined && new Set(names.map(({ schema, name }) => tableName(router.route(schema, name)))).size === 1;
-    if (decision === "ignore" && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
-    if (decision === "ignore" || isRenamedInPlace) return this.#trackOnly(statement, event);
+    if (isFiltered && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
+    if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
 
     await this.#options.beforeExecute();
     await this.#createSchemas(statement, event, signal);

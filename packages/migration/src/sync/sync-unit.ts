@@ -283,6 +283,12 @@ class Syncer implements SyncUnit {
       safeUntilSeconds: durationMs === null ? null : (await sourceSeconds(source, signal)) + durationMs / 1000,
     });
     const eventFilter = createEventFilter(config.filters, { caseSensitive });
+    const expressionFilter = createExpressionFilter(config.expressionFilters, {
+      caseSensitive,
+      timezone: config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal),
+      nowMs: () => this.#world.clock.nowMs(),
+      isMariadb: flavor === "mariadb",
+    });
     const history = new LogHistory(world, endpoint, () => this.#source.get(signal), this.#options.relay);
     if (config.mode === "load&sync" && copy !== null && stored.global === null)
       await warnOfDumpGaps({ source, history, filter, copy, start, warnings }, signal);
@@ -306,12 +312,7 @@ class Syncer implements SyncUnit {
       filter,
       router,
       eventFilter,
-      expressionFilter: createExpressionFilter(config.expressionFilters, {
-        caseSensitive,
-        timezone: config.timezone !== "" || config.expressionFilters.length === 0 ? config.timezone : await defaultZone(target, signal),
-        nowMs: () => this.#world.clock.nowMs(),
-        isMariadb: flavor === "mariadb",
-      }),
+      expressionFilter,
       online,
       saved: structures.saved,
       copy,
@@ -351,6 +352,7 @@ class Syncer implements SyncUnit {
         altered,
         filter,
         eventFilter,
+        expressionFilter,
         router,
         online,
         shadowRows,

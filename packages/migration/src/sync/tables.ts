@@ -41,7 +41,7 @@ import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
 import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
 import { keyOf } from "./core/table-key.ts";
-import { planTable, type TablePlan } from "./core/table-plan.ts";
+import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
 import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
@@ -318,7 +318,10 @@ export class Tables {
       table,
       map,
       rows: {
-        plan: filter?.skipsUpdates === true ? { ...plan, mayBeStale: true } : plan,
+        plan: underFilters(plan, {
+          skipsInserts: filter?.skipsInserts === true || decide("insert") === "ignore",
+          skipsUpdates: filter?.skipsUpdates === true,
+        }),
         decoder: createRowDecoder(map, definition, exactJson),
         periodEnd: periodEndOf(definition),
         filter,

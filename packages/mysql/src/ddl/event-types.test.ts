@@ -52,6 +52,15 @@ test.each([
   ["varchar(9) collate utf8mb4_bin", "varchar(19) binary", []],
   ["varchar(9) charset utf8", "varchar(19) charset utf8", []],
   ["decimal(5,2) default 1", "decimal(6,2) default '1'", []],
+  ["blob", "blob(100)", [range]],
+  ["binary(4)", "binary", [range]],
+  ["varchar(4)", "char(4)", [range]],
+  ["varbinary(9)", "varchar(9)", ["modify charset", "modify collation"]],
+  ["varchar(9) collate utf8mb4_general_ci", "varchar(9) charset utf8mb4", ["modify collation"]],
+  ["enum('a','c')", "enum('a','b','c')", []],
+  ["varchar(36) default uuid()", "varchar(40) default (uuid())", []],
+  ["date default curdate()", "date default (current_date)", []],
+  ["text default (_utf8mb4'x')", "mediumtext default ('x')", []],
   ["int default 1", "int", ["modify default value"]],
 ])("%s modified to %s is %j", (old, now, events) => {
   expect(eventsOf(old, `ALTER TABLE t MODIFY c ${now}`)).toEqual(["alter table", "modify column", ...events]);

@@ -40,6 +40,12 @@ test("a row without a key is not found after a filtered update", () => {
   expect(risks("(id int NOT NULL UNIQUE)", ["c: update"])).toEqual([]);
 });
 
+test("a kept row is in the way of a new one with its unique value", () => {
+  expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: delete"])).toEqual([expect.stringContaining("a unique value")]);
+  expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: all dml"])).toEqual([]);
+  expect(risks("(id int PRIMARY KEY, mail int)", ["c: delete"])).toEqual([]);
+});
+
 test("partitions are emptied in spite of a filter for their table", () => {
   const hashed = "(id int) PARTITION BY HASH (id)";
   expect(risks(hashed, ["c: truncate table", "c: drop table"])).toEqual([expect.stringContaining('"truncate table partition" is not')]);

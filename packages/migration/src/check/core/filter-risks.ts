@@ -1,6 +1,6 @@
 /** Filters judge one table and one kind of event at a time. Cascades and partitions remove rows in ways that they do not see, and a row without a key is found by its values. */
 import type { CodedError } from "@skein/base";
-import { findColumn, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
+import { findColumn, type IndexDefinition, ignoresForeignKeys, quoteTable, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
 import { dmErrors } from "../../errors.ts";
 import { createEventFilter, type EventFilter } from "../../filter/core/event-filter.ts";
@@ -44,16 +44,31 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       ? ["it has no key, so after a filtered update, later changes do not find the row"]
       : [];
   };
+  const uniqueGaps = (source: TableDefinition, { indexes }: TableDefinition) =>
+    heldBack(source, "delete") !== "none" &&
+    indexes.filter(isUnique).length > 1 &&
+    events.decide({ schema: source.schema, table: source.name, eventType: "insert" }) === "do"
+      ? [
+          "its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task, or in safe mode replaces that row",
+        ]
+      : [];
   return (source, existing, logsCascades) =>
-    [...new Set([...cascadeGaps(source, existing, logsCascades), ...partitionGaps(events, source), ...keyGaps(source)])].map((gap) =>
-      dmErrors.filterGap([quoteTable(source.schema, source.name), gap]),
-    );
+    [
+      ...new Set([
+        ...cascadeGaps(source, existing, logsCascades),
+        ...partitionGaps(events, source),
+        ...keyGaps(source),
+        ...uniqueGaps(source, existing ?? source),
+      ]),
+    ].map((gap) => dmErrors.filterGap([quoteTable(source.schema, source.name), gap]));
 }
 
 function hasRowKey({ indexes, columns }: TableDefinition): boolean {
   const isNotNull = (name: string | null) => findColumn(columns, name ?? "")?.nullable === false;
-  return indexes.some(({ kind, parts }) => (kind === "primary" || kind === "unique") && parts.every(({ column }) => isNotNull(column)));
+  return indexes.filter(isUnique).some(({ parts }) => parts.every(({ column }) => isNotNull(column)));
 }
+
+const isUnique = ({ kind }: IndexDefinition) => kind === "primary" || kind === "unique";
 
 function cascadesOf(table: TableDefinition) {
   return (ignoresForeignKeys(table) ? [] : table.foreignKeys).flatMap((key) => {

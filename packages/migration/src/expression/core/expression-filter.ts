@@ -11,6 +11,7 @@ import { ExpressionError } from "./parse.ts";
 import { truth } from "./values.ts";
 
 export interface RowFilter {
+  readonly skipsInserts: boolean;
   readonly skipsUpdates: boolean;
   /** `before` for update and delete, `after` for insert and update; values in the order of the table's columns. */
   keepRow(kind: "insert" | "update" | "delete", before: Row | null, after: Row | null): boolean;
@@ -18,6 +19,7 @@ export interface RowFilter {
 
 export interface ExpressionFilter {
   readonly isEmpty: boolean;
+  hasRulesFor(schema: string, table: string): boolean;
   /** Null when no rule is for the table. `table` is its structure in the source. Throws 20041 for an unknown column. */
   forTable(table: TableDefinition): RowFilter | null;
 }
@@ -32,15 +34,19 @@ export function createExpressionFilter(
   for (const rule of rules) compileRule(rule, null, localTime, nowMs, isMariadb);
   const fold = (name: string) => (options.caseSensitive ? name : name.toLowerCase());
   const byTable = new WeakMap<TableDefinition, RowFilter>();
+  const rulesFor = (schema: string, table: string) =>
+    rules.filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(table));
   return {
     isEmpty: rules.length === 0,
+    hasRulesFor: (schema, table) => rulesFor(schema, table).length > 0,
     forTable: (table) => {
       const known = byTable.get(table);
       if (known !== undefined) return known;
-      const own = rules.filter((rule) => fold(rule.schema) === fold(table.schema) && fold(rule.table) === fold(table.name));
+      const own = rulesFor(table.schema, table.name);
       if (own.length === 0) return null;
       const compiled = own.map((rule) => compileRule(rule, table, localTime, nowMs, isMariadb));
       const filter: RowFilter = {
+        skipsInserts: compiled.some(({ insert }) => insert !== null),
         skipsUpdates: compiled.some(({ updateOld, updateNew }) => updateOld !== null || updateNew !== null),
         keepRow: (kind, before, after) => !compiled.some((rule) => isDropped(rule, kind, before ?? [], after ?? [])),
       };

@@ -10,6 +10,7 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  isSameExpression,
   mapCharset,
   mapCollation,
   quoteTable,
@@ -17,7 +18,6 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
-import { isSameExpression } from "./same-expression.ts";
 
 export interface Families {
   readonly source: ServerFlavor;

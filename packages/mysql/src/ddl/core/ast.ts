@@ -182,6 +182,8 @@ export interface AlterTable {
   readonly ifExists?: true;
   readonly online?: true;
   readonly ignore?: true;
+  /** It was split off a statement with several changes. */
+  readonly isPart?: true;
   readonly changes: readonly AlterChange[];
   /** Upper case: `INPLACE`, `COPY`, `INSTANT`, `NOCOPY`, `DEFAULT`. */
   readonly algorithm?: string;

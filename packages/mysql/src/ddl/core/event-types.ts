@@ -1,19 +1,24 @@
 /** The names under which event filters know a statement. */
 import type { ColumnDefinition, TableDefinition } from "../../core/table.ts";
-import { isStringType } from "../../core/type-facts.ts";
-import type { AlterChange, ColumnSpec, DdlStatement, TypeSpec } from "./ast.ts";
+import { isStringType, type TypeName, typeFacts } from "../../core/type-facts.ts";
+import { isSameExpression } from "../../query/core/same-expression.ts";
+import type { AlterChange, ColumnSpec, DdlStatement, Position, TypeSpec } from "./ast.ts";
 import { binaryCollation, canonicalCharset, canonicalCollation, charsetOfCollation, defaultCollation } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
+import type { SchemaTracker } from "./schema-tracker.ts";
 import { findColumn, sameName } from "./table-builder.ts";
 import { losesPrecision, losesRange } from "./type-losses.ts";
 
+type Server = Pick<SchemaTracker, "defaultCollation">;
+
 const flavors = ["mysql", "mariadb"] as const;
+const mysql: Server = { defaultCollation: (charset) => defaultCollation(charset, "mysql") };
 
 /**
  * Names of the event filter that a statement answers to, the general one first: `["alter table", "drop column"]`. With the
  * table as it was before, changes of types, defaults and order are told apart too. Empty for statements of kind `other`, except for views.
  */
-export function ddlEventTypes(statement: DdlStatement, before?: TableDefinition): readonly string[] {
+export function ddlEventTypes(statement: DdlStatement, before?: TableDefinition, server: Server = mysql): readonly string[] {
   switch (statement.kind) {
     case "createTable":
     case "createTableLike":
@@ -35,9 +40,9 @@ export function ddlEventTypes(statement: DdlStatement, before?: TableDefinition)
     case "alterDatabase":
       return ["alter database", "modify schema charset and collate"];
     case "alterTable": {
-      const kinds = new Set(statement.changes.flatMap((change) => changeEventTypes(change, before)));
+      const kinds = new Set(statement.changes.flatMap((change) => changeEventTypes(change, before, server)));
       if (statement.ignore === true && statement.changes.some(constrains)) kinds.add("modify constraint");
-      const multi = statement.changes.length > 1 ? ["multi schema change"] : [];
+      const multi = statement.changes.length > 1 || statement.isPart === true ? ["multi schema change"] : [];
       return ["alter table", ...multi, ...kinds];
     }
     case "other":
@@ -45,20 +50,17 @@ export function ddlEventTypes(statement: DdlStatement, before?: TableDefinition)
   }
 }
 
-function changeEventTypes(change: AlterChange, before: TableDefinition | undefined): readonly string[] {
+function changeEventTypes(change: AlterChange, before: TableDefinition | undefined, server: Server): readonly string[] {
   switch (change.kind) {
     case "addColumn":
       return ["add column"];
     case "dropColumn":
       return ["drop column"];
     case "modifyColumn":
-      return columnEventTypes(change.column.name, change.column, change.position !== undefined, before);
+      return columnEventTypes(change.column.name, change, before, server);
     case "changeColumn": {
       const renames = change.from.toLowerCase() !== change.column.name.toLowerCase();
-      return [
-        ...(renames ? ["rename column"] : []),
-        ...columnEventTypes(change.from, change.column, change.position !== undefined, before),
-      ];
+      return [...(renames ? ["rename column"] : []), ...columnEventTypes(change.from, change, before, server)];
     }
     case "renameColumn":
       return ["rename column"];
@@ -159,33 +161,44 @@ function droppedKeyTypes(name: string, before: TableDefinition | undefined): rea
   return before?.indexes.find((one) => sameName(one.name, name))?.kind === "unique" ? ["drop index", "drop unique key"] : ["drop index"];
 }
 
-function columnEventTypes(name: string, spec: ColumnSpec, moves: boolean, before: TableDefinition | undefined): readonly string[] {
+function columnEventTypes(
+  name: string,
+  { column: spec, position }: { readonly column: ColumnSpec; readonly position?: Position },
+  before: TableDefinition | undefined,
+  server: Server,
+): readonly string[] {
   const types = ["modify column"];
-  if (moves) types.push("modify columns order");
+  if (position !== undefined) types.push("modify columns order");
   const old = findColumn(before?.columns ?? [], name);
   if (before === undefined || old === undefined) return types;
   if (losesRange(old.type, spec.type)) types.push("value range decrease");
   if (losesPrecision(old.type, spec.type)) types.push("precision decrease");
   if (!keepsDefault(old, spec)) types.push("modify default value");
   if (old.autoIncrement && !spec.autoIncrement) types.push("remove auto increment");
-  if (old.type.charset == null || !isStringType(spec.type.name)) return types;
-  const { charset, collations } = charsetOf(spec.type, before);
-  if (charset !== old.type.charset) types.push("modify charset");
-  if (!collations.includes(old.type.collation ?? "")) types.push("modify collation");
+  if (!hasCharset(old.type.name) || !hasCharset(spec.type.name)) return types;
+  const { charset, collation } = charsetOf(spec.type, before, server);
+  if (charset !== (old.type.charset ?? "binary")) types.push("modify charset");
+  if (collation !== (old.type.collation ?? "binary")) types.push("modify collation");
   return types;
 }
 
 /** Each family prints a default in its own way, and only the old one has been printed. */
 function keepsDefault({ type, defaultSql: old = "NULL" }: ColumnDefinition, { defaultSql = "NULL" }: ColumnSpec): boolean {
-  return flavors.some((flavor) => canonicalDefault(defaultSql, type, flavor) === canonicalDefault(old, type, flavor));
+  return flavors.some((flavor) => isSameExpression(canonicalDefault(defaultSql, type, flavor), canonicalDefault(old, type, flavor)));
 }
 
-/** A column that names neither takes the table's. With a charset alone, `collations` are those that some server would choose. */
-function charsetOf(spec: TypeSpec, table: TableDefinition): { readonly charset: string; readonly collations: readonly string[] } {
+/** That of bytes is `binary`. */
+function hasCharset(name: TypeName): boolean {
+  return isStringType(name) || typeFacts[name].family === "bytes" || name === "binary";
+}
+
+/** A column that names neither takes the table's. */
+function charsetOf(spec: TypeSpec, table: TableDefinition, server: Server): { readonly charset: string; readonly collation: string } {
+  if (!isStringType(spec.name)) return { charset: "binary", collation: "binary" };
   const named = spec.collation === undefined ? null : canonicalCollation(spec.collation);
-  const charset = (named === null ? null : charsetOfCollation(named)) ?? canonicalCharset(spec.charset ?? table.charset);
-  if (named !== null) return { charset, collations: [named, `${charset}_${named}`] };
-  if (spec.binaryCollation === true) return { charset, collations: [binaryCollation(charset)] };
-  if (spec.charset === undefined) return { charset, collations: [table.collation] };
-  return { charset, collations: [...flavors.map((flavor) => defaultCollation(charset, flavor)), `${charset}_uca1400_ai_ci`] };
+  const implied = named === null ? null : charsetOfCollation(named);
+  const charset = implied ?? canonicalCharset(spec.charset ?? table.charset);
+  if (named !== null) return { charset, collation: implied === null ? `${charset}_${named}` : named };
+  if (spec.binaryCollation === true) return { charset, collation: binaryCollation(charset) };
+  return { charset, collation: spec.charset === undefined ? table.collation : server.defaultCollation(charset) };
 }

@@ -64,6 +64,8 @@ export interface SchemaTracker {
   setTable(table: TableDefinition): void;
   /** Returns true if the table was tracked. */
   removeTable(schema: string, name: string): boolean;
+  /** What the server gives a column that names only this charset. */
+  defaultCollation(charset: string): string;
   schema(name: string): SchemaDefinition | undefined;
   setSchema(schema: SchemaDefinition): void;
   schemas(): readonly SchemaDefinition[];
@@ -136,6 +138,10 @@ class Tracker implements SchemaTracker {
 
   constructor(options: TrackerOptions) {
     this.#options = options;
+  }
+
+  defaultCollation(charset: string): string {
+    return defaultCollation(charset, this.#options.flavor, this.#options.serverDefaults?.collations);
   }
 
   #key(name: string): string {

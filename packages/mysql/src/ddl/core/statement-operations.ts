@@ -195,7 +195,7 @@ function splitAlter(alter: AlterTable): readonly DdlStatement[] {
   return alter.changes
     .map((change, position) => ({ change, position }))
     .sort((a, b) => rank(a.change) - rank(b.change) || a.position - b.position)
-    .map(({ change }) => ({ ...alter, changes: [change] }));
+    .map(({ change }) => ({ ...alter, changes: [change], isPart: true }));
 }
 
 /** The other changes in one statement, under the old name, and then the new name. */

@@ -7,16 +7,19 @@ const integerBits: Readonly<Record<string, number>> = { tinyint: 8, smallint: 16
 const floatDigits: Readonly<Record<string, number>> = { float: 6, double: 15 };
 const temporalWidths: Readonly<Record<string, number>> = { date: 10, time: 10, datetime: 19, timestamp: 19 };
 
+const largeBytesMax = [8, 16, 24, 32].map((bits) => 2 ** bits - 1);
+
 const familyOf = ({ name }: ColumnType) => typeFacts[name].family;
 const isString = (type: ColumnType) => familyOf(type) === "text" || familyOf(type) === "bytes" || type.name === "binary";
 
 /** Whether some old value is too large, too small or too long for the new type, or is not of its kind. */
 export function losesRange(old: ColumnType, now: ColumnType): boolean {
-  if (isString(now)) return lengthAs(old, now) > (typeFacts[now.name].bytesMax ?? now.length ?? (now.name === "char" ? 1 : Infinity));
+  // CHAR holds no trailing spaces.
+  if (isString(now)) return lengthAs(old, now) > capacityOf(now) || (now.name === "char" && isString(old) && old.name !== "char");
   const [from, to] = [rangeOf(old), rangeOf(now)];
   if (from !== null && to !== null) return to.lowest > from.lowest || to.highest < from.highest;
   if (old.members !== undefined && now.members !== undefined)
-    return (old.name === "set" && now.name === "enum") || old.members.some((member, at) => now.members?.[at] !== member);
+    return (old.name === "set" && now.name === "enum") || new Set([...old.members, ...now.members]).size > new Set(now.members).size;
   if (old.name === now.name) return now.length !== undefined && now.length < (old.length ?? 0);
   if (now.name === "geometry") return familyOf(old) !== "geometry";
   // MariaDB's JSON is a LONGTEXT.
@@ -53,6 +56,13 @@ function fractionDigits(type: ColumnType): number {
 
 function significantDigits(type: ColumnType): number {
   return floatDigits[type.name] ?? Math.ceil(Math.log10((rangeOf(type)?.highest ?? 0) + 1)) + (type.decimals ?? 0);
+}
+
+/** `BLOB(100)` stands for the smallest type that holds 100 bytes. */
+function capacityOf({ name, length }: ColumnType): number {
+  const { bytesMax } = typeFacts[name];
+  if (bytesMax === undefined) return length ?? 1;
+  return length ? (largeBytesMax.find((each) => each >= length) ?? bytesMax) : bytesMax;
 }
 
 /** The longest old value, in the unit in which the new string type counts. */

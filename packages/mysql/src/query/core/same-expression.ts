@@ -1,5 +1,7 @@
 /** Each version of each family prints an expression in its own way, so expressions are compared as trees with one spelling. */
-import { type Ast, parseSqlExpression, SqlParseError } from "@skein/mysql";
+import type * as Ast from "./ast.ts";
+import { SqlParseError } from "./errors.ts";
+import { parseSqlExpression } from "./parse-sql.ts";
 
 /** False also if the texts differ and one of them cannot be parsed. */
 export function isSameExpression(one: string, other: string): boolean {
