@@ -220,6 +220,18 @@ describe("a filter judges", () => {
     expect(await target.sql(`SHOW CREATE TABLE d.${table}`)).toEqual(before);
   });
 
+  test("the DROP that a rename out of the task stands for by its text", async () => {
+    const config = await prepare(source, target, { copied, logged: "RENAME TABLE u TO retired" });
+    const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "retired" }] };
+    const filters = [{ ...filter("u", "", "Error"), events: [], sqlPatterns: ["^DROP\\s+TABLE"] }];
+    await expect(catchUp({ ...config, blockAllowList, filters })).rejects.toMatchObject({ code: 36015 });
+  });
+
+  test("no cascade, so the kept rows of a child are a warning", async () => {
+    const config = await prepare(source, target, { copied: family, logged: "TRUNCATE c" });
+    expect(await warningsOf({ ...config, filters: [filter("*", "truncate table")] })).toMatchObject([{ code: 26131 }]);
+  });
+
   test("a sequence like a table, so that Do lets it pass", async () => {
     const config = await prepare(source, target, { copied, logged: "ALTER SEQUENCE s INCREMENT BY 10" });
     await catchUp({ ...config, filters: [{ ...filter("*", "all"), action: "Do" }] });

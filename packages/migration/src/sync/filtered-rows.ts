@@ -7,9 +7,11 @@ import {
   type StatementOutline,
   schemaOfName,
   statementRenames,
+  statementTables,
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { retiredBy } from "../shard/core/change.ts";
+import { isCascading } from "./core/foreign-key-roles.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
@@ -50,6 +52,24 @@ export function warnOfFilteredRows(
     else if (rowEvents.every((type) => ignores(to, type))) continue;
     else if (losesFilter(to, from) || (givenUp.has(names[0]) && rowEvents.some((type) => ignores(to, type))))
       definitions.warnOfRows(names.join(), () => dmErrors.rowsInDoubt([names[0], reason]));
+  }
+}
+
+/** For a statement that a filter ignores. The source's parents lose these children, and the target's do not. */
+export async function warnOfKeptChildren(
+  { tables, router, definitions }: DdlHandlerOptions,
+  statement: DdlStatement,
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (statement.kind !== "dropTables" && statement.kind !== "truncateTable") return;
+  for (const { schema = event.schema, name } of statementTables(statement)) {
+    const route = router.route(schema, name);
+    const { foreignKeys = [] } = (await tables.targetDefinition(route.schema, route.table, signal)) ?? {};
+    if (!foreignKeys.some(({ onDelete, onUpdate }) => isCascading([onDelete, onUpdate]))) continue;
+    const table = quoteTable(schema, name);
+    const gap = "a filter has kept its rows, but the target's foreign key still cascades the changes of their parents";
+    definitions.warnOfRows(`${table} ${gap}`, () => dmErrors.filterGap([table, gap]));
   }
 }
 

@@ -39,7 +39,7 @@ import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import { type DdlHandlerOptions, type DdlOutcome, merge, nothingDone } from "./ddl-options.ts";
 import { type DdlSteps, wasThereErrors } from "./ddl-steps.ts";
-import { warnOfReusedNames } from "./filtered-rows.ts";
+import { warnOfKeptChildren, warnOfReusedNames } from "./filtered-rows.ts";
 import { warnOfMisreadDefaults } from "./lasting-doubts.ts";
 import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
@@ -213,6 +213,7 @@ export class RebuiltDdl {
     const isRenamedInPlace =
       rename !== undefined && new Set(names.map(({ schema, name }) => tableName(router.route(schema, name)))).size === 1;
     if (isFiltered && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
+    if (isFiltered) await warnOfKeptChildren(this.#options, statement, event, signal);
     if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
 
     await this.#options.beforeExecute();

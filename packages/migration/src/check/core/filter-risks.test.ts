@@ -24,6 +24,8 @@ test.each([
   ["CASCADE", ["c: some"], 1, 0],
   ["CASCADE", ["p: delete"], 0, 1],
   ["CASCADE", ["p: some"], 0, 1],
+  ["CASCADE", ["p: insert"], 1, 0],
+  ["CASCADE", ["*: insert"], 0, 0],
   ["CASCADE", ["*: delete"], 0, 0],
   ["CASCADE", ["c: update"], 0, 0],
   ["SET NULL", ["c: update"], 1, 0],

@@ -11,7 +11,7 @@ import type { PlaceName } from "../../sync/core/written-statement.ts";
 export type FilterRisks = (source: TableDefinition, existing: TableDefinition | null, logsCascades: boolean) => CodedError[];
 
 type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive">;
-type Change = "update" | "delete";
+type Change = "insert" | "update" | "delete";
 
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
@@ -20,7 +20,12 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
     if (events.decide({ schema, table: name, eventType: change }) !== "do") return "all";
     const expressions = config.expressionFilters
       .filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(name))
-      .map((rule) => (change === "delete" ? rule.deleteValueExpr : rule.updateOldValueExpr + rule.updateNewValueExpr));
+      .map(
+        (rule) =>
+          ({ insert: rule.insertValueExpr, update: rule.updateOldValueExpr + rule.updateNewValueExpr, delete: rule.deleteValueExpr })[
+            change
+          ],
+      );
     return expressions.some((text) => text !== "") ? "some" : "none";
   };
   const cascadeGaps: (...args: Parameters<FilterRisks>) => string[] = (source, existing, logsCascades) =>
@@ -33,6 +38,8 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
           ? `the source logs the cascades of filtered ${cause}s in ${parentName} as ${effect}s in this table`
           : [];
       }
+      if (heldBack(parent, "insert") !== "none" && heldBack(source, "insert") !== "all")
+        return `inserts into ${parentName} are filtered, and a parent row that the target lacks cascades nothing`;
       const isRepeated = cascadesOf(existing ?? source).some((there) => there.cause === cause && there.columns === columns);
       return isRepeated && ofChild !== "none" && ofParent !== "all"
         ? `its ${effect}s are filtered, but the target's foreign key cascades the ${cause}s in ${parentName}`
@@ -45,9 +52,7 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
       : [];
   };
   const uniqueGaps = (source: TableDefinition, { indexes }: TableDefinition) =>
-    heldBack(source, "delete") !== "none" &&
-    indexes.filter(isUnique).length > 1 &&
-    events.decide({ schema: source.schema, table: source.name, eventType: "insert" }) === "do"
+    heldBack(source, "delete") !== "none" && indexes.filter(isUnique).length > 1 && heldBack(source, "insert") !== "all"
       ? [
           "its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task, or in safe mode replaces that row",
         ]

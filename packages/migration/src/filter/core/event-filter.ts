@@ -173,10 +173,10 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
   };
 }
 
-/** Clients and frameworks put comments before a statement, which would defeat a pattern that begins with `^`. */
+/** Clients and frameworks put comments and settings before a statement, which would defeat a pattern that begins with `^`. */
 function matchesText(patterns: readonly ReturnType<typeof safeRegExp>[], sql: string): boolean {
   if (patterns.length === 0) return false;
-  const lead = /\s+|\/\*(?!M?!).*?\*\/|(?:--(?=\s)|#)[^\n]*/sy;
+  const lead = /\s+|\/\*M?!\d*|\/\*.*?\*\/|(?:--(?=\s)|#)[^\n]*|SET\s+STATEMENT\b.*?\bFOR\b/isy;
   let start = 0;
   while (lead.test(sql)) start = lead.lastIndex;
   return patterns.some((pattern) => pattern.test(sql) || (start > 0 && pattern.test(sql.slice(start))));

@@ -196,6 +196,8 @@ describe("event filters", () => {
 test.each([
   ["/* app=shop */ truncate table a", "ignore"],
   ["\n-- nightly\n# job\n/* a *//* b\n */TRUNCATE TABLE a", "ignore"],
+  ["/*!40000 TRUNCATE TABLE a */", "ignore"],
+  ["set statement lock_wait_timeout=5 for TRUNCATE TABLE a", "ignore"],
   ["/* TRUNCATE TABLE a */ ALTER TABLE a FORCE", "do"],
 ])("an anchored pattern looks behind the comments of %j", (sql, decision) => {
   const rule = { schemaPattern: "", tablePattern: "", events: [], sqlPatterns: ["^TRUNCATE\\s+TABLE"], action: "Ignore" as const };

@@ -40,7 +40,10 @@ export function judgeStatement(
   const [first = { schema: statementSchema(statement) ?? event.schema, name: "" }, ...others] = named;
   const exchanged = statement.kind === "alterTable" && statement.changes.every(({ kind }) => kind !== "renameTable") ? others : [];
   const eventTypes = ddlEventTypes(statement, before ?? tracker.table(first.schema, first.name), tracker);
-  return strictest(eventFilter, [first, ...exchanged], eventTypes, event);
+  // CREATE OR REPLACE and a rename out of the task drop a table without saying so.
+  const isImplied = statement.kind === "dropTables" && !/\bDROP\b/i.test(event.sql);
+  const sql = isImplied ? `DROP TABLE ${quoteTable(first.schema, first.name)}` : event.sql;
+  return strictest(eventFilter, [first, ...exchanged], eventTypes, sql);
 }
 
 /** Filters have no names for them, so they count as tables. Null for other statements. */
@@ -48,7 +51,7 @@ export function judgeSequences({ eventFilter }: Judges, outline: StatementOutlin
   const [first, ...others] = outline.what.endsWith(" sequence") ? concernedNames(outline, event.schema) : [];
   if (first === undefined) return null;
   const eventTypes = [outline.what.replace("sequence", "table"), ...(outline.orReplace ? ["drop table"] : [])];
-  return strictest(eventFilter, [first, ...others], eventTypes, event);
+  return strictest(eventFilter, [first, ...others], eventTypes, event.sql);
 }
 
 /** Throws 36015 if the filter is to stop the task. */
@@ -61,7 +64,7 @@ function strictest(
   filter: EventFilter,
   places: readonly [PlaceName, ...PlaceName[]],
   eventTypes: readonly string[],
-  { sql }: Logged,
+  sql: string,
 ): Judgement {
   const all = places.map((place) => ({ ...filter.decideStatement({ schema: place.schema, table: place.name, eventTypes, sql }), place }));
   return all.find(({ decision }) => decision === "error") ?? all.find(({ decision }) => decision === "ignore") ?? (all[0] as Judgement);
