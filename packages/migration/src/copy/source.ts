@@ -204,7 +204,10 @@ export async function readDefinition(
 const unreadable: ReadonlySet<number> = new Set([1016, 1017, 1030, 1033, 1034, 1035, 1168, 1194, 1195, 1286, 1932]);
 
 /** Since 9.6, MySQL runs cascades itself and logs their rows, unless configured to leave them to InnoDB. */
-export async function logsCascades(connection: Connection, signal: AbortSignal): Promise<boolean> {
+export async function logsCascades(
+  connection: Pick<Connection, "flavor" | "serverVersion" | "query">,
+  signal: AbortSignal,
+): Promise<boolean> {
   const [, major = "0", minor = "0"] = /^(\d+)\.(\d+)/.exec(connection.serverVersion) ?? [];
   if (connection.flavor !== "mysql" || Number(major) * 100 + Number(minor) < 906) return false;
   const { rows } = await connection.query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'", signal);

@@ -143,6 +143,12 @@ export const commonErrors = {
       `rows of ${table} that a foreign key changes or deletes with those of ${parent} stay as they are in the target: the task does not migrate that table, and the binlog omits cascades`,
     "Please add the parent table to the task, then run `validation repair --all-rows` for the cascades that were missed.",
   ),
+  missedCascades: check(
+    26133,
+    (table: string) =>
+      `rows of ${table} may stay in the target when the source deletes their parents: this MySQL skips cascades that reach a table a second time`,
+    "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated deletes, then run `validation repair --all-rows`.",
+  ),
   filterGap: check(
     26131,
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,

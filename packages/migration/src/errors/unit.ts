@@ -264,6 +264,12 @@ export const unitErrors = {
     "Please set `log_slave_updates = ON` at the source, or point the task at the primary. Then run `validation repair --all-rows`.",
     { level: "high" },
   ),
+  updateDropped: syncUnit(
+    36185,
+    () => "the target ignored an update of a referenced key, as this MySQL does if a child row already has the key's new spelling",
+    "Please restart the target with `innodb_native_foreign_keys = ON`, then `resume-task`.",
+    { scope: "downstream" },
+  ),
   startLost: syncUnit(
     36182,
     (position: string) => `the target has lost the task's checkpoint, which was at ${position}, and the task file has no start position`,

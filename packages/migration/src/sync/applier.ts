@@ -21,6 +21,7 @@ import type { PartialChange } from "./core/partial-rows.ts";
 import { failedCheckErrno } from "./core/partial-statements.ts";
 import { type BatchLimits, type Lane, planBatch, type SourceTable } from "./core/plan-batch.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
+import { droppedUpdateErrno } from "./core/serial-statements.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { TablePlace } from "./core/table-places.ts";
 import type { TablePlan } from "./core/table-plan.ts";
@@ -360,6 +361,7 @@ function explained(error: unknown, lanes: readonly Lane[]): unknown {
       error,
     );
   }
+  if (cause.errno === droppedUpdateErrno) return dmErrors.updateDropped([], error);
   if (duplicateIn(error) === null) return error;
   const tables = [...new Set(lanes.flatMap(({ stricterTables }) => stricterTables))];
   return tables.length === 0 ? error : dmErrors.stricterKey([tables.map(textOf).join(", "), cause.message], cause);

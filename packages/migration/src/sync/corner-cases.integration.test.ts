@@ -6,6 +6,7 @@ import { type Logger, silentLogger } from "@skein/base";
 import { currentPosition, openConnection } from "@skein/mysql";
 import { type DatabaseServer, openSql, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { checkTask } from "../check/check-task.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
@@ -33,6 +34,30 @@ afterAll(() => servers.disposeAsync());
 
 test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
 test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));
+
+describe("a target that runs cascades outside InnoDB", () => {
+  const hasOwnCascades = async () => (await mysql.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'")).length > 0;
+
+  test.each(["FULL", "MINIMAL"])("stops the task if it drops an update, with %s row images", async (image) => {
+    const copied = `CREATE TABLE p (id INT PRIMARY KEY, e VARCHAR(9) UNIQUE) COLLATE utf8mb4_general_ci;
+      CREATE TABLE c (id INT PRIMARY KEY, e VARCHAR(9), FOREIGN KEY (e) REFERENCES p (e) ON UPDATE CASCADE) COLLATE utf8mb4_general_ci;
+      INSERT p VALUES (1, 'Bob'), (2, 'Al'); INSERT c VALUES (1, 'bob'), (2, 'Bob'), (3, 'Al')`;
+    const update = (id: number) => `SET binlog_row_image = ${image}; UPDATE p SET e = LOWER(e) WHERE id = ${id}`;
+    await check(mariadb, mysql, { copied, logged: `${update(2)}; UPDATE p SET e = 'Éva ', id = 3 WHERE id = 2` });
+    await check(mariadb, mysql, { copied, logged: update(1), ...((await hasOwnCascades()) && { stopsWith: 36185 }) });
+  });
+
+  test("gets a warning for a table that a delete reaches twice", async () => {
+    const key = (column: string, parent: string) => `${column} INT, FOREIGN KEY (${column}) REFERENCES ${parent} (id) ON DELETE CASCADE`;
+    const copied = `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE m (id INT PRIMARY KEY, ${key("a", "u")}, ${key("b", "u")});
+      CREATE TABLE f (id INT PRIMARY KEY, ${key("m", "m")})`;
+    const config = await prepare(mariadb, mysql, { copied, logged: "DO 0" });
+    const expected = (await hasOwnCascades()) ? ["rows of `d`.`m` may stay"] : [];
+    const named = (text: string) => text.match(/rows of \S+ may stay/g) ?? [];
+    expect(named((await warningsOf(config)).map(({ detail }) => detail).join())).toEqual(expected);
+    expect(named((await checkTask(world, [config], {})).text)).toEqual(expected);
+  });
+});
 
 test.each([
   ["TEXT CHARACTER SET utf8mb4", "X'61EDA0BDEDB88062'", "X'ED959C'"],

@@ -9,6 +9,7 @@
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
+import { missedByCascades } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
@@ -17,6 +18,7 @@ import { dmErrors, isServerFault } from "../errors.ts";
 import { type Router } from "../filter/core/router.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { textOf } from "../target/core/meta-tables.ts";
+import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import type { SyncStatus } from "../unit.ts";
 import { keyOf } from "./core/table-key.ts";
@@ -176,10 +178,12 @@ export class DefinitionGuard {
     const { read, schemas, end, hasCascades } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
+    const hasOwnCascades = !hasCascades && (await logsCascades(target, signal));
+    const missed = missedByCascades(hasOwnCascades ? await readForeignKeys(target, replication.foldName, signal) : []);
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, hasCascades, signal);
+      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, { hasCascades, missed }, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -253,7 +257,7 @@ async function warningsOf(
   target: Connection,
   { router, tables, filterRisks, foldName }: Replication,
   own: Shown,
-  hasCascades: boolean,
+  { hasCascades, missed }: { readonly hasCascades: boolean; readonly missed: ReadonlySet<string> },
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -265,6 +269,9 @@ async function warningsOf(
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
     ...memberRisks(own.definition, there),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
+    ...(missed.has(foldName(keyOf(there.schema, there.name)))
+      ? [dmErrors.missedCascades([quoteTable(own.definition.schema, own.definition.name)])]
+      : []),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

@@ -1,8 +1,9 @@
 /** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
 import { type Connection, parseCreateTable, quoteTable, type ResultSet, type TableDefinition } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
+import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
 import { type ForeignKeyRole, foreignKeyRoles, isCascading } from "./core/foreign-key-roles.ts";
@@ -31,6 +32,7 @@ export class TargetDefinitions {
   readonly #tables = new Map<string, TableDefinition | null>();
   #roles: Roles | null = null;
   #logsCascades: boolean | null = null;
+  #hasOwnCascades: boolean | null = null;
 
   constructor(options: TargetDefinitionsOptions) {
     this.#options = options;
@@ -55,6 +57,11 @@ export class TargetDefinitions {
   async role(schema: string, table: string, signal: AbortSignal): Promise<ForeignKeyRole> {
     this.#roles ??= await this.#readRoles(signal);
     return this.#roles(keyOf(schema, table));
+  }
+
+  /** Whether the target runs cascades outside InnoDB. */
+  async hasOwnCascades(signal: AbortSignal): Promise<boolean> {
+    return (this.#hasOwnCascades ??= await logsCascades(this.#options.target, signal));
   }
 
   /** The tables that have changed in a way that their plans do not expect. */
@@ -87,20 +94,12 @@ export class TargetDefinitions {
   async #readRoles(signal: AbortSignal): Promise<Roles> {
     this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
     if (this.#logsCascades) return () => "none";
-    const { rows } = await this.#options.target.query(
-      "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME, DELETE_RULE, UPDATE_RULE FROM information_schema.REFERENTIAL_CONSTRAINTS",
-      signal,
-    );
-    if (rows.length === 0) return () => "none";
-    const fold = this.#options.foldName;
+    const { target, foldName: fold } = this.#options;
     const roles = foreignKeyRoles(
-      rows.map((row) => {
-        const [schema = "", table = "", parentSchema = "", parent = "", ...rules] = row.map((value) => textOf(value ?? ""));
-        return {
-          tables: [fold(keyOf(schema, table)), fold(keyOf(parentSchema, parent))],
-          cascades: isCascading(rules),
-        };
-      }),
+      (await readForeignKeys(target, fold, signal)).map(({ child, parent, onDelete, onUpdate }) => ({
+        tables: [child, parent],
+        cascades: isCascading([onDelete, onUpdate]),
+      })),
     );
     return (key) => roles.get(fold(key)) ?? "none";
   }

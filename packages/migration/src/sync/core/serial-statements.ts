@@ -3,7 +3,7 @@ import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
 import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
-import { LargeValues, oneRowText, valueOf, valuesText } from "./row-text.ts";
+import { LargeValues, oneRowText, valueOf, valuesText, whereText } from "./row-text.ts";
 import { packetBytesSpare, type StatementLimits } from "./statement-groups.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
@@ -30,6 +30,24 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
     }
   }
   return writer.end();
+}
+
+/** The error of a SELECT … INTO with several rows, which is how `updateChecks` fail a transaction. */
+export const droppedUpdateErrno = 1172;
+/** No longer value fits a key that can be referenced. */
+const keyBytesMax = 3072;
+
+/** After an update: the row is not left with other bytes than it was given. */
+function updateChecks(plan: TablePlan, before: Row, after: Row): ByteString[] {
+  if (!plan.cascades || plan.checkedColumns.length === 0 || !hasKey(plan, before)) return [];
+  const unchanged = plan.checkedColumns.flatMap(({ sourceIndex, image }) => {
+    const value = after[sourceIndex];
+    const isNew = typeof value === "string" && value.length <= keyBytesMax && value !== before[sourceIndex];
+    return isNew && image !== null ? `${image.sql} <> ${image.literal(value)}` : [];
+  });
+  if (unchanged.length === 0) return [];
+  const left = `SELECT 1 FROM ${plan.target} WHERE ${whereText(plan, before)} AND (${unchanged.join(" OR ")})`;
+  return [`${left} UNION ALL SELECT 1 INTO @skein_updated`];
 }
 
 function removal(plan: TablePlan, row: Row, large: LargeValues | null): ByteString {
@@ -92,10 +110,12 @@ class SerialWriter {
       },
       plan.cascades,
     );
+    this.run(updateChecks(plan, before, after));
   }
 
   patch(plan: TablePlan, before: Row, patch: PartialRow): void {
     this.#change(plan, (large) => patchStatement(plan, before, patch, large), plan.cascades);
+    this.run(updateChecks(plan, before, patch));
     if (patch.jsonEdits !== undefined) this.run(documentChecks(plan, patched(before, patch), patch));
   }
 

@@ -64,6 +64,8 @@ export interface TablePlan {
    * on its own is in no log, so the target's engine has to do it again, in the same order.
    */
   readonly cascades: boolean;
+  /** Unique text columns whose update the target's cascade may drop, with the whole row's, and without an error. */
+  readonly checkedColumns: readonly PlanColumn[];
   /** The start of a versioned row's period, if cascades may have set it by the target's clock. */
   readonly ownRowStart: PlanColumn | undefined;
   /**
@@ -110,6 +112,8 @@ interface TargetAbilities {
   /** Indexes of the source's JSON columns, if the target can rebuild their documents exactly. */
   readonly jsonColumns?: readonly number[];
   readonly hasLongTimestamps?: boolean;
+  /** It runs this table's cascades outside InnoDB. */
+  readonly hasOwnCascades?: boolean;
   /** Its extra columns are those of other shards. Without a default they get their type's zero, as when this shard adds them. */
   readonly hasOthersColumns?: boolean;
 }
@@ -138,7 +142,7 @@ export function planTable(
   extracted: readonly ExtractedValue[] = [],
   role: ForeignKeyRole = "none",
   dialect: DdlDialect = "mariadb",
-  { jsonColumns = [], hasLongTimestamps = false, hasOthersColumns = false }: TargetAbilities = {},
+  { jsonColumns = [], hasLongTimestamps = false, hasOwnCascades = false, hasOthersColumns = false }: TargetAbilities = {},
 ): TablePlan {
   const byName = new Map(target.columns.map((column) => [column.name.toLowerCase(), column]));
   const columns: PlanColumn[] = [];
@@ -216,6 +220,9 @@ export function planTable(
     columnList: `(${columns.map(({ sqlName }) => sqlName).join(",")})`,
     key: keyColumns,
     cascades: role === "cascades",
+    checkedColumns: hasOwnCascades
+      ? columns.filter(({ comparison }, at) => comparison?.dropsBlanks === false && uniques.some(({ parts }) => parts.includes(at)))
+      : [],
     ownRowStart: role === "cascades" ? columns.find((_, at) => targetOf[at] !== undefined && isRowStart(targetOf[at])) : undefined,
     countsRows: keyColumns === null && !keepsOrder && !isSequence && columns.every(({ image }) => image !== null) && isWhole,
     isWhole,
