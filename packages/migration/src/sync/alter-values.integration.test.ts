@@ -146,10 +146,10 @@ describe("an online schema change", () => {
     expect(await doubtsOf(config)).toMatchObject([{ code: 36147, detail: expect.stringContaining("triggers were dropped") }]);
   });
 
-  test("converts times in the source's default zone", async () => {
+  test.each(["", "-03:00"])("converts times in the source's default zone, with the task's timezone '%s'", async (timezone) => {
     const logged = `SET GLOBAL time_zone = '+08:00', SESSION time_zone = '+08:00'; ${toolRun("MODIFY at TIMESTAMP NULL")}`;
     try {
-      await catchUp(await prepare(source, target, { copied, logged }));
+      await catchUp({ ...(await prepare(source, target, { copied, logged })), timezone });
       expect(await target.sql("SELECT UNIX_TIMESTAMP(at) at FROM d.t")).toEqual([{ at: "1593532800" }]);
     } finally {
       await source.sql("SET GLOBAL time_zone = DEFAULT");

@@ -420,6 +420,25 @@ test("between families: a new column that the target cannot place stops the task
   await expect(catchUp(config)).rejects.toMatchObject({ code: 36061 });
 });
 
+describe.each([false, true])("a column that only the target has, with safe-mode %s", (safeMode) => {
+  test.each(["mariadb", "mysql"])("keeps its values in %s when keys change", async (family) => {
+    const target = family === "mysql" ? mysql : other;
+    const config = await prepare(mariadb, target, {
+      copied: `CREATE TABLE t (id INT PRIMARY KEY, mail VARCHAR(9) UNIQUE, v INT);
+        INSERT INTO t VALUES (1, 'a', 0), (2, 'b', 0), (3, 'c', 0), (4, NULL, 0), (5, 'e', 0)`,
+      logged: `BEGIN; UPDATE t SET v = 1 WHERE id < 5; UPDATE t SET mail = 'x' WHERE id = 1; UPDATE t SET mail = 'a' WHERE id = 2;
+        UPDATE t SET id = 30 WHERE id = 3; DELETE FROM t WHERE id = 5; INSERT INTO t VALUES (6, 'e', 0); COMMIT`,
+    });
+    await target.sql("ALTER TABLE d.t ADD own INT DEFAULT 0; UPDATE d.t SET own = id");
+    // Safe mode still makes room for a row.
+    if (safeMode)
+      await target.sql("UPDATE d.t SET mail = 'z' WHERE id = 1; INSERT INTO d.t VALUES (7, 'a', 0, 7), (8, 'X', 0, 8), (30, 'y', 0, 9)");
+    await catchUp({ ...config, syncer: { ...config.syncer, safeMode } });
+    const rows = await target.sql("SELECT CONCAT_WS(' ', id, mail, v, own) r FROM d.t ORDER BY id");
+    expect(rows.map(({ r }) => r)).toEqual(["1 x 1 1", "2 a 1 2", "4 1 4", "6 e 0 0", "30 c 1 3"]);
+  });
+});
+
 test("to MySQL 8.0: a delete cascades into a table that was copied before its parent", async () => {
   await check(mariadb, mysql8, { copied: `${parent}; ${child}; INSERT INTO c VALUES ('a', 1)`, logged: "DELETE FROM p WHERE id = 1" });
 });

@@ -14,6 +14,7 @@ import type { Applier } from "./applier.ts";
 import { ChangeCounts } from "./core/change-counts.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
+import { hasOwnColumns, orderedUpdates } from "./core/own-columns.ts";
 import { guardedFilter, lacksComputedColumn, mayHideReplace, partialChanges, withDefaults } from "./core/partial-rows.ts";
 import type { PositionGuard } from "./core/position-guard.ts";
 import { presentChanges } from "./core/present-rows.ts";
@@ -406,7 +407,8 @@ export class LogReader {
       if (isPartial) {
         const mayBeApplied = (state.safeUntil !== null && order.wasLogged(at, state.safeUntil)) || guard.overlaps(at);
         applier.addPartialRows(plan, partialChanges(plan, run.action, kept, { omittedColumns: event.omittedColumns, mayBeApplied }), facts);
-      } else applier.addRows(run.action, plan, kept, facts);
+      } else if (run.action === "update" && hasOwnColumns(plan)) applier.addPartialRows(plan, orderedUpdates(plan, kept), facts);
+      else applier.addRows(run.action, plan, kept, facts);
     }
     if (isEmpty) return null;
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);

@@ -48,7 +48,7 @@ export class TimeZones {
 
   /** A tool's swap is logged without a zone, but the tool copied the rows in the source's default one. */
   async ofTool(event: QueryEvent, signal: AbortSignal): Promise<QueryEvent> {
-    if (event.timeZone !== null || this.#options.timezone !== "") return event;
+    if (event.timeZone !== null) return event;
     const { rows } = await (await this.#options.source()).query("SELECT @@global.time_zone", signal);
     return { ...event, timeZone: rows[0]?.[0] ?? null };
   }

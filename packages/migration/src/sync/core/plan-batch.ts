@@ -10,6 +10,7 @@ import type { ByteString, Row } from "@skein/mysql";
 import { advanceCounter } from "./advance-counter.ts";
 import { countedInserts, type RemovalList, removalLists } from "./counted-rows.ts";
 import type { CountedChanges, Entry, NetChanges, SerialChange } from "./net-changes.ts";
+import { isUpserted } from "./own-columns.ts";
 import { hasAll } from "./partial-rows.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { serialStatements } from "./serial-statements.ts";
@@ -285,6 +286,9 @@ function laneStatements({ items, serial, counted, passing }: LaneWork, limits: B
     } else if (safe && after.plan.hasStricterKey) {
       removals.add("delete", after.plan, after.row);
       puts.add("insert", after.plan, after.row);
+    } else if (safe && isUpserted(after.plan)) {
+      removals.add("evict", after.plan, after.row);
+      puts.add("update", after.plan, after.row, after.plan.columns);
     } else if (safe) puts.add("replace", after.plan, after.row);
     else if (before === null) puts.add("insert", after.plan, after.row);
     else if (before.plan !== after.plan || movesUniqueValue(entry)) {

@@ -1,10 +1,11 @@
 /** Changes applied in source order. Consecutive inserts into one table share statements. */
 import type { ByteString, PartialRow, Row } from "@skein/mysql";
 import type { SerialChange } from "./net-changes.ts";
+import { differsIn, isUpserted, rivals } from "./own-columns.ts";
 import { hasAll, hasKey, patched } from "./partial-rows.ts";
 import { documentChecks, insertStatement, patchStatement, readSettings, singleRowChecks } from "./partial-statements.ts";
 import { LargeValues, oneRowText, valueOf, valuesText, whereText } from "./row-text.ts";
-import { packetBytesSpare, type StatementLimits } from "./statement-groups.ts";
+import { packetBytesSpare, type StatementLimits, upsertTail } from "./statement-groups.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
 
 export function serialStatements(changes: readonly SerialChange[], limits: StatementLimits, isRepeat: boolean): ByteString[] {
@@ -12,7 +13,9 @@ export function serialStatements(changes: readonly SerialChange[], limits: State
   for (const { plan, before, after, isSafe } of changes) {
     const safe = (isSafe || isRepeat) && !plan.plainInserts;
     if (before !== null) writer.run(singleRowChecks(plan, before));
-    if (before === null) writer.put(plan, after as Row, safe);
+    if (safe && after !== null && isUpserted(plan) && hasAll(plan, after) && hasKey(plan, before ?? after))
+      writer.upsert(plan, before, after);
+    else if (before === null) writer.put(plan, after as Row, safe);
     else if (after === null) writer.remove(plan, before);
     else if (!hasAll(plan, after)) writer.patch(plan, before, after);
     else if (plan.keepsRowStart && plan.cascades) {
@@ -90,6 +93,19 @@ class SerialWriter {
     }
     this.#text += this.#rows === 0 ? text : `,${text}`;
     this.#rows++;
+  }
+
+  /** Like a removal and a REPLACE, but the row keeps the columns that only the target has. */
+  upsert(plan: TablePlan, before: Row | null, after: Row): void {
+    const others = rivals(plan, after, before ?? after);
+    if (others !== null) this.#change(plan, () => `DELETE FROM ${plan.target} WHERE ${others}`, false);
+    if (before !== null && (plan.cascades || differsIn(plan, plan.key ?? [], before, after))) this.update(plan, before, after);
+    const assignments = upsertTail(plan.columns);
+    this.#change(
+      plan,
+      (large) => `INSERT INTO ${plan.target} ${plan.columnList} VALUES ${valuesText(plan, after, large)}${assignments}`,
+      false,
+    );
   }
 
   remove(plan: TablePlan, row: Row): void {

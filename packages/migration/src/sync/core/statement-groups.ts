@@ -1,5 +1,6 @@
 /** Rows of one kind and table share statements. */
 import type { ByteString, Row } from "@skein/mysql";
+import { rivals } from "./own-columns.ts";
 import type { PlanColumn } from "./plan-column.ts";
 import { isValueList, keyText, LargeValues, valuesText } from "./row-text.ts";
 import { sessionFor, type TablePlan } from "./table-plan.ts";
@@ -18,7 +19,10 @@ export interface StatementLimits {
 /** Room for the command byte and the server's parser overhead. */
 export const packetBytesSpare = 1024;
 
-export type StatementKind = "insert" | "replace" | "update" | "delete";
+/** `evict` deletes the other rows that hold one of the row's unique values. */
+export type StatementKind = "insert" | "replace" | "update" | "delete" | "evict";
+
+const removes = (kind: StatementKind): boolean => kind === "delete" || kind === "evict";
 
 interface Group {
   readonly kind: StatementKind;
@@ -41,21 +45,22 @@ export class StatementGroups {
   /** `assigned`: the columns that an update sets, the same for all rows of a table. */
   add(kind: StatementKind, plan: TablePlan, row: Row, assigned?: readonly PlanColumn[]): void {
     const limits = this.#limits;
+    const text = kind === "delete" ? keyText(plan, row) : kind === "evict" ? rivals(plan, row, row) : valuesText(plan, row);
+    if (text === null) return;
     const group = this.#group(kind, plan, assigned);
-    const text = kind === "delete" ? keyText(plan, row) : valuesText(plan, row);
     if (
       group.rows > 0 &&
       (!limits.multipleRows || group.rows >= limits.statementRowsMax || group.text.length + text.length > limits.statementBytesMax)
     ) {
       this.#close(group);
     }
-    if (kind !== "delete" && text.length + group.head.length + group.tail.length > limits.packetBytesMax - packetBytesSpare) {
+    if (!removes(kind) && text.length + group.head.length + group.tail.length > limits.packetBytesMax - packetBytesSpare) {
       const large = new LargeValues(limits.packetBytesMax);
       const short = valuesText(plan, row, large);
       group.statements.push(...large.around(group.head + short + group.tail));
       return;
     }
-    group.text += group.rows === 0 ? text : kind === "delete" && !isValueList(plan) ? ` OR ${text}` : `,${text}`;
+    group.text += group.rows === 0 ? text : kind === "evict" || (kind === "delete" && !isValueList(plan)) ? ` OR ${text}` : `,${text}`;
     group.rows++;
   }
 
@@ -64,7 +69,7 @@ export class StatementGroups {
     for (const groups of this.#groups.values()) {
       for (const group of groups) {
         if (group.rows > 0) this.#close(group);
-        const session = group.kind === "delete" ? null : sessionFor(group.plan);
+        const session = removes(group.kind) ? null : sessionFor(group.plan);
         if (session !== null) all.push(session.before);
         for (const statement of group.statements) all.push(statement);
         if (session !== null) all.push(session.after);
@@ -102,16 +107,20 @@ export function passingStatements(plan: TablePlan, row: Row): ByteString[] {
   return [insert, head + keyText(plan, row) + tail + sameNumber];
 }
 
+export function upsertTail(assigned: readonly PlanColumn[]): ByteString {
+  return ` ON DUPLICATE KEY UPDATE ${assigned.map(({ sqlName }) => `${sqlName}=VALUES(${sqlName})`).join(",")}`;
+}
+
 function frame(kind: StatementKind, plan: TablePlan, assigned: readonly PlanColumn[] = []): { head: ByteString; tail: ByteString } {
   switch (kind) {
     case "insert":
       return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
     case "replace":
       return { head: `REPLACE INTO ${plan.target} ${plan.columnList} VALUES `, tail: "" };
-    case "update": {
-      const assignments = assigned.map(({ sqlName }) => `${sqlName}=VALUES(${sqlName})`);
-      return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: ` ON DUPLICATE KEY UPDATE ${assignments.join(",")}` };
-    }
+    case "update":
+      return { head: `INSERT INTO ${plan.target} ${plan.columnList} VALUES `, tail: upsertTail(assigned) };
+    case "evict":
+      return { head: `DELETE FROM ${plan.target} WHERE `, tail: "" };
     case "delete": {
       const [first = 0] = plan.key ?? [];
       if (isValueList(plan)) return { head: `DELETE FROM ${plan.target} WHERE ${plan.columns[first]?.sqlName} IN (`, tail: ")" };
