@@ -8,7 +8,6 @@
 import { isCodedError } from "@skein/base";
 import {
   type DdlStatement,
-  ddlEventTypes,
   formatPosition,
   mapTables,
   outlineStatement,
@@ -25,6 +24,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { sessionFacts } from "../sync/core/ddl-session.ts";
+import { filterClauses, isIgnored, judgeStatement } from "../sync/core/judge-statement.ts";
 import type { EventPlace } from "../sync/core/log-order.ts";
 import { treatmentOf } from "../sync/core/statement-treatment.ts";
 import { concernedNames } from "../sync/core/written-statement.ts";
@@ -188,7 +188,7 @@ export class ShardDdl {
   async #dropSchema(schema: string, statements: readonly DdlStatement[], turn: Turn): Promise<DdlOutcome> {
     const { shards, charsets, filter } = this.#options;
     if (!filter.schemaAllowed(schema)) return nothingDone;
-    const isSkipped = turn.isSkipped || statements.some((statement) => this.#isFiltered(statement, { schema, table: "" }));
+    const isSkipped = turn.isSkipped || statements.some((statement) => this.#isFiltered(statement));
     const outcomes: DdlOutcome[] = [];
     for (const table of shards.membersIn(schema)) {
       const part = dropPart(table);
@@ -255,7 +255,7 @@ export class ShardDdl {
     switch (part.kind) {
       case "alter":
         for (const other of turn.isSkipped ? [] : others.filter(isFollowed)) await this.#refuseMixing("exchange rows of", other);
-        if (!turn.isSkipped && part.statements.some((each) => dropsDuplicates(each) && !this.#isFiltered(each, part.table)))
+        if (!turn.isSkipped && part.statements.some((each) => dropsDuplicates(each) && !this.#isFiltered(each)))
           await this.#refuseMixing("drop the duplicates of", part.table);
         return await this.#alter(part, turn);
       case "create":
@@ -285,7 +285,7 @@ export class ShardDdl {
         const was = after;
         after = this.#tracked(statement, part.table, turn) ?? was;
         const change = describeChange(this.#shown(statement), statement, structureOf(was), structureOf(after));
-        changes.push(!turn.isSkipped && this.#isFiltered(statement, part.table, was) ? { ...change, effect: { kind: "none" } } : change);
+        changes.push(!turn.isSkipped && this.#isFiltered(statement, was) ? { ...change, effect: { kind: "none" } } : change);
       }
     } finally {
       tracker.setTable(before);
@@ -342,8 +342,7 @@ export class ShardDdl {
     const { signal } = this.#logged;
     for (const statement of part.statements.filter((_, at) => steps[at] === "run")) {
       const outline = outlineStatement(printStatement(statement, { dialect: flavor }), { flavor });
-      if (outline !== null && !this.#isFiltered(statement, part.table, before))
-        await refuseOwnValues(this.#options, outline, before, signal);
+      if (outline !== null && !this.#isFiltered(statement, before)) await refuseOwnValues(this.#options, outline, before, signal);
     }
     const outcomes: DdlOutcome[] = [];
     for (const [at, statement] of part.statements.entries()) {
@@ -372,7 +371,7 @@ export class ShardDdl {
     const table = this.#tracked(statement, part.table, turn);
     tracker.removeTable(schema, name);
     if (table === undefined) return nothingDone;
-    const isSkipped = turn.isSkipped || this.#isFiltered(statement, part.table);
+    const isSkipped = turn.isSkipped || this.#isFiltered(statement);
     const request: Request = { kind: "create", sql: `CREATE TABLE ${tableName(part.table)}`, structure: structureOf(table) };
     return await this.#ask(part, request, { ...turn, isSkipped }, { track: () => this.#keep({ kind: "tableCreated", table }) });
   }
@@ -388,7 +387,7 @@ export class ShardDdl {
       ? await tables.track(from.schema, from.table, this.#logged.signal, { schema: to.schema, name: to.table })
       : null;
     const sql = `RENAME TABLE ${tableName(from)} TO ${tableName(to)}`;
-    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement, from));
+    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement));
     const outcome = await this.#ask(
       part,
       isMove ? { kind: "move", sql } : { kind: "rename", sql, to },
@@ -410,7 +409,7 @@ export class ShardDdl {
     const kind = part.kind === "truncate" ? "truncate" : "drop";
     const before = kind === "drop" ? tracker.table(part.table.schema, part.table.table) : undefined;
     const isMember = shards.member(part.table) !== undefined;
-    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement, part.table));
+    const isSkipped = turn.isSkipped || part.statements.some((statement) => this.#isFiltered(statement));
     const request: Request = { kind, sql: `${kind.toUpperCase()} TABLE ${tableName(part.table)}` };
     return await this.#ask(
       part,
@@ -488,16 +487,10 @@ export class ShardDdl {
     return { ...event, sql: this.#toolTexts.get(statement) ?? event.sql };
   }
 
-  #isFiltered(statement: DdlStatement, { schema, table }: TableRef, before?: TableDefinition): boolean {
-    const question = {
-      schema,
-      table,
-      eventTypes: ddlEventTypes(statement, before, this.#options.tracker),
-      sql: this.#eventOf(statement).sql,
-    };
-    const { decision, eventType } = this.#options.eventFilter.decideStatement(question);
-    if (decision === "error") throw dmErrors.eventFilter([eventType, tableName({ schema, table })]);
-    return decision === "ignore";
+  /** Whether none of it runs. */
+  #isFiltered(statement: DdlStatement, before?: TableDefinition): boolean {
+    const question = [this.#options, statement, this.#eventOf(statement), before] as const;
+    return isIgnored(judgeStatement(...question)) && filterClauses(...question).passing === null;
   }
 
   /** The same text for the same change of any shard. */

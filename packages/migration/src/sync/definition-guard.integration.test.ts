@@ -232,6 +232,29 @@ describe("a filter judges", () => {
     expect(await warningsOf({ ...config, filters: [filter("*", "truncate table")] })).toMatchObject([{ code: 26131 }]);
   });
 
+  test.each([
+    ["DROP INDEX k, ADD INDEX l (id, v), DROP w, ADD z INT", "id v w z, k l"],
+    ["ADD z INT, DROP w, DEFAULT CHARSET latin1", "id v w z, k"],
+    ["DROP INDEX k, ADD INDEX k (id, v), ADD z INT", "id v w z, k"],
+    ["DROP w, ADD w INT, ADD z INT", "id v w z, k"],
+  ])("each clause of an ALTER that must not be split: %s", async (clauses, shape) => {
+    const filled = "CREATE TABLE t (id INT PRIMARY KEY, v INT, w INT, KEY k (v)); INSERT t VALUES (1, 1, 7)";
+    const logged = `ALTER TABLE t ${clauses}; INSERT t (id, v, z) VALUES (2, 2, 9)`;
+    const additions = { ...filter("t", ""), action: "Do", events: ["all dml", "add column", "create index"] } as const;
+    for (const rule of [additions, { ...filter("t", ""), events: ["drop column", "drop index"] }]) {
+      await catchUp({ ...(await prepare(source, target, { copied: filled, logged })), filters: [rule] });
+      const shown = (await target.sql("SHOW CREATE TABLE d.t"))[0]?.["Create Table"] ?? "";
+      expect([/(?<=^ {2}`)\w+/gm, /(?<=KEY `)\w+/g].map((names) => shown.match(names)?.join(" ")).join(", ")).toBe(shape);
+      expect(await target.sql("SELECT CONCAT(COALESCE(w, z)) n FROM d.t ORDER BY id")).toEqual([{ n: "7" }, { n: "9" }]);
+    }
+  });
+
+  test("the rows of a table whose CREATE it has ignored", async () => {
+    const logged = "CREATE TABLE scratch LIKE u; INSERT scratch VALUES (1, 1); ALTER TABLE scratch ADD w INT; DELETE FROM scratch";
+    await catchUp({ ...(await prepare(source, target, { copied, logged })), filters: [filter("scratch", "all")] });
+    expect(await target.sql("SHOW TABLES FROM d LIKE 'scratch'")).toEqual([]);
+  });
+
   test("a sequence like a table, so that Do lets it pass", async () => {
     const config = await prepare(source, target, { copied, logged: "ALTER SEQUENCE s INCREMENT BY 10" });
     await catchUp({ ...config, filters: [{ ...filter("*", "all"), action: "Do" }] });

@@ -10,7 +10,7 @@ import {
   type TableName,
 } from "@skein/mysql";
 import { isSystemSchema } from "../filter/core/table-filter.ts";
-import { judgeSequences, judgeStatement } from "./core/judge-statement.ts";
+import { filterClauses, judgeSequences, judgeStatement } from "./core/judge-statement.ts";
 import { outlineEvent, parseEvent, sqlModeOf } from "./core/logged-statement.ts";
 import { keyOf } from "./core/table-key.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -62,7 +62,7 @@ export class LoggedDdl {
   unfiltered(names: readonly PlaceName[]): readonly PlaceName[] {
     if (this.isLetPass()) return names;
     const keyOfName = ({ schema = this.event.schema, name }: TableName) => keyOf(schema, name).toLowerCase();
-    const passing = this.#parts().filter((part) => isLetPass(this.#options, part, this.event));
+    const passing = passingParts(this.#options, this.statements(), this.event);
     const keys = new Set(passing.flatMap(statementTables).map(keyOfName));
     return names.filter((name) => keys.has(keyOfName(name)));
   }
@@ -89,6 +89,11 @@ export class LoggedDdl {
 /** Whether the event filter allows a statement that stands for the event, or for a part of it. */
 export function isLetPass(options: LoggedDdlOptions, statement: DdlStatement, event: QueryEvent): boolean {
   return judgeStatement(options, statement, event).decision === "do";
+}
+
+/** What the event filter leaves of the statements, by table and clause. */
+export function passingParts(options: LoggedDdlOptions, statements: readonly DdlStatement[], event: QueryEvent): DdlStatement[] {
+  return statements.flatMap(splitStatement).flatMap((part) => filterClauses(options, part, event).passing ?? []);
 }
 
 /** Row events use the names as the server stores them. */

@@ -33,7 +33,7 @@ import { alterForMysql } from "./core/alter-for-mysql.ts";
 import { withoutSkippedChanges } from "./core/conditional-changes.ts";
 import { rebuiltSession, type SessionDefaults, sessionFacts } from "./core/ddl-session.ts";
 import { asAlter, explicitAlter } from "./core/explicit-alter.ts";
-import { isIgnored, judgeStatement } from "./core/judge-statement.ts";
+import { filterClauses, isIgnored, judgeStatement } from "./core/judge-statement.ts";
 import { withKnownKeyNames } from "./core/tool-key-names.ts";
 import { withQuotedMembers } from "./core/unportable-defaults.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -140,7 +140,8 @@ export class RebuiltDdl {
     }
   }
 
-  async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
+  /** `whole`: what the source ran, if a filter has taken clauses out of `statement`. */
+  async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal, whole?: DdlStatement): Promise<DdlOutcome> {
     const { tables, tracker, filter, router, log, target, flavor } = this.#options;
     const names = statementTables(statement).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     const database = statementSchema(statement);
@@ -204,7 +205,7 @@ export class RebuiltDdl {
     }
     if (statement.kind === "alterTable" && before !== undefined && this.#dialect === "mysql") {
       const effective = withoutSkippedChanges(statement, before);
-      if (effective.changes.length < statement.changes.length) return await this.#real(effective, event, signal);
+      if (effective.changes.length < statement.changes.length) return await this.#real(effective, event, signal, whole);
     }
     const [first] = names;
     const place = first ?? { schema: database ?? event.schema, name: "" };
@@ -212,7 +213,9 @@ export class RebuiltDdl {
     // The tracker follows a rename within a route, and the target needs none.
     const isRenamedInPlace =
       rename !== undefined && new Set(names.map(({ schema, name }) => tableName(router.route(schema, name)))).size === 1;
-    if (isFiltered && !isRenamedInPlace) await warnOfReusedNames(this.#options, statement, event, signal);
+    const { passing, withheld } = isFiltered ? filterClauses(this.#options, statement, event, before) : { passing: null, withheld: null };
+    if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
+    if (passing !== null) return await this.#real(passing, event, signal, statement);
     if (isFiltered) await warnOfKeptChildren(this.#options, statement, event, signal);
     if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
 
@@ -229,7 +232,7 @@ export class RebuiltDdl {
       await warnOfMisreadDefaults(this.#options, statement, place, event, signal);
     }
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
-    const changes = this.#track(await this.#withEngine(statement, place, event, signal), event);
+    const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
     const adapted = await this.#adapted(this.#dialect === flavor ? routed : withoutHints(routed), before, signal);
     const skipped = await this.#execute(
       adapted,

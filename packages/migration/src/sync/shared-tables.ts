@@ -9,7 +9,6 @@ import {
   quoteIdentifier,
   quoteTable,
   type StatementOutline,
-  splitStatement,
 } from "@skein/mysql";
 import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
@@ -24,7 +23,7 @@ import { sessionFacts } from "./core/ddl-session.ts";
 import type { Rename } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
-import { isLetPass, type LoggedDdl } from "./logged-ddl.ts";
+import { type LoggedDdl, passingParts } from "./logged-ddl.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
 export async function refuseSharedRemoval(
@@ -76,7 +75,7 @@ export async function refuseSharedAlter(
   const route = router.route(table.schema, table.name);
   const there = await tables.presentTargetDefinition(route.schema, route.table, signal).catch(nullWhenClosed);
   if (there === null) return;
-  const parts = statements?.flatMap(splitStatement).filter((part) => isLetPass(options, part, event));
+  const parts = statements === null ? undefined : passingParts(options, statements, event);
   const session = sessionFacts(event, collationNames);
   const loss = parts === undefined ? "cannot be parsed, and may change values" : valueLoss(parts, there, flavor, session);
   const uneven = unevenColumns(parts ?? [], there, flavor, session);
@@ -130,7 +129,7 @@ export async function warnOfPresentColumns(
   signal: AbortSignal,
 ): Promise<void> {
   const { tables, router, target, flavor, collationNames, definitions, beforeExecute } = options;
-  const parts = statements.flatMap(splitStatement).filter((part) => isLetPass(options, part, event));
+  const parts = passingParts(options, statements, event);
   const changes = parts.flatMap((part) => (part.kind === "alterTable" ? part.changes : []));
   if (!changes.some(({ kind }) => kind === "addColumn")) return;
   const route = router.route(table.schema, table.name);

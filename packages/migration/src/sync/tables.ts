@@ -140,7 +140,8 @@ export class Tables {
   /** `loggedSeconds`: when its rows were logged, by the source's clock. */
   async resolve(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableState> {
     const { schema, table } = map;
-    const isMigrated = this.isWanted(schema, table) && !(await this.#isOmittedSequence(map, signal));
+    const isMigrated =
+      this.isWanted(schema, table) && !(await this.#isOmittedSequence(map, signal)) && !(await this.#isLeftOut(map, signal));
     const state = isMigrated ? await this.#resolveWanted(map, loggedSeconds, signal) : skipped(map);
     this.#states.set(keyOf(schema, table), state);
     this.#written.set(keyOf(schema, table), this.#mark);
@@ -278,6 +279,14 @@ export class Tables {
 
   targetDefinition(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
     return this.#options.targets.get(schema, table, signal);
+  }
+
+  /** A filter that ignores all its rows may have ignored its CREATE too. */
+  async #isLeftOut({ schema, table }: TableMap, signal: AbortSignal): Promise<boolean> {
+    const { eventFilter, router } = this.#options;
+    if (["insert", "update", "delete"].some((eventType) => eventFilter.decide({ schema, table, eventType }) !== "ignore")) return false;
+    const route = router.route(schema, table);
+    return (await this.targetDefinition(route.schema, route.table, signal)) === null;
   }
 
   /** Sequences are created only in MariaDB targets, but their counters are logged as rows. */

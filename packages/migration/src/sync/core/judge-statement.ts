@@ -1,5 +1,7 @@
 /** Asks the event filter about a schema change. */
 import {
+  type AlterChange,
+  type AlterTable,
   type DdlStatement,
   ddlEventTypes,
   quoteTable,
@@ -11,6 +13,7 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import type { EventFilter, FilterDecision } from "../../filter/core/event-filter.ts";
+import { retiredBy } from "../../shard/core/change.ts";
 import { concernedNames, type PlaceName } from "./written-statement.ts";
 
 interface Judges {
@@ -29,13 +32,49 @@ export interface Judgement {
   readonly place: PlaceName;
 }
 
-/** For one table's part of a statement. An exchange of rows concerns the filters of both tables. */
-export function judgeStatement(
-  { eventFilter, tracker }: Judges,
+/** For one table's part of a statement. An ALTER passes only if each of its clauses does. */
+export function judgeStatement(judges: Judges, statement: DdlStatement, event: Logged, before?: TableDefinition): Judgement {
+  const parts =
+    statement.kind === "alterTable" && statement.changes.length > 1 ? statement.changes.map((one) => only(statement, [one])) : [statement];
+  return strictestOf(parts.map((part) => judgeClause(judges, part, event, before)));
+}
+
+/** What runs of the statement, and what does not; null for nothing. Clauses that pass a name from one to the other stay together. */
+export function filterClauses(
+  judges: Judges,
   statement: DdlStatement,
   event: Logged,
   before?: TableDefinition,
-): Judgement {
+): { readonly passing: DdlStatement | null; readonly withheld: DdlStatement | null } {
+  const passes = (part: DdlStatement) => judgeStatement(judges, part, event, before).decision === "do";
+  if (passes(statement)) return { passing: statement, withheld: null };
+  if (statement.kind !== "alterTable" || statement.changes.length < 2) return { passing: null, withheld: statement };
+  const { changes } = statement;
+  const withheld = new Set(changes.filter((change) => !passes(only(statement, [change]))));
+  for (const one of withheld) for (const other of changes) if (takesName(one, other) || takesName(other, one)) withheld.add(other);
+  const passing = changes.filter((change) => !withheld.has(change));
+  return { passing: passing.length === 0 ? null : only(statement, passing), withheld: only(statement, [...withheld]) };
+}
+
+const only = (alter: AlterTable, changes: readonly AlterChange[]): AlterTable => ({ ...alter, changes, isPart: true });
+
+/** Whether it gives a column or a key the name that the `former` clause sets free. */
+function takesName(change: AlterChange, former: AlterChange): boolean {
+  const column = change.kind === "renameColumn" ? change.to : "column" in change ? change.column.name : null;
+  if (column !== null && retiredBy(former).includes(column.toLowerCase())) return true;
+  const freed = former.kind === "dropIndex" ? former.name : former.kind === "renameIndex" ? former.from : null;
+  return freed !== null && keyNameOf(change)?.toLowerCase() === freed.toLowerCase();
+}
+
+function keyNameOf(change: AlterChange): string | undefined {
+  if (change.kind === "renameIndex") return change.to;
+  if (change.kind === "addIndex")
+    return change.index.kind === "primary" ? "PRIMARY" : (change.index.name ?? change.index.parts[0]?.column ?? undefined);
+  return "column" in change && change.column.keys?.includes("primary") === true ? "PRIMARY" : undefined;
+}
+
+/** An exchange of rows concerns the filters of both tables. */
+function judgeClause({ eventFilter, tracker }: Judges, statement: DdlStatement, event: Logged, before?: TableDefinition): Judgement {
   const named = statementTables(statement).map(({ schema = event.schema, name }) => ({ schema, name }));
   const [first = { schema: statementSchema(statement) ?? event.schema, name: "" }, ...others] = named;
   const exchanged = statement.kind === "alterTable" && statement.changes.every(({ kind }) => kind !== "renameTable") ? others : [];
@@ -66,6 +105,11 @@ function strictest(
   eventTypes: readonly string[],
   sql: string,
 ): Judgement {
-  const all = places.map((place) => ({ ...filter.decideStatement({ schema: place.schema, table: place.name, eventTypes, sql }), place }));
+  return strictestOf(
+    places.map((place) => ({ ...filter.decideStatement({ schema: place.schema, table: place.name, eventTypes, sql }), place })),
+  );
+}
+
+function strictestOf(all: readonly Judgement[]): Judgement {
   return all.find(({ decision }) => decision === "error") ?? all.find(({ decision }) => decision === "ignore") ?? (all[0] as Judgement);
 }

@@ -1,7 +1,6 @@
 /** Servers name foreign keys and checks after their table, so a table that a route renames has other names in the target. */
 
-import type { TableDefinition } from "@skein/mysql";
-import { isSameExpression } from "@skein/mysql";
+import { isSameExpression, type TableDefinition } from "@skein/mysql";
 
 /** The target's definition, with the names by which the source's later statements drop its constraints. */
 export function withSourceNames(target: TableDefinition, source: TableDefinition): TableDefinition {
