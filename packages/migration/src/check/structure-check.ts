@@ -5,7 +5,7 @@ import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
-import { deleteLinks, missedByCascades } from "./core/missed-cascades.ts";
+import { type DeleteLink, deleteLinks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
@@ -27,7 +27,7 @@ export async function structureProblems(
   const written = new Set<string>();
   const prepared = new Set<string>();
   const continued = new Set<string>();
-  const missed: string[] = [];
+  const links: DeleteLink[] = [];
   const schemas: RoutedSchema[] = [];
   const dialect = target.isTiDB ? "tidb" : target.flavor;
   const version = commentVersion(target.serverVersion);
@@ -51,7 +51,7 @@ export async function structureProblems(
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = replicates && (await logsCascades(connection, signal));
-    if (replicates && !hasCascades && (await logsCascades(target, signal))) missed.push(...missedByCascades(deleteLinks(definitions)));
+    if (replicates && !hasCascades && (await logsCascades(target, signal))) links.push(...deleteLinks(definitions));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
@@ -90,7 +90,7 @@ export async function structureProblems(
   const fold = nameFolding(await readServerDefaults(target, signal));
   const { sameTables, triggers } = await writtenTableRisks(target, written, fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
-  const contents = [...missed.map((table) => dmErrors.missedCascades([table])), ...triggers];
+  const contents = [...missedCascadeRisks(links), ...triggers];
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));

@@ -145,8 +145,8 @@ export const commonErrors = {
   ),
   missedCascades: check(
     26133,
-    (table: string) =>
-      `rows of ${table} may stay in the target when the source deletes their parents: this MySQL skips cascades that reach a table a second time`,
+    (tables: string) =>
+      `rows of ${tables}, or their children, may stay in the target when the source deletes their parents: this MySQL skips some cascades of several levels`,
     "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated deletes, then run `validation repair --all-rows`.",
   ),
   filterGap: check(

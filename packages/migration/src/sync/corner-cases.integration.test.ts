@@ -47,13 +47,13 @@ describe("a target that runs cascades outside InnoDB", () => {
     await check(mariadb, mysql, { copied, logged: update(1), ...((await hasOwnCascades()) && { stopsWith: 36185 }) });
   });
 
-  test("gets a warning for a table that a delete reaches twice", async () => {
+  test("gets a warning for a table through which a delete cascades", async () => {
     const key = (column: string, parent: string) => `${column} INT, FOREIGN KEY (${column}) REFERENCES ${parent} (id) ON DELETE CASCADE`;
     const copied = `CREATE TABLE u (id INT PRIMARY KEY); CREATE TABLE m (id INT PRIMARY KEY, ${key("a", "u")}, ${key("b", "u")});
       CREATE TABLE f (id INT PRIMARY KEY, ${key("m", "m")})`;
     const config = await prepare(mariadb, mysql, { copied, logged: "DO 0" });
-    const expected = (await hasOwnCascades()) ? ["rows of `d`.`m` may stay"] : [];
-    const named = (text: string) => text.match(/rows of \S+ may stay/g) ?? [];
+    const expected = (await hasOwnCascades()) ? ["rows of `d`.`m`, or"] : [];
+    const named = (text: string) => text.match(/rows of \S+, or/g) ?? [];
     expect(named((await warningsOf(config)).map(({ detail }) => detail).join())).toEqual(expected);
     expect(named((await checkTask(world, [config], {})).text)).toEqual(expected);
   });

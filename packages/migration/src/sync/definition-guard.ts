@@ -9,7 +9,7 @@
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
-import { missedByCascades } from "../check/core/missed-cascades.ts";
+import { missedCascadeRisks } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
@@ -64,6 +64,7 @@ export class DefinitionGuard {
   /** By parent: a statement that renames or drops it changes their foreign keys without naming them. */
   readonly #children = new Map<string, Map<string, PlaceName>>();
   #targetWarnings: readonly CodedError[] = [];
+  #cascadeWarnings: readonly CodedError[] = [];
   /** One mark for all schemas, since one query reads them. */
   #schemasMark: object | null = {};
   #schemaWarnings: readonly CodedError[] = [];
@@ -108,7 +109,7 @@ export class DefinitionGuard {
   /** Certain differences come before possible ones. `altered` are the tables whose rows are still to be compared; null if unknown. */
   status(altered: readonly PlaceName[] | null): Pick<SyncStatus, "warnings" | "uncomparedTables"> {
     const all = [...this.#warned].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, { warnings }]) => warnings);
-    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#schemaWarnings];
+    const possible = [...this.#rowWarnings.all, ...this.#targetWarnings, ...this.#cascadeWarnings, ...this.#schemaWarnings];
     const isCertain = (warning: CodedError): boolean => dmErrors.definitionDiffers.is(warning);
     const others = (altered ?? []).filter(({ schema, name }) => !this.#marked.has(keyOf(schema, name)));
     return {
@@ -178,12 +179,13 @@ export class DefinitionGuard {
     const { read, schemas, end, hasCascades } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
-    const hasOwnCascades = !hasCascades && (await logsCascades(target, signal));
-    const missed = missedByCascades(hasOwnCascades ? await readForeignKeys(target, replication.foldName, signal) : []);
+    const missed = hasCascades ? [] : await this.#missedCascades(replication, target, signal);
+    this.#logNew(this.#cascadeWarnings, missed);
+    this.#cascadeWarnings = missed;
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, { hasCascades, missed }, signal);
+      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, hasCascades, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -199,6 +201,14 @@ export class DefinitionGuard {
     this.#schemasMark = null;
     this.#logNew(this.#schemaWarnings, warnings);
     this.#schemaWarnings = warnings;
+  }
+
+  async #missedCascades(replication: Replication, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
+    if (!(await logsCascades(target, signal))) return [];
+    const { foldName } = replication;
+    const written = new Set([...this.#writtenTables(replication)].map(foldName));
+    const keys = await readForeignKeys(target, (schema, table) => foldName(quoteTable(schema, table)), signal);
+    return missedCascadeRisks(keys.filter(({ parent }) => written.has(parent)));
   }
 
   async #untilApplied({ hasApplied }: Replication, end: Position, signal: AbortSignal): Promise<void> {
@@ -257,7 +267,7 @@ async function warningsOf(
   target: Connection,
   { router, tables, filterRisks, foldName }: Replication,
   own: Shown,
-  { hasCascades, missed }: { readonly hasCascades: boolean; readonly missed: ReadonlySet<string> },
+  hasCascades: boolean,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -269,9 +279,6 @@ async function warningsOf(
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
     ...memberRisks(own.definition, there),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
-    ...(missed.has(foldName(keyOf(there.schema, there.name)))
-      ? [dmErrors.missedCascades([quoteTable(own.definition.schema, own.definition.name)])]
-      : []),
     ...filterRisks(own.definition, there, hasCascades),
   ];
 }

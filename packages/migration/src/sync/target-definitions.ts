@@ -95,8 +95,9 @@ export class TargetDefinitions {
     this.#logsCascades ??= await logsCascades(await this.#options.source(), signal);
     if (this.#logsCascades) return () => "none";
     const { target, foldName: fold } = this.#options;
+    const keys = await readForeignKeys(target, (schema, table) => fold(keyOf(schema, table)), signal);
     const roles = foreignKeyRoles(
-      (await readForeignKeys(target, fold, signal)).map(({ child, parent, onDelete, onUpdate }) => ({
+      keys.map(({ child, parent, onDelete, onUpdate }) => ({
         tables: [child, parent],
         cascades: isCascading([onDelete, onUpdate]),
       })),

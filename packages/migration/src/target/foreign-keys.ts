@@ -1,12 +1,11 @@
 import type { Pool } from "@skein/mysql";
 import type { DeleteLink } from "../check/core/missed-cascades.ts";
-import { keyOf } from "../sync/core/table-key.ts";
 import { textOf } from "./core/meta-tables.ts";
 
-/** All of the server's, with tables by their folded `keyOf`. `target` is in "bytes" mode. */
+/** All of the server's, with tables as `nameOf` calls them. `target` is in "bytes" mode. */
 export async function readForeignKeys(
   target: Pick<Pool, "query">,
-  fold: (name: string) => string,
+  nameOf: (schema: string, table: string) => string,
   signal: AbortSignal,
 ): Promise<(DeleteLink & { readonly onUpdate: string })[]> {
   const { rows } = await target.query(
@@ -15,6 +14,6 @@ export async function readForeignKeys(
   );
   return rows.map((row) => {
     const [schema = "", table = "", parentSchema = "", parent = "", onDelete = "", onUpdate = ""] = row.map((value) => textOf(value ?? ""));
-    return { child: fold(keyOf(schema, table)), parent: fold(keyOf(parentSchema, parent)), onDelete, onUpdate };
+    return { child: nameOf(schema, table), parent: nameOf(parentSchema, parent), onDelete, onUpdate };
   });
 }

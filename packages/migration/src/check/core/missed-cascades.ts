@@ -1,9 +1,11 @@
 /**
  * MySQL's own cascades (9.6 and later, without `innodb_native_foreign_keys`) are not InnoDB's. Once a delete has gone on from a table to
- * its children, the same statement may skip that table when it gets there again, by another key or round a cycle.
+ * its children, the same statement may skip that table when it gets there again: for the next parent row, by another key, or round a
+ * cycle. Only cascades that end in tables without children are known to be safe.
  */
-
+import type { CodedError } from "@skein/base";
 import { quoteTable, type TableDefinition } from "@skein/mysql";
+import { dmErrors } from "../../errors.ts";
 
 export interface DeleteLink {
   readonly child: string;
@@ -22,25 +24,13 @@ export function deleteLinks(tables: readonly TableDefinition[]): DeleteLink[] {
   );
 }
 
-/** The tables in which such a server may leave rows that InnoDB deletes or sets to NULL. */
-export function missedByCascades(links: readonly DeleteLink[]): Set<string> {
-  const byParent = Map.groupBy(links, ({ parent }) => parent);
-  const missed = new Set<string>();
-  for (const root of byParent.keys()) {
-    const deleted = new Set([root]);
-    const arrivals = new Map([[root, 1]]);
-    for (const table of deleted) {
-      for (const { child, onDelete = "" } of byParent.get(table) ?? []) {
-        if (/^CASCADE/i.test(onDelete)) deleted.add(child);
-        if (/^(?:CASCADE|SET)/i.test(onDelete)) arrivals.set(child, (arrivals.get(child) ?? 0) + 1);
-      }
-    }
-    for (const table of deleted) {
-      const children = byParent.get(table) ?? [];
-      // A plain tree is handled correctly.
-      const goesOn = children.length > 1 || children.some(({ child }) => child !== table);
-      if (goesOn && (arrivals.get(table) ?? 0) > 1) missed.add(table);
-    }
-  }
-  return missed;
+const namedTablesMax = 5;
+
+/** One warning for all tables through which a delete cascades. */
+export function missedCascadeRisks(links: readonly DeleteLink[]): CodedError[] {
+  const parents = new Set(links.map(({ parent }) => parent));
+  const passed = links.flatMap(({ child, onDelete }) => (onDelete?.toUpperCase() === "CASCADE" && parents.has(child) ? child : []));
+  const tables = [...new Set(passed)].sort();
+  const others = tables.length > namedTablesMax ? ` and ${tables.length - namedTablesMax} more` : "";
+  return tables.length === 0 ? [] : [dmErrors.missedCascades([tables.slice(0, namedTablesMax).join(", ") + others])];
 }
