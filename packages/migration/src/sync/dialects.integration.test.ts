@@ -544,7 +544,7 @@ test.each([
   },
   {
     advice: "LONGBLOB",
-    pair: () => [mariadb10, mariadb11] as const,
+    pair: () => [mariadb10, mysql9] as const,
     copied: "CREATE TABLE t (id INT); INSERT t VALUES (1); ALTER TABLE t ADD g POINT NOT NULL",
     remedy: "ALTER TABLE d.t MODIFY g LONGBLOB NOT NULL",
   },
