@@ -61,9 +61,14 @@ const steps: ReadonlyMap<number, string> = new Map([
     "The target lacks this feature. Please create the table there yourself without it, then `resume-task`; for an ALTER, use `binlog replace`.",
   ],
   [1290, "Please make the server writable (`read_only`), then `resume-task`."],
+  [
+    1452,
+    "If the target is MySQL 9.6 or later, please restart it with `innodb_native_foreign_keys = ON`. Otherwise add the missing parent row there. Then `resume-task`.",
+  ],
   [1785, "Please convert the table in the target with `ALTER TABLE … ENGINE=InnoDB`, then `resume-task`."],
   [1836, "Please make the server writable (`read_only`), then `resume-task`."],
   [3675, makeRoom],
+  [6575, "Please restart the target with `innodb_native_foreign_keys = ON`, then `resume-task`."],
 ]);
 const otherwise = "Please fix the problem that the server reports, then `resume-task`.";
 /** Their own advice is about other causes. */

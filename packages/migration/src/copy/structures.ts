@@ -313,7 +313,7 @@ export async function readTargetTable(
   signal: AbortSignal,
 ): Promise<Pick<SourceDefinition, "definition" | "create"> | null> {
   try {
-    const { rows } = await target.query(`SHOW CREATE TABLE ${targetName(route)}`, signal);
+    const { rows } = await target.queryTable(`SHOW CREATE TABLE ${targetName(route)}`, signal);
     const create = shownTable(rows[0]?.[1] ?? "");
     return { definition: parseCreateTable(create, { schema: route.schema, flavor: target.flavor }), create };
   } catch (error) {

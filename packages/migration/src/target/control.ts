@@ -10,10 +10,11 @@ export class Control {
   readonly #world: World;
   readonly #endpoint: MysqlEndpoint;
   readonly #closed = new AbortController();
-  #connection: Connection;
+  #connection: Connection | null;
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(world: World, endpoint: MysqlEndpoint, connection: Connection) {
+  /** Without a `connection`, it opens one when it is first used. */
+  constructor(world: World, endpoint: MysqlEndpoint, connection: Connection | null) {
     this.#world = world;
     this.#endpoint = endpoint;
     this.#connection = connection;
@@ -22,7 +23,8 @@ export class Control {
   run<T>(work: (control: Connection) => Promise<T>, signal: AbortSignal): Promise<T> {
     const run = async () => {
       this.#closed.signal.throwIfAborted();
-      if (!this.#connection.isOpen) this.#connection = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
+      if (this.#connection?.isOpen !== true)
+        this.#connection = await openConnection(this.#world, this.#endpoint, { mode: "bytes", signal });
       return await work(this.#connection);
     };
     const result = this.#queue.then(run, run);
@@ -59,7 +61,7 @@ export class Control {
 
   close(): void {
     this.#closed.abort(new DOMException("the target is closed", "AbortError"));
-    this.#connection.destroy();
+    this.#connection?.destroy();
   }
 }
 

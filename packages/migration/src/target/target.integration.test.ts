@@ -1,5 +1,5 @@
 import { nodeWorld, Secret } from "@skein/base";
-import { parseGtidSet } from "@skein/mysql";
+import { openConnection, parseGtidSet } from "@skein/mysql";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCheckpointStore } from "./checkpoint-store.ts";
@@ -55,6 +55,18 @@ describe.each([
       { a: "3", b: "new" },
     ]);
     expect(await server.sql("SHOW TABLES FROM d")).toHaveLength(1);
+  });
+
+  test("a definition that waits for a lock does not hold up a transaction's last question", async () => {
+    await using target = await openTarget(world, { ...config, metaSchema: "locked" }, { role: "copy", worker: "w1", signal: never });
+    await target.takeOver();
+    await server.sql("CREATE TABLE locked.t (a INT)");
+    await using locker = await openConnection(world, config.endpoint, { mode: "text" });
+    await locker.execute("LOCK TABLES locked.t WRITE");
+    const waiting = target.queryTable("SELECT * FROM locked.t", never);
+    await target.transaction([], { beforeCommit: async () => void (await target.query("SELECT 1")) });
+    await locker.execute("UNLOCK TABLES");
+    expect((await waiting).rows).toEqual([]);
   });
 
   test("a worker frozen during a take-over neither blocks its successor nor reclaims the source", async () => {

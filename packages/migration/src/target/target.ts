@@ -100,6 +100,11 @@ export interface Target extends AsyncDisposable {
   confirmCommits(signal: AbortSignal): Promise<void>;
   /** Reads, outside of transactions. */
   query(sql: string, signal?: AbortSignal): Promise<ResultSet>;
+  /**
+   * The same for a migrated table while transactions write, on another connection. Such a read may wait for a DDL that waits for a
+   * transaction, so it must not hold up what that transaction asks before it commits.
+   */
+  queryTable(sql: string, signal: AbortSignal): Promise<ResultSet>;
   /** All or nothing, under the fence: BEGIN, epoch, statements in one round trip, COMMIT in a second one. */
   transaction(statements: readonly string[], options?: TransactionOptions): Promise<ExecuteResult[]>;
   /** The same around work that needs the connection itself (LOAD DATA). `body` may run more than once. */
@@ -180,6 +185,7 @@ class FencedTarget implements Target {
   readonly #config: TargetConfig;
   readonly #options: TargetOptions;
   readonly #control: Control;
+  readonly #tableReader: Control;
   readonly #places: Semaphore;
   readonly #idle: Connection[] = [];
   readonly #open = new Set<Connection>();
@@ -196,6 +202,7 @@ class FencedTarget implements Target {
     this.#config = config;
     this.#options = options;
     this.#control = new Control(world, config.endpoint, control);
+    this.#tableReader = new Control(world, config.endpoint, null);
     this.serverVersion = control.serverVersion;
     this.flavor = control.flavor;
     this.isTiDB = control.isTiDB;
@@ -252,11 +259,19 @@ class FencedTarget implements Target {
     await this.#control.run((control) => this.#checkMarks(control, signal), signal);
   }
 
-  async query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
+  query(sql: string, signal: AbortSignal = this.#options.signal): Promise<ResultSet> {
+    return this.#query(this.#control, sql, signal);
+  }
+
+  queryTable(sql: string, signal: AbortSignal): Promise<ResultSet> {
+    return this.#query(this.#tableReader, sql, signal);
+  }
+
+  async #query(reader: Control, sql: string, signal: AbortSignal): Promise<ResultSet> {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#control.run((control) => control.query(sql, signal), signal);
+        return await reader.run((connection) => connection.query(sql, signal), signal);
       } catch (error) {
         if (error instanceof MysqlServerError && classifyTargetErrno(error.errno) === "fatal") {
           throw dmErrors.databaseQuery([statementHead(sql)], error);
@@ -361,6 +376,7 @@ class FencedTarget implements Target {
     this.#open.clear();
     this.#idle.length = 0;
     this.#control.close();
+    this.#tableReader.close();
   }
 
   async #retried<T>(

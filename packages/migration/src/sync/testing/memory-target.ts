@@ -199,6 +199,10 @@ export class MemoryTarget implements Target {
   async ensure(): Promise<void> {}
   async confirmCommits(): Promise<void> {}
 
+  queryTable(sql: string): Promise<ResultSet> {
+    return this.query(sql);
+  }
+
   async query(sql: string): Promise<ResultSet> {
     const isOne = sql.startsWith("SELECT binlog_name");
     const columns = isOne ? ["binlog_name", "binlog_pos", "exit_safe_binlog_pos"] : checkpointColumns;
