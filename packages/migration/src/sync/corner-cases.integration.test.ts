@@ -35,6 +35,22 @@ afterAll(() => servers.disposeAsync());
 test.each(Object.entries(withinMariadb))("%s", (_name, history) => check(mariadb, other, history));
 test.each(Object.entries(toMysql))("to MySQL: %s", (_name, history) => check(mariadb, mysql, history));
 
+test.each(["", "RENAME TABLE a TO o, n TO a; RENAME TABLE a TO n;"])(
+  "a table LIKE one that differs in the target has the source's columns (%s)",
+  async (rotation) => {
+    const history = {
+      prepared: "CREATE TABLE a (id INT PRIMARY KEY, u BIGINT, e VARCHAR(9))",
+      copied: "CREATE TABLE a (id INT PRIMARY KEY, e ENUM('x', 'y'), u INT UNSIGNED)",
+      logged: `CREATE TABLE n LIKE a; ${rotation} INSERT n VALUES (1, 'y', 4000000000)`,
+    };
+    await prepare(mariadb, other, history);
+    const config = testSubtask(mariadb, other, { mode: "all" });
+    await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+    await catchUp(config, world, await loadCopyState(connection, config, "mariadb", never));
+    expect(await other.sql("SELECT e, CONCAT(u) u FROM d.n")).toEqual([{ e: "y", u: "4000000000" }]);
+  },
+);
+
 describe("a target that runs cascades outside InnoDB", () => {
   const hasOwnCascades = async () => (await mysql.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'")).length > 0;
 

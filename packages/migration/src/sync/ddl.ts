@@ -319,6 +319,16 @@ export class DdlHandler {
       await this.#readBack.track(place, nameAfter(place, renamesOf(outline, event.schema)), signal);
   }
 
+  /** The table after LIKE, if it is migrated. Where the target's differs from the source's, so does the new one. */
+  async #trackPattern(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<PlaceName[]> {
+    const { tables, tracker } = this.#options;
+    const like = outline.names.find(({ role }) => role === "like");
+    const pattern = like && { schema: schemaOfName(like, outline, event.schema), name: like.name };
+    if (pattern === undefined || !tables.isWanted(pattern.schema, pattern.name)) return [];
+    await this.#readBack.track(pattern, null, signal);
+    return tracker.table(pattern.schema, pattern.name) === undefined ? [] : [pattern];
+  }
+
   /** MySQL logs CREATE TABLE IF NOT EXISTS even if the table exists: its columns then say nothing about the rows that follow. */
   async #createsNothing({ what, ifExists }: StatementOutline, [table]: readonly PlaceName[], signal: AbortSignal): Promise<boolean> {
     if (this.#options.flavor !== "mysql" || !what.startsWith("create table") || !ifExists || table === undefined) return false;
@@ -417,7 +427,7 @@ export class DdlHandler {
     await this.#options.beforeExecute();
     if (!written.isAsLogged) refuseRewrite(sql, encodingDifference(event, { flavor, sqlMode }));
     await refuseOwnValues(this.#options, outline, names[0], signal);
-    const before = await this.#readBack.before(names, signal);
+    const before = await this.#readBack.before([...names, ...(await this.#trackPattern(outline, event, signal))], signal);
     const tracked = [...before.values()][0]?.tracked;
     if (outline.what === "alter table" && mayConvertTimes(event, tracked)) {
       const [alter] = logged.statements();
