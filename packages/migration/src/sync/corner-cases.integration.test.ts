@@ -51,6 +51,15 @@ test.each(["", "RENAME TABLE a TO o, n TO a; RENAME TABLE a TO n;"])(
   },
 );
 
+test("a table LIKE one that is not migrated has the source's columns, although the target has an older pattern", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE a (id INT PRIMARY KEY, u BIGINT)",
+    logged: "ALTER TABLE a MODIFY u INT UNSIGNED; CREATE TABLE n LIKE a; INSERT n VALUES (1, 4000000000)",
+  });
+  await catchUp({ ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "a" }] } });
+  expect(await other.sql("SELECT CONCAT(u) u FROM d.n")).toEqual([{ u: "4000000000" }]);
+});
+
 describe("a target that runs cascades outside InnoDB", () => {
   const hasOwnCascades = async () => (await mysql.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'")).length > 0;
 

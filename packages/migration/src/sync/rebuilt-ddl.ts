@@ -221,8 +221,12 @@ export class RebuiltDdl {
 
     await this.#options.beforeExecute();
     await this.#createSchemas(statement, event, signal);
+    const lacksPattern =
+      pattern !== null &&
+      statement.kind === "createTableLike" &&
+      !(await this.#isInTarget(statement.like.schema ?? event.schema, statement.like.name, signal));
     const isSpelledOut =
-      pattern !== null || (statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal)));
+      lacksPattern || (statement.kind === "createTable" && (await this.#learnCharset(statement.table, routed, event, signal)));
     // CHARACTER SET DEFAULT means the schema's.
     if (statement.kind === "alterTable" && /\b(?:CHARSET|SET)\W+DEFAULT\b/i.test(event.sql))
       await this.#learnCharset(statement.table, routed, event, signal);

@@ -195,12 +195,12 @@ export class Tables {
   }
 
   /**
-   * Tracks a table that is not migrated, for the one statement that uses it as a pattern. Null if the target has it, or if the source has
-   * changed it since.
+   * Tracks a table that is not migrated, for the one statement that uses it as a pattern. The target's table of that name may be out of
+   * date. Null if the source has changed it since.
    */
   async borrow(schema: string, table: string, signal: AbortSignal): Promise<Disposable | null> {
     const { tracker, pending } = this.#options;
-    if (this.isWanted(schema, table) || (await this.#likeTarget(schema, table, signal)) !== null) return null;
+    if (this.isWanted(schema, table)) return null;
     const present = await this.#fromSource(schema, table, signal);
     const changed = (await pending.list(signal)).flatMap((statement) =>
       statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
