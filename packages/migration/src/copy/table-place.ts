@@ -1,9 +1,10 @@
 /** A table in the target as the copy leaves it: made, finished, or taken out again. Each step is written down beside the rows. */
 import { isCodedError } from "@skein/base";
-import type { Connection, Position } from "@skein/mysql";
+import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { asksForOtherTable } from "../next-step.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -106,6 +107,7 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   }
   if (!isShared && table.row.isTargetOurs) await target.ddl(`DROP TABLE IF EXISTS ${targetName(route)}`, { signal });
   else if (!isShared) {
+    await warnOfOtherRows(run, table, signal);
     const some = [`DELETE FROM ${targetName(route)} LIMIT ${rowsRemovedAtOnce}`];
     for (;;) {
       const [result] = await target.transaction(some, { repeat: () => some });
@@ -116,6 +118,15 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   await saveRow(run, table, { state: "waiting", low: null, high: null, definition: null }, [store.removeChunks(schema, name)]);
   table.rows = 0;
   table.bytes = 0;
+}
+
+/** Rows that were there before the copy cannot be told from its own, and go with them. */
+async function warnOfOtherRows({ target, config, world }: CopyRun, { route, rows }: CopyTable, signal: AbortSignal): Promise<void> {
+  if ((await target.queryTable(`SELECT 1 FROM ${targetName(route)} LIMIT 1 OFFSET ${rows}`, signal)).rows.length === 0) return;
+  const name = quoteTable(route.schema, route.table);
+  const error = dmErrors.rowsInDoubt([name, "it was emptied to be copied again, and had rows that this copy had not recorded"]);
+  await storeWarning(target, config, `${name} emptied`, error, signal);
+  world.log.warn("rows may differ in the target", { task: config.name, error });
 }
 
 /** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */

@@ -60,6 +60,18 @@ test("a table LIKE one that is not migrated has the source's columns, although t
   expect(await other.sql("SELECT CONCAT(u) u FROM d.n")).toEqual([{ u: "4000000000" }]);
 });
 
+test.each([
+  ["DO 0", []],
+  ["INSERT d.t VALUES (-1)", [{ code: 36173 }]],
+])("a table that is copied again warns if it loses other rows: %s", async (own, warnings) => {
+  const prepared = "CREATE TABLE t (id INT PRIMARY KEY)";
+  await prepare(mariadb, other, { prepared, copied: `${prepared}; INSERT t VALUES (1), (2)`, logged: "ALTER TABLE t ADD KEY k (id)" });
+  await other.sql(`${own}; UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'`);
+  await using copy = createCopyUnit(world, testSubtask(mariadb, other, { mode: "full" }), { worker: "w1" });
+  await copy.run(never);
+  expect(copy.status()).toMatchObject({ load: { warnings } });
+});
+
 describe("a target that runs cascades outside InnoDB", () => {
   const hasOwnCascades = async () => (await mysql.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'")).length > 0;
 
