@@ -5,6 +5,7 @@
 import { type Connection, comparePositions, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
 import { isServerFault } from "../errors.ts";
+import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { outlineEvent } from "../sync/core/logged-statement.ts";
@@ -27,9 +28,12 @@ export async function parkReplacedTables(
 ): Promise<void> {
   const { config, world } = run;
   const replaced = new Set<CopyTable>();
+  const eventFilter = createEventFilter(config.filters, config);
   try {
-    for await (const { from, to, end } of loggedRenames(run, source.connection, source.begin, signal)) {
+    for await (const { from, to, end, sql } of loggedRenames(run, source.connection, source.begin, signal)) {
       if (!source.filter.tableAllowed(from.schema, from.name)) continue;
+      // A filter that keeps the table from being renamed is to keep its rows. Replication stops at the statement.
+      if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
       const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
       const table = find(run, to);
       if (table?.row.state === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
@@ -62,7 +66,8 @@ async function* loggedRenames(run: CopyRun, connection: Connection, begin: Posit
     if (outline === null) continue;
     shadows?.watch(outline, event);
     // Replication turns a tool's swap into an ALTER.
-    for (const rename of renamesOf(outline, event.schema)) if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end };
+    for (const rename of renamesOf(outline, event.schema))
+      if (shadows?.take(rename.from) !== true) yield { ...rename, end: event.end, sql: event.sql };
   }
 }
 

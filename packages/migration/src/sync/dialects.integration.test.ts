@@ -3,6 +3,7 @@
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
 import { createCopyUnit } from "../copy/copy-unit.ts";
 import { openSource } from "../copy/source.ts";
@@ -569,10 +570,10 @@ describe.each([
   ["MySQL", () => [mysql8, mysql9] as const],
 ])("%s: a table that is swapped once its copy is finished", (_family, pair) => {
   /** Runs `during` before the whole copy ends and `after` behind it. Returns the target's tables. */
-  async function migrate(during: string, after = "DO 0"): Promise<string[]> {
+  async function migrate(during: string, after = "DO 0", filters: SubtaskConfig["filters"] = []): Promise<string[]> {
     const [source, target] = pair();
     await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
-    const config = testSubtask(source, target, { mode: "all", name: "rotated" });
+    const config = testSubtask(source, target, { mode: "all", name: "rotated", filters });
     let swapped: Promise<unknown> | undefined;
     const pace = async () => {
       const status = copy.status();
@@ -591,6 +592,17 @@ describe.each([
   test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {
     const rotation = `CREATE TABLE ${name} LIKE u; INSERT ${name} VALUES (2); RENAME TABLE u TO _u_old, ${name} TO u; INSERT u VALUES (3)`;
     expect(await migrate(rotation)).toEqual(["_u_old", "u"]);
+  });
+
+  test.each([
+    ["Error", 36015],
+    ["Ignore", 36061],
+  ] as const)("keeps its rows if a filter says %s to renames", async (action, code) => {
+    const filters = [{ schemaPattern: "d", tablePattern: "", events: ["rename table"], sqlPatterns: [], action }];
+    await expect(migrate("CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o", "DO 0", filters)).rejects.toMatchObject({
+      code,
+    });
+    expect(await pair()[1].sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
   });
 
   const ghost = [

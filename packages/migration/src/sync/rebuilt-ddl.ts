@@ -150,10 +150,7 @@ export class RebuiltDdl {
     if (names.some(({ schema, name }) => !tables.isWanted(schema, name))) {
       if (rename === undefined || !tables.isWanted(rename.from.schema ?? event.schema, rename.from.name)) return nothingDone;
       // It is renamed out of the task, so the target drops it.
-      const drop: DdlStatement = { kind: "dropTables", tables: [rename.from], ifExists: true };
-      return isIgnored(judgeStatement(this.#options, statement, event))
-        ? this.#trackOnly(drop, event)
-        : await this.#real(drop, event, signal);
+      return await this.#dropRenamed(statement, rename.from, event, signal);
     }
 
     // The copy already includes this statement's effect.
@@ -164,7 +161,7 @@ export class RebuiltDdl {
         tables.isCopied(schema ?? event.schema, name, event.end);
       if (isCopied(rename.to) && !isCopied(rename.from)) {
         // The table was already copied under its new name, so just drop the old one.
-        return await this.#real({ kind: "dropTables", tables: [rename.from], ifExists: true }, event, signal);
+        return await this.#dropRenamed(statement, rename.from, event, signal);
       }
       if (isCopied(rename.from) && !isCopied(rename.to)) {
         throw dmErrors.ddlJob(
@@ -250,6 +247,12 @@ export class RebuiltDdl {
     await this.#checkNumbers(statement, before, names[0], signal);
     log.info("DDL is applied", { sql: event.sql.slice(0, 500), target: target.flavor });
     return { ...nothingDone, changes, executed: 1 };
+  }
+
+  /** The filters must pass both the rename and the drop that stands for it. */
+  async #dropRenamed(rename: DdlStatement, table: TableName, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome> {
+    const drop: DdlStatement = { kind: "dropTables", tables: [table], ifExists: true };
+    return isIgnored(judgeStatement(this.#options, rename, event)) ? this.#trackOnly(drop, event) : await this.#real(drop, event, signal);
   }
 
   async #createSchemas(statement: DdlStatement, event: QueryEvent, signal: AbortSignal): Promise<void> {
