@@ -168,5 +168,7 @@ function whole(value: number): number {
 }
 
 function shownWarnings(warnings: readonly CodedError[] = []): Pick<SubTaskStatusMessage, "warnings"> {
-  return warnings.length === 0 ? {} : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } };
+  return warnings.length === 0
+    ? {}
+    : { warnings: { total: warnings.length, first: warnings.slice(0, warningsShownMax).map(processError) } };
 }
