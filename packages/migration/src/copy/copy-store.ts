@@ -33,6 +33,8 @@ export interface CopyTableRow {
   readonly landmark?: Landmark | undefined;
   /** The target table was made by this task, so a restart may drop it. */
   readonly isTargetOurs: boolean;
+  /** It had rows when its copy began, which a restart must not delete. Stored as 2 in `target_is_ours`. */
+  readonly hadRows?: boolean;
   /** Rows and bytes of its chunks that are in the target. */
   readonly rows: number;
   readonly bytes: number;
@@ -172,9 +174,9 @@ export function createCopyStore(reader: Reader, names: Names, flavor: "mysql" | 
       const { rows } = await other.query(`SELECT 1 FROM ${chunkName} WHERE ${at(schema, table)} AND number = ${number}`);
       return rows.length > 0;
     },
-    saveTable: ({ schema, table, state, low, high, definition, landmark, isTargetOurs }) =>
+    saveTable: ({ schema, table, state, low, high, definition, landmark, isTargetOurs, hadRows }) =>
       `REPLACE INTO ${tableName} (id, ${tableColumns}) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, ${textLiteral(state)}, ` +
-      `${positionValues(low)}, ${positionValues(high)}, ${jsonOrNull(definition ?? landmark ?? null)}, ${isTargetOurs ? 1 : 0})`,
+      `${positionValues(low)}, ${positionValues(high)}, ${jsonOrNull(definition ?? landmark ?? null)}, ${isTargetOurs ? 1 : hadRows === true ? 2 : 0})`,
     registerTable: (schema, table) =>
       `INSERT IGNORE INTO ${tableName} (id, cp_schema, cp_table, state) VALUES (${id}, ${textLiteral(schema)}, ${textLiteral(table)}, 'waiting')`,
     registerTarget: (schema, table) =>
@@ -220,6 +222,7 @@ function tableRow(row: readonly (string | null)[], flavor: "mysql" | "mariadb"):
     definition: schema === "" ? null : (parsed as TableDefinition | null),
     ...(schema === "" && parsed !== null && { landmark: parsed as Landmark }),
     isTargetOurs: isOurs === "1",
+    hadRows: isOurs === "2",
     rows: Number(rows ?? 0),
     bytes: Number(bytes ?? 0),
   };

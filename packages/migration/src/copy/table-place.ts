@@ -4,7 +4,6 @@ import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
 import { asksForOtherTable } from "../next-step.ts";
-import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { emptiedTables } from "./emptied-tables.ts";
@@ -89,6 +88,9 @@ export async function makePlace(
       await saveRow(run, table, { isTargetOurs: false });
     throw error;
   });
+  // The caller saves it with the watermarks, before the first row is written.
+  const isUsers = !table.place.isNew && !table.row.isTargetOurs;
+  table.row = { ...table.row, hadRows: isUsers && (await hasRows(run, table, signal)) };
   return table.place;
 }
 
@@ -107,7 +109,8 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   }
   if (!isShared && table.row.isTargetOurs) await target.ddl(`DROP TABLE IF EXISTS ${targetName(route)}`, { signal });
   else if (!isShared) {
-    await warnOfOtherRows(run, table, signal);
+    if (table.row.hadRows === true && (await hasRows(run, table, signal)))
+      throw dmErrors.earlierRowsMixed([quoteTable(schema, name), quoteTable(route.schema, route.table)]);
     const some = [`DELETE FROM ${targetName(route)} LIMIT ${rowsRemovedAtOnce}`];
     for (;;) {
       const [result] = await target.transaction(some, { repeat: () => some });
@@ -120,13 +123,8 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   table.bytes = 0;
 }
 
-/** Rows that were there before the copy cannot be told from its own, and go with them. */
-async function warnOfOtherRows({ target, config, world }: CopyRun, { route, rows }: CopyTable, signal: AbortSignal): Promise<void> {
-  if ((await target.queryTable(`SELECT 1 FROM ${targetName(route)} LIMIT 1 OFFSET ${rows}`, signal)).rows.length === 0) return;
-  const name = quoteTable(route.schema, route.table);
-  const error = dmErrors.rowsInDoubt([name, "it was emptied to be copied again, and had rows that this copy had not recorded"]);
-  await storeWarning(target, config, `${name} emptied`, error, signal);
-  world.log.warn("rows may differ in the target", { task: config.name, error });
+async function hasRows({ target }: CopyRun, { route }: CopyTable, signal: AbortSignal): Promise<boolean> {
+  return (await target.queryTable(`SELECT 1 FROM ${targetName(route)} LIMIT 1`, signal)).rows.length > 0;
 }
 
 /** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */

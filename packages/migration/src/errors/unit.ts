@@ -134,6 +134,12 @@ export const unitErrors = {
     "Please use `stop-task`, empty the task's tables in the target, and use `start-task --remove-meta`.",
     { needsResume: false, mayHeal: false },
   ),
+  earlierRowsMixed: loadUnit(
+    34032,
+    (table: string, there: string) => `${table} has to be copied again, but ${there} had rows before the copy, which would be deleted too`,
+    "Please save the rows that you want to keep, empty that table in the target, and `resume-task`.",
+    { mayHeal: false },
+  ),
   dumpReplaced: loadUnit(
     34030,
     (path: string) => `the dump in ${path} is not the one that the load began with: it was replaced or removed`,

@@ -60,16 +60,24 @@ test("a table LIKE one that is not migrated has the source's columns, although t
   expect(await other.sql("SELECT CONCAT(u) u FROM d.n")).toEqual([{ u: "4000000000" }]);
 });
 
-test.each([
-  ["DO 0", []],
-  ["INSERT d.t VALUES (-1)", [{ code: 36173 }]],
-])("a table that is copied again warns if it loses other rows: %s", async (own, warnings) => {
-  const prepared = "CREATE TABLE t (id INT PRIMARY KEY)";
-  await prepare(mariadb, other, { prepared, copied: `${prepared}; INSERT t VALUES (1), (2)`, logged: "ALTER TABLE t ADD KEY k (id)" });
-  await other.sql(`${own}; UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 't'`);
-  await using copy = createCopyUnit(world, testSubtask(mariadb, other, { mode: "full" }), { worker: "w1" });
-  await copy.run(never);
-  expect(copy.status()).toMatchObject({ load: { warnings } });
+test("a table that is copied again keeps the rows that it had before, until the user empties it", async () => {
+  const table = "CREATE TABLE t (id INT PRIMARY KEY); CREATE TABLE e LIKE t";
+  await prepare(mariadb, other, {
+    prepared: `${table}; INSERT t VALUES (-1)`,
+    copied: `${table}; INSERT t VALUES (1); INSERT e VALUES (1)`,
+    logged: "ALTER TABLE t ADD KEY k (id); ALTER TABLE e ADD KEY k (id)",
+  });
+  await other.sql("UPDATE dm_meta.task_copy_table SET state = 'copying', high_file = NULL WHERE cp_schema = 'd'");
+  const resume = async () => {
+    await using copy = createCopyUnit(world, testSubtask(mariadb, other, { mode: "full" }), { worker: "w1" });
+    await copy.run(never);
+  };
+  const ids = () => other.sql("SELECT GROUP_CONCAT(id ORDER BY id) ids FROM d.t");
+  await expect(resume()).rejects.toMatchObject({ code: 34032, detail: expect.stringContaining("`d`.`t`") });
+  expect(await ids()).toEqual([{ ids: "-1,1" }]);
+  await other.sql("DELETE FROM d.t");
+  await resume();
+  expect([await ids(), await other.sql("SELECT id FROM d.e")]).toEqual([[{ ids: "1" }], [{ id: "1" }]]);
 });
 
 describe("a target that runs cascades outside InnoDB", () => {
