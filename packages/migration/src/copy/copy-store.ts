@@ -59,7 +59,7 @@ export interface CopyState {
   table(schema: string, table: string): CopiedTable | null;
 }
 
-export interface CopiedTable {
+export interface CopiedTable extends Pick<CopyTableRow, "isTargetOurs" | "hadRows"> {
   readonly schema: string;
   readonly table: string;
   /** Changes at or before this position came with the copy. */
@@ -252,10 +252,10 @@ export async function loadCopyState(
   let lowest: Position | null = null;
   // MariaDB's numbers may go back, which must not concern a task that does not use them.
   const lower = config.enableGtid === false ? (a: Position, b: Position) => (comparePositions(a, b) <= 0 ? a : b) : lowerPosition;
-  for (const { schema, table, low, high, definition } of rows) {
+  for (const { schema, table, low, high, definition, isTargetOurs, hadRows = false } of rows) {
     if (schema === "" || low === null) continue;
     lowest = lowest === null ? low : lower(low, lowest);
-    tables.push({ schema, table, low, high: high ?? low, definition });
+    tables.push({ schema, table, low, high: high ?? low, definition, isTargetOurs, hadRows });
   }
   const byName = new Map(tables.map((one) => [`${one.schema}\u0000${one.table}`, one]));
   return {

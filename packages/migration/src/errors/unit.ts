@@ -360,6 +360,12 @@ export const unitErrors = {
     "Please run `validation repair --all-rows` for the table, and remove the filter if its tables often replace others.",
     { level: "medium" },
   ),
+  copiedPastFilters: syncUnit(
+    36178,
+    (table: string) => `${table} was renamed or replaced during the copy, and is copied anew without regard to its filters`,
+    "Please check that the target has the tables, columns and rows that you intend under the old and the new name, then use `validation clear-warnings`.",
+    { level: "medium" },
+  ),
   newMerge: syncUnit(
     36177,
     (table: string, other: string, target: string) =>

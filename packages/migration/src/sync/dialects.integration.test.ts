@@ -9,6 +9,7 @@ import { createCopyUnit } from "../copy/copy-unit.ts";
 import { openSource } from "../copy/source.ts";
 import { asCodedError } from "../errors.ts";
 import { withNextStep } from "../next-step.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences, warningsOf } from "./testing/history.ts";
 import { expectEqual, expectSameStructures, never, world } from "./testing/running-unit.ts";
@@ -569,11 +570,11 @@ describe.each([
   ["MariaDB", () => [mariadb10, mariadb11] as const],
   ["MySQL", () => [mysql8, mysql9] as const],
 ])("%s: a table that is swapped once its copy is finished", (_family, pair) => {
-  /** Runs `during` before the whole copy ends and `after` behind it. Returns the target's tables. */
-  async function migrate(during: string, after = "DO 0", filters: SubtaskConfig["filters"] = []): Promise<string[]> {
+  /** Runs `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
+  async function copyWith(during: string, settings: Partial<SubtaskConfig> = {}, prepared = "DO 0") {
     const [source, target] = pair();
-    await prepare(source, target, { copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
-    const config = testSubtask(source, target, { mode: "all", name: "rotated", filters });
+    await prepare(source, target, { prepared, copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
+    const config = testSubtask(source, target, { mode: "all", name: "rotated", ...settings });
     let swapped: Promise<unknown> | undefined;
     const pace = async () => {
       const status = copy.status();
@@ -582,9 +583,17 @@ describe.each([
     };
     await using copy = createCopyUnit(world, config, { worker: "w1", pace });
     await copy.run(never);
-    await source.sql(`USE d; ${after}`);
     await using connection = await openSource(world, config.to, never);
-    await catchUp(config, world, await loadCopyState(connection, config, connection.flavor, never));
+    const state = await loadCopyState(connection, config, connection.flavor, never);
+    return { config, replicate: () => catchUp(config, world, state) };
+  }
+
+  /** Runs `after` once the copy has ended. Returns the target's tables. */
+  async function migrate(during: string, after = "DO 0", filters: SubtaskConfig["filters"] = []): Promise<string[]> {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(during, { filters });
+    await source.sql(`USE d; ${after}`);
+    await replicate();
     expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
     return (await target.sql("SHOW TABLES FROM d")).map((row) => String(row["Tables_in_d"])).sort();
   }
@@ -603,6 +612,48 @@ describe.each([
       code,
     });
     expect(await pair()[1].sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
+  });
+
+  test.each([
+    ["drop table", "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o"],
+    ["drop table", "RENAME TABLE u TO o"],
+    ["drop column", "ALTER TABLE u ADD w INT; ALTER TABLE u DROP w; ALTER TABLE u RENAME o"],
+  ])("warns that a filter for %s did not hold: %s", async (event, during) => {
+    const filters = [{ schemaPattern: "d", tablePattern: "", events: [event], sqlPatterns: [], action: "Ignore" as const }];
+    const { config, replicate } = await copyWith(during, { filters });
+    await replicate();
+    await using connection = await openSource(world, config.to, never);
+    expect(await listWarnings(connection, config, never)).toMatchObject([{ warning: { code: 36178 } }]);
+  });
+
+  test.each([
+    ["RENAME TABLE u TO o", "DO 0", ["o"]],
+    ["CREATE DATABASE IF NOT EXISTS gone; DROP TABLE IF EXISTS gone.u; RENAME TABLE u TO gone.u", "INSERT u VALUES (-1, 1)", []],
+  ])("is not dropped if the user made it: %s", async (during, own, left) => {
+    const target = pair()[1];
+    const blockAllowList = { doDbs: [], ignoreDbs: ["gone"], doTables: [], ignoreTables: [] };
+    const { replicate } = await copyWith(during, { blockAllowList }, `CREATE TABLE u (id INT PRIMARY KEY, own INT); ${own}`);
+    await expect(replicate()).rejects.toMatchObject({ code: 36061, rawCause: expect.stringContaining("`d`.`u`") });
+    await target.sql("DROP TABLE d.u");
+    await replicate();
+    expect((await target.sql("SHOW TABLES FROM d")).map((row) => row["Tables_in_d"])).toEqual(left);
+  });
+
+  test("is not dropped if its new name has the same route", async () => {
+    const routes = [
+      {
+        schemaPattern: "d",
+        tablePattern: "u*",
+        targetSchema: "d",
+        targetTable: "t",
+        extractTable: null,
+        extractSchema: null,
+        extractSource: null,
+      },
+    ];
+    const { replicate } = await copyWith("RENAME TABLE u TO u2", { routes });
+    await expect(replicate()).rejects.toMatchObject({ code: 36061 });
+    expect(await pair()[1].sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
   });
 
   const ghost = [

@@ -43,9 +43,13 @@ export function warnOfFilteredRows(
     hasRules(one) || rowEvents.some((type) => ignores(one, type) && !ignores(other, type));
   const givenUp = new Set(moves.map(({ from }) => quoteTable(from.schema, from.name)));
   for (const { from, to } of moves) {
-    if (!tables.isWanted(from.schema, from.name) || !tables.isWanted(to.schema, to.name) || tables.isCopied(to.schema, to.name, event.end))
-      continue;
+    if (!tables.isWanted(from.schema, from.name) || !tables.isWanted(to.schema, to.name)) continue;
     const names = [quoteTable(to.schema, to.name), quoteTable(from.schema, from.name)] as const;
+    if (tables.isCopied(to.schema, to.name, event.end)) {
+      if (!tables.isCopied(from.schema, from.name, event.end) && (hasRules(from) || eventFilter.hasRulesFor(from.schema, from.name)))
+        definitions.warnOfRows(`${names[1]} copied anew`, () => dmErrors.copiedPastFilters([names[1]]));
+      continue;
+    }
     const reason = `it was replaced by ${names[1]}, whose rows did not pass through its filters`;
     if (losesFilter(from, to)) definitions.warnOfRows(names.join(), () => dmErrors.filteredRows([...names]));
     // Nobody expects particular rows in a table that the task does not fill.

@@ -45,6 +45,7 @@ import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
+import { refuseLossByRename } from "./renamed-away.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
@@ -217,6 +218,7 @@ export class RebuiltDdl {
     if (isFiltered || isRenamedInPlace) return this.#trackOnly(statement, event);
 
     await this.#options.beforeExecute();
+    if (statement.kind === "dropTables") await refuseLossByRename(this.#options, place, event, signal);
     await this.#createSchemas(statement, event, signal);
     const lacksPattern =
       pattern !== null &&

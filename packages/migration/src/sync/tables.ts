@@ -65,6 +65,8 @@ export interface CopyWatermarks {
     readonly high: Position;
     /** At the low watermark. */
     readonly definition: TableDefinition | null;
+    readonly isTargetOurs?: boolean;
+    readonly hadRows?: boolean;
   } | null;
 }
 
@@ -168,6 +170,12 @@ export class Tables {
   wasCopiedBefore(schema: string, table: string, end: Position): boolean {
     const { copy, filter } = this.#options;
     return copy?.table(schema, table) != null && filter.tableAllowed(schema, table) && !this.isCopied(schema, table, end);
+  }
+
+  /** How the copy found the target's table. One that it does not know was made by replication. */
+  originOf(schema: string, table: string): { readonly isTargetOurs: boolean; readonly hadRows: boolean } {
+    const { isTargetOurs = true, hadRows = false } = this.#options.copy?.table(schema, table) ?? {};
+    return { isTargetOurs, hadRows };
   }
 
   /** Whether the copy may have read some of the table's rows after the change ending there. */

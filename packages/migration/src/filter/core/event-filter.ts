@@ -34,6 +34,7 @@ export interface EventFilter {
   ignoresText(schema: string, table: string, sql: string): boolean;
   /** Whether a rule for only some tables of the schema may decide on such a statement. */
   dependsOnTable(schema: string, eventTypes: readonly string[]): boolean;
+  hasRulesFor(schema: string, table: string): boolean;
   readonly isEmpty: boolean;
 }
 
@@ -161,6 +162,7 @@ export function createEventFilter(rules: readonly EventFilterRule[], options: { 
   };
   return {
     isEmpty: compiled.length === 0,
+    hasRulesFor: (schema, table) => compiled.some((rule) => covers(rule, schema, table)),
     ignoresText: (schema, table, sql) =>
       compiled.some((rule) => rule.action === "Ignore" && covers(rule, schema, table) && matchesText(rule.sqlPatterns, sql)),
     dependsOnTable: (schema, eventTypes) =>
