@@ -186,6 +186,16 @@ describe.each([
     expect(differences).toEqual([]);
   });
 
+  test("a bare JSON value is the same condition", async () => {
+    const document = (text: string) => (flavor === "mysql" ? `CAST('${text}' AS JSON)` : `'${text}'`);
+    const members = ['"X"', "false", "null", "0", "2"].map((value) => `JSON_EXTRACT(${document(`{"a": ${value}}`)}, '$.a')`);
+    for (const text of members.flatMap((member) => [member, `NOT ${member}`, `1 AND ${member}`])) {
+      const theirs = (await server.sql(`SELECT id FROM d.t WHERE ${text}`)).length > 0;
+      const ours = compileExpression(text, null, String, undefined, flavor === "mariadb")([]);
+      expect(truth(ours) === true, text).toBe(theirs);
+    }
+  });
+
   test("random predicates are true, false and unknown for the same rows", async () => {
     const [shown] = await server.sql("SHOW CREATE TABLE d.t");
     const table = parseCreateTable(shown?.["Create Table"] ?? "", { schema: "d", flavor });

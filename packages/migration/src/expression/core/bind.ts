@@ -11,6 +11,7 @@ import {
   encodeUtf8,
   explicitCast,
   isNumeric,
+  numberLiteral,
   SqlError,
   stringLiteral,
 } from "@skein/expression";
@@ -24,6 +25,7 @@ export type BindColumn = (name: string, isTestedForNull: boolean) => Expression;
 
 const literalCollation = "utf8mb4_general_ci";
 const comparisons: ReadonlySet<string> = new Set(["=", "<=>", "<>", "<", "<=", ">", ">=", "in", "between"]);
+const connectives: ReadonlySet<string> = new Set(["and", "or", "not"]);
 const unknownFunction = 1305;
 const wrongArgumentCount = 1582;
 /** CASE and comparisons of lists repeat their operands, which multiplies when they are nested. */
@@ -76,12 +78,20 @@ export function bindFilter(root: Ast.Expression, isMariadb: boolean, column: Bin
     if (operator === "isNull" && first?.kind === "column") return call("isnull", [column(first.name, true)]);
     if (first?.kind === "row" && comparisons.has(operator) && operator !== "between")
       return bind(others.map((other) => listsCompared(operator === "in" ? "=" : operator, first.items, other)).reduce(either));
-    const operands = args.map(bind);
+    const operands = args.map(connectives.has(operator) ? condition : bind);
     if (operator === "regexp") checkPattern(operands[1]);
     return call(operator === "negate" ? "neg" : operator, comparisons.has(operator) ? withPlainJson(operands) : operands);
   };
+  const condition = (ast: Ast.Expression): Expression => {
+    const bound = bind(ast);
+    return isMysqlJson(bound, isMariadb) ? call("<>", [bound, numberLiteral("0")]) : bound;
+  };
   return bind(root);
 }
+
+/** As a condition, such a value is compared with the JSON number 0, so a string, `false` and `null` are all true. */
+export const isMysqlJson = (expression: Expression, isMariadb: boolean): boolean =>
+  !isMariadb && expression.type.kind === "json" && !isOfText(expression);
 
 const apply = (operator: Ast.Operator, ...args: Ast.Expression[]): Ast.Expression => ({ kind: "operation", operator, args });
 const either = (one: Ast.Expression, other: Ast.Expression) =>

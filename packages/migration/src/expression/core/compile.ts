@@ -1,7 +1,7 @@
 /** SQL expressions as functions of a binlog row, evaluated by `@skein/expression`. */
 import { bigintType, column, compile, defaultEvalSettings, type EvalContext, isDeterministic, nullType, SqlError } from "@skein/expression";
 import type { Ast, Row, TableDefinition } from "@skein/mysql";
-import { bindFilter } from "./bind.ts";
+import { bindFilter, isMysqlJson } from "./bind.ts";
 import type { LocalTime } from "./local-time.ts";
 import { ExpressionError, parseFilter } from "./parse.ts";
 import { type ColumnReader, columnReader, type Scalar, scalarsOf } from "./values.ts";
@@ -55,7 +55,7 @@ function compileVariant(
     if (reader === null) throw new ExpressionError(`column \`${found.name}\` has a type that supports only IS NULL`);
     return column(inputs.push({ index, reader }) - 1, reader.type);
   });
-  const [evaluate, scalarOf] = [compile(expression), scalarsOf(expression.type)];
+  const [evaluate, scalarOf] = [compile(expression), scalarsOf(expression.type, isMysqlJson(expression, isMariadb))];
   const readsClock = !isDeterministic(expression);
   const wholeSeconds = inputs.filter(({ reader: { type } }) => (type.kind === "datetime" || type.kind === "time") && type.scale === 0);
   // Zero dates are values like any other, as they are in the source.

@@ -31,12 +31,13 @@ export function toText(value: NonNullable<Scalar>): string {
   return typeof value === "bigint" ? String(value) : value.text;
 }
 
-export function scalarsOf(type: SqlType): (value: Value, context: EvalContext) => Scalar {
+export function scalarsOf(type: SqlType, isMysqlJson: boolean): (value: Value, context: EvalContext) => Scalar {
   const [print, asNumber] = [formatter(type), converter(type, doubleType)];
   return (value, context) => {
     if (value === null) return null;
     if (type.kind === "integer") return BigInt(value);
-    return { text: decodeUtf8(print(value, context) ?? ""), isTrue: asNumber(value, context) !== 0 };
+    const text = decodeUtf8(print(value, context) ?? "");
+    return { text, isTrue: (isMysqlJson ? Number(text) : asNumber(value, context)) !== 0 };
   };
 }
 
