@@ -14,7 +14,7 @@ import { endpointOf } from "../endpoint.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { betweenFamilies, child, parent, toMysql, twoRows, withinMariadb } from "./testing/corner-histories.ts";
-import { catchUp, check, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
+import { catchUp, check, doubtsOf, dumpAndLoad, prepare, warningsOf } from "./testing/history.ts";
 import { contents, expectEqual, expectSameStructures, never, start, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -58,6 +58,15 @@ test("a table LIKE one that is not migrated has the source's columns, although t
   });
   await catchUp({ ...config, blockAllowList: { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "a" }] } });
   expect(await other.sql("SELECT CONCAT(u) u FROM d.n")).toEqual([{ u: "4000000000" }]);
+});
+
+test("if the source has changed that pattern again, the table's rows are in doubt", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE a (id INT PRIMARY KEY, u INT)",
+    logged: "ALTER TABLE a MODIFY u INT UNSIGNED; CREATE TABLE n LIKE a; ALTER TABLE a ADD w INT",
+  });
+  const blockAllowList = { ...config.blockAllowList, ignoreTables: [{ schema: "d", table: "a" }] };
+  expect((await doubtsOf({ ...config, blockAllowList })).map(({ code }) => code)).toContain(36173);
 });
 
 test("a table that is copied again keeps the rows that it had before, until the user empties it", async () => {

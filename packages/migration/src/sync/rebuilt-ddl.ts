@@ -12,6 +12,7 @@ import {
   mapTables,
   printStatement,
   type QueryEvent,
+  quoteTable,
   splitStatement,
   statementRenames,
   statementSchema,
@@ -220,6 +221,7 @@ export class RebuiltDdl {
     await this.#options.beforeExecute();
     if (statement.kind === "dropTables") await refuseLossByRename(this.#options, place, event, signal);
     await this.#createSchemas(statement, event, signal);
+    if (statement.kind === "createTableLike" && pattern === null) warnOfStalePattern(this.#options, place, statement.like, event);
     const lacksPattern =
       pattern !== null &&
       statement.kind === "createTableLike" &&
@@ -393,6 +395,15 @@ export class RebuiltDdl {
       throw error;
     }
   }
+}
+
+/** For a pattern that could not be read from the source. If it is not migrated, nothing has kept the target's up to date. */
+function warnOfStalePattern({ tables, definitions }: DdlHandlerOptions, made: PlaceName, like: TableName, event: QueryEvent): void {
+  const schema = like.schema ?? event.schema;
+  if (tables.isWanted(schema, like.name)) return;
+  const name = quoteTable(made.schema, made.name);
+  const reason = `they are read by the target's ${quoteTable(schema, like.name)}, since the source has changed or dropped that pattern`;
+  definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
 }
 
 /** Each family has its own rules for what it can change instantly or without locks, and refuses a hint that it cannot follow. */
