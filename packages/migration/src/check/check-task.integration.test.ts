@@ -139,6 +139,24 @@ describe.each([
     ]);
   });
 
+  test("so does an exclusion that a list of inclusions overrules", async () => {
+    const entry = { schema: "shop_2", table: "ord" };
+    const problems = (lists: object) => problemsOf(subtask({ ...unfiltered, blockAllowList: { ...only("shop_2"), ...lists } }));
+    expect(await problems({ ignoreDbs: ["shop_*"] })).toEqual([expect.stringContaining("ignore-dbs has no effect beside do-dbs")]);
+    expect(await problems({ doTables: [entry], ignoreTables: [entry] })).toEqual([expect.stringContaining("`shop_2`.`ord` is migrated")]);
+    expect(await problems({ ignoreDbs: ["mysql"] })).toEqual([]);
+  });
+
+  test("safe mode for merged tables gets a warning", async () => {
+    await server.sql("CREATE DATABASE moving; CREATE TABLE moving.live (id INT PRIMARY KEY); CREATE TABLE moving.old LIKE moving.live");
+    const problems = async (tables: string, safeMode: boolean) => {
+      const task = subtask({ ...unfiltered, blockAllowList: only("moving"), routes: [route(tables, "moving")] });
+      return (await problemsOf({ ...task, syncer: { ...task.syncer, safeMode } })).join();
+    };
+    expect(await problems("*", true)).toContain("code=26134");
+    expect((await problems("*", false)) + (await problems("live", true))).not.toContain("code=26134");
+  });
+
   test("the servers judge the task file's own SQL", async () => {
     const usual = subtask({ ...unfiltered, blockAllowList: only("shop_2") });
     const problems = (where: string, sourceQuery: string) => {

@@ -95,15 +95,13 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
   const all = rules.every(({ table }) => table === "")
     ? []
     : (await connection.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES", signal)).rows;
-  const only = (entry: Partial<TableFilterRules>) =>
-    createTableFilter({ doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [], ...entry }, subtask);
   return [
     ...doDbs.flatMap((pattern) => {
-      const filter = only({ doDbs: [pattern] });
+      const filter = filterOf({ doDbs: [pattern] }, subtask);
       return rows.some(([schema]) => filter.schemaAllowed(schema ?? "")) ? [] : `do-dbs: "${pattern}" matches no database`;
     }),
     ...doTables.flatMap((pattern) => {
-      const filter = only({ doTables: [pattern] });
+      const filter = filterOf({ doTables: [pattern] }, subtask);
       const isMatched = tables.some(({ schema, table }) => filter.tableAllowed(schema, table));
       return isMatched ? [] : `do-tables: "${pattern.schema}.${pattern.table}" matches no table in the allowed databases`;
     }),
@@ -115,6 +113,21 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
     }),
   ];
 }
+
+/** An ignore list counts only without the do list of its kind. Names the first table that is migrated in spite of it. */
+export function overruledEntries({ subtask, tables }: Source): string[] {
+  const { ignoreDbs, ignoreTables } = subtask.blockAllowList;
+  return Object.entries({ dbs: { ignoreDbs }, tables: { ignoreTables } }).flatMap(([kind, list]) => {
+    const filter = filterOf(list, subtask);
+    const kept = tables.find(({ schema, table }) => !filter.tableAllowed(schema, table));
+    return kept === undefined
+      ? []
+      : `ignore-${kind} has no effect beside do-${kind}, so ${quoteTable(kept.schema, kept.table)} is migrated; narrow do-${kind}`;
+  });
+}
+
+const filterOf = (entry: Partial<TableFilterRules>, subtask: SubtaskConfig) =>
+  createTableFilter({ doDbs: [], ignoreDbs: [], doTables: [], ignoreTables: [], ...entry }, subtask);
 
 /** With limited concurrency. */
 export async function readTables(

@@ -11,7 +11,7 @@ import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
-import { readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
+import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
 import { begunTables, earlierCopyRisks, leftoverRisks, writtenTableRisks } from "./target-contents.ts";
 
 const warning = ({ message }: { readonly message: string }): CheckProblem => ({ severity: "warn", short_error: message });
@@ -25,6 +25,7 @@ export async function structureProblems(
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
   const written = new Set<string>();
+  const merged = new Set<string>();
   const prepared = new Set<string>();
   const continued = new Set<string>();
   const links: DeleteLink[] = [];
@@ -39,6 +40,7 @@ export async function structureProblems(
       problems.push(
         warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
       );
+    problems.push(...overruledEntries(source).map((message) => warning({ message })));
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
     const routed = routedTables(source);
@@ -63,6 +65,7 @@ export async function structureProblems(
         continue;
       }
       const there = existing[index]?.definition ?? null;
+      if (written.has(quoteTable(schema, table))) merged.add(quoteTable(schema, table));
       written.add(quoteTable(schema, table));
       if (there !== null) prepared.add(quoteTable(schema, table));
       const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
@@ -91,6 +94,8 @@ export async function structureProblems(
   const { sameTables, triggers } = await writtenTableRisks(target, written, fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...missedCascadeRisks(links), ...triggers];
+  if (replicates && sources.some(({ subtask }) => subtask.syncer.safeMode))
+    for (const name of merged) contents.push(dmErrors.safeModeMerges([name]));
   for (const source of continues ? sources : []) contents.push(...(await earlierCopyRisks(source, target, signal)));
   if (isFresh && !contents.some((risk) => dmErrors.copyFinished.is(risk)))
     contents.push(...(await leftoverRisks(target, new Set([...prepared].filter((name) => !continued.has(name))), signal)));

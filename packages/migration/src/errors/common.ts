@@ -154,6 +154,12 @@ export const commonErrors = {
     (table: string, gap: string) => `the filters may leave ${table} with other rows in the target than you intend: ${gap}`,
     "No action is needed if you intend this. Otherwise please add the missing filter or key, or drop the unique or cascading key in the target.",
   ),
+  safeModeMerges: check(
+    26134,
+    (table: string) =>
+      `with safe-mode, ${table} loses a row without an error if two of its shards share a key, or a row is inserted into one before it is deleted from another`,
+    "No action is needed if that never happens. Otherwise please turn `safe-mode` off and set `shard-mode`, or add a column from `extract-table` or `extract-source` to the table's keys.",
+  ),
   misreadPartitions: check(
     26132,
     (table: string) =>

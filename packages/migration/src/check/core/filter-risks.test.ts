@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { createFilterRisks } from "./filter-risks.ts";
 
 /** `ignored` has items such as `c: delete`; the event `some` stands for a row filter on deletes. */
-function risks(definition: string, ignored: readonly string[], logsCascades = false): string[] {
+function risks(definition: string, ignored: readonly string[], logsCascades = false, deleteValueExpr = "id > 1"): string[] {
   const rules = ignored.map((item) => item.split(": ") as [string, string]);
   const filters = rules
     .filter(([, event]) => event !== "some")
@@ -11,7 +11,7 @@ function risks(definition: string, ignored: readonly string[], logsCascades = fa
   const unused = { insertValueExpr: "", updateOldValueExpr: "", updateNewValueExpr: "" };
   const expressionFilters = rules
     .filter(([, event]) => event === "some")
-    .map(([table]) => ({ name: table, schema: "d", table, deleteValueExpr: "id > 1", ...unused }));
+    .map(([table]) => ({ name: table, schema: "d", table, deleteValueExpr, ...unused }));
   const table = parseCreateTable(`CREATE TABLE c ${definition}`, { flavor: "mysql", schema: "d" });
   return createFilterRisks({ filters, expressionFilters, caseSensitive: false }, () => true)(table, null, logsCascades).map(
     ({ detail }) => detail,
@@ -46,6 +46,17 @@ test("a kept row is in the way of a new one with its unique value", () => {
   expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: delete"])).toEqual([expect.stringContaining("a unique value")]);
   expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: all dml"])).toEqual([]);
   expect(risks("(id int PRIMARY KEY, mail int)", ["c: delete"])).toEqual([]);
+});
+
+test("a replaced row vanishes if only inserts are filtered", () => {
+  expect(risks("(id int PRIMARY KEY, mail int UNIQUE)", ["c: insert"])).toEqual([expect.stringContaining("a REPLACE")]);
+  expect(risks("(id int PRIMARY KEY, mail int)", ["c: insert"])).toEqual([]);
+});
+
+test("a row filter finds accented text that the source does not", () => {
+  const table = "(id int PRIMARY KEY, location text)";
+  expect(risks(table, ["c: some"], false, "instr (location, 'E') > 0")).toEqual([expect.stringContaining("ignores accents")]);
+  expect(risks(table, ["c: some"], false, "location LIKE '%E%'")).toEqual([]);
 });
 
 test("partitions are emptied in spite of a filter for their table", () => {

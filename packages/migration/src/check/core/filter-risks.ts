@@ -13,19 +13,20 @@ export type FilterRisks = (source: TableDefinition, existing: TableDefinition | 
 type Filters = Pick<SubtaskConfig, "filters" | "expressionFilters" | "caseSensitive">;
 type Change = "insert" | "update" | "delete";
 
+/** The servers find only text that has as many bytes as the text they look for. */
+const searches = /\b(?:INSTR|LOCATE|POSITION)\s*\(/i;
+
 export function createFilterRisks(config: Filters, isMigrated: (schema: string, table: string) => boolean): FilterRisks {
   const events = createEventFilter(config.filters, config);
   const fold = (name: string) => (config.caseSensitive ? name : name.toLowerCase());
+  const rowRules = ({ schema, name }: PlaceName) =>
+    config.expressionFilters.filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(name));
   const heldBack = ({ schema, name }: PlaceName, change: Change): "all" | "some" | "none" => {
     if (events.decide({ schema, table: name, eventType: change }) !== "do") return "all";
-    const expressions = config.expressionFilters
-      .filter((rule) => fold(rule.schema) === fold(schema) && fold(rule.table) === fold(name))
-      .map(
-        (rule) =>
-          ({ insert: rule.insertValueExpr, update: rule.updateOldValueExpr + rule.updateNewValueExpr, delete: rule.deleteValueExpr })[
-            change
-          ],
-      );
+    const expressions = rowRules({ schema, name }).map(
+      (rule) =>
+        ({ insert: rule.insertValueExpr, update: rule.updateOldValueExpr + rule.updateNewValueExpr, delete: rule.deleteValueExpr })[change],
+    );
     return expressions.some((text) => text !== "") ? "some" : "none";
   };
   const cascadeGaps: (...args: Parameters<FilterRisks>) => string[] = (source, existing, logsCascades) =>
@@ -57,6 +58,19 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
           "its deletes are filtered, so a new row can take a unique value of a kept one, which stops the task, or in safe mode replaces that row",
         ]
       : [];
+  const replaceGaps = (source: TableDefinition) =>
+    heldBack(source, "insert") !== "none" && source.indexes.filter(isUnique).length > 1 && heldBack(source, "delete") !== "all"
+      ? ["its inserts are filtered, so a REPLACE that the source logs as a delete and an insert only deletes the row"]
+      : [];
+  const searchGaps = (source: TableDefinition) =>
+    rowRules(source)
+      .filter((rule) =>
+        searches.test([rule.insertValueExpr, rule.updateOldValueExpr, rule.updateNewValueExpr, rule.deleteValueExpr].join()),
+      )
+      .map(
+        ({ name }) =>
+          `the search in filter ${name} ignores accents where the collation does, unlike the source's; LIKE agrees with the source`,
+      );
   return (source, existing, logsCascades) =>
     [
       ...new Set([
@@ -64,6 +78,8 @@ export function createFilterRisks(config: Filters, isMigrated: (schema: string, 
         ...partitionGaps(events, source),
         ...keyGaps(source),
         ...uniqueGaps(source, existing ?? source),
+        ...replaceGaps(source),
+        ...searchGaps(source),
       ]),
     ].map((gap) => dmErrors.filterGap([quoteTable(source.schema, source.name), gap]));
 }
