@@ -19,6 +19,7 @@ import {
   type TargetTablePlace,
   targetName,
 } from "./structures.ts";
+import { freeNames, takenNameErrors } from "./taken-names.ts";
 
 const rowsRemovedAtOnce = 50_000;
 
@@ -70,17 +71,22 @@ export async function makePlace(
   );
   // If another family refuses an index on a generated column, it must say so before the rows are copied.
   const mayBeRefused = run.flavor !== run.target.flavor && source.definition.columns.some(({ generated }) => generated !== undefined);
-  const preparing = prepareTargetTable(run.target, source, table.route, signal, {
-    flavor: run.flavor,
-    router: run.router,
-    isJsonExact: run.isJsonExact,
-    log: run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId }),
-    floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
-    referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
-    // Other writers to the target table would wait for the index, or finish before it exists.
-    lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced && !mayBeRefused,
-    // Recorded first, so that after a crash the next worker knows it may drop the table if the source's has changed.
-    beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
+  const prepare = () =>
+    prepareTargetTable(run.target, source, table.route, signal, {
+      flavor: run.flavor,
+      router: run.router,
+      isJsonExact: run.isJsonExact,
+      log: run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId }),
+      floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
+      referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),
+      // Other writers to the target table would wait for the index, or finish before it exists.
+      lateIndexes: sharing(run, table).length === 0 && !isIndexReferenced && !mayBeRefused,
+      // Recorded first, so that after a crash the next worker knows it may drop the table if the source's has changed.
+      beforeCreate: () => saveRow(run, table, { isTargetOurs: true }),
+    });
+  const preparing = prepare().catch(async (error: unknown) => {
+    if (!takenNameErrors.has(refusalIn(error)?.errno ?? 0) || !(await freeNames(run, table, source.definition, signal))) throw error;
+    return await prepare();
   });
   table.place = await preparing.catch(async (error: unknown) => {
     // The user may create it now, and a resumed copy must not drop that.

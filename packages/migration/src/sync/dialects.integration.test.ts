@@ -571,9 +571,13 @@ describe.each([
   ["MySQL", () => [mysql8, mysql9] as const],
 ])("%s: a table that is swapped once its copy is finished", (_family, pair) => {
   /** Runs `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
-  async function copyWith(during: string, settings: Partial<SubtaskConfig> = {}, prepared = "DO 0") {
+  async function copyWith(during: string, settings: Partial<SubtaskConfig> = {}, prepared = "DO 0", others = "DO 0") {
     const [source, target] = pair();
-    await prepare(source, target, { prepared, copied: "DO 0", logged: "CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1)" });
+    await prepare(source, target, {
+      prepared,
+      copied: "DO 0",
+      logged: `CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1); ${others}`,
+    });
     const config = testSubtask(source, target, { mode: "all", name: "rotated", ...settings });
     let swapped: Promise<unknown> | undefined;
     const pace = async () => {
@@ -637,6 +641,20 @@ describe.each([
     await target.sql("DROP TABLE d.u");
     await replicate();
     expect((await target.sql("SHOW TABLES FROM d")).map((row) => row["Tables_in_d"])).toEqual(left);
+  });
+
+  test.each([
+    ["RENAME TABLE c TO e", ""],
+    ["RENAME TABLE c TO e", "ON DELETE CASCADE"],
+    ["ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE e (id INT, CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id))", ""],
+  ])("gives up the names of its constraints: %s %s", async (during, action) => {
+    const [source, target] = pair();
+    const child = `CREATE TABLE c (id INT PRIMARY KEY, CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id) ${action}, CONSTRAINT ck CHECK (id > 0))`;
+    const { replicate } = await copyWith(during, {}, "DO 0", `${child}; INSERT c VALUES (1)`);
+    await replicate();
+    await expectEqual(source, target, "d");
+    const constraints = `SELECT TABLE_NAME t, CONSTRAINT_NAME c FROM information_schema.TABLE_CONSTRAINTS WHERE TABLE_SCHEMA = 'd' ORDER BY 1, 2`;
+    expect(await target.sql(constraints)).toEqual(await source.sql(constraints));
   });
 
   test("is not dropped if its new name has the same route", async () => {
