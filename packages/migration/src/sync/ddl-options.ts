@@ -17,6 +17,7 @@ import type { TemporaryTables } from "./core/temporary-tables.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
 import type { LogHistory } from "./log-history.ts";
 import type { PendingAlters } from "./pending-alters.ts";
+import type { NameFolding } from "./server-defaults.ts";
 import type { Tables } from "./tables.ts";
 
 export interface DdlHandlerOptions {
@@ -48,6 +49,8 @@ export interface DdlHandlerOptions {
   readonly sourceVersion: number;
   /** The source's setting. With 1 it stores all names in lower case. */
   readonly lowerCaseTableNames: 0 | 1 | 2;
+  /** The target's. */
+  readonly foldName: NameFolding;
   /** The source's collations by number. */
   readonly collationNames: ReadonlyMap<number, string>;
   /** The task's time zone, for statements logged without one. */

@@ -1,6 +1,10 @@
 import { type Logger, nodeWorld, silentLogger, unlessAborted, type World } from "@skein/base";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { openSource } from "../copy/source.ts";
+import { testSubtask } from "../testing/subtask.ts";
 import { catchUp, check, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, expectEqual, never, start, synced, world } from "./testing/running-unit.ts";
 
@@ -134,7 +138,7 @@ test("the index of a copied foreign key keeps its name when the key is added und
   ]);
 });
 
-test("a target that ignores letter case repeats cascades, and reports names that it takes for one", async () => {
+test("a target that ignores letter case repeats cascades, reports names that it takes for one, and keeps renamed tables", async () => {
   await using folding = await startMariadb(world, { settings: { "lower-case-table-names": "1" } });
   const config = await prepare(source, folding, {
     copied: `CREATE TABLE User (id INT PRIMARY KEY); CREATE TABLE Post (u INT, FOREIGN KEY (u) REFERENCES User (id) ON DELETE CASCADE);
@@ -151,6 +155,19 @@ test("a target that ignores letter case repeats cascades, and reports names that
   } finally {
     await running.kill();
   }
+
+  const users = "CREATE TABLE User (id INT PRIMARY KEY); INSERT User VALUES (1)";
+  await catchUp(await prepare(source, folding, { copied: users, logged: "RENAME TABLE User TO user; INSERT user VALUES (2)" }));
+  expect(await folding.sql("SELECT id FROM d.user")).toEqual([{ id: "1" }, { id: "2" }]);
+
+  // The copy continues after the rename, and finds the table under its new name.
+  await prepare(source, folding, { copied: users, logged: "RENAME TABLE User TO tmp; RENAME TABLE tmp TO user" });
+  const all = testSubtask(source, folding, { mode: "all" });
+  await using copy = createCopyUnit(world, all, { worker: "w1" });
+  await copy.run(never);
+  await using connection = await openSource(world, all.to, never);
+  await expect(catchUp(all, world, await loadCopyState(connection, all, "mariadb", never))).rejects.toMatchObject({ code: 36061 });
+  expect(await folding.sql("SELECT id FROM d.user")).toEqual([{ id: "1" }]);
 });
 
 test("a change logged as a statement is ignored only if a filter's pattern names it", async () => {

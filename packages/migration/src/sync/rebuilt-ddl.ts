@@ -46,7 +46,7 @@ import { isLetPass, parseOwn } from "./logged-ddl.ts";
 import { onlineStatement } from "./online-store.ts";
 import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
-import { refuseLossByRename } from "./renamed-away.ts";
+import { refuseLossByRename } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
@@ -144,7 +144,7 @@ export class RebuiltDdl {
 
   /** `whole`: what the source ran, if a filter has taken clauses out of `statement`. */
   async #real(statement: DdlStatement, event: QueryEvent, signal: AbortSignal, whole?: DdlStatement): Promise<DdlOutcome> {
-    const { tables, tracker, filter, router, log, target, flavor } = this.#options;
+    const { tables, tracker, filter, router, log, target, flavor, foldName } = this.#options;
     const names = statementTables(statement).map(({ schema, name }) => ({ schema: schema ?? event.schema, name }));
     const database = statementSchema(statement);
     if (database !== undefined && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
@@ -211,7 +211,7 @@ export class RebuiltDdl {
     const isFiltered = isIgnored(judgeStatement(this.#options, statement, event, before));
     // The tracker follows a rename within a route, and the target needs none.
     const isRenamedInPlace =
-      rename !== undefined && new Set(names.map(({ schema, name }) => tableName(router.route(schema, name)))).size === 1;
+      rename !== undefined && new Set(names.map(({ schema, name }) => foldName(tableName(router.route(schema, name))))).size === 1;
     const { passing, withheld } = isFiltered ? filterClauses(this.#options, statement, event, before) : { passing: null, withheld: null };
     if (withheld !== null && !isRenamedInPlace) await warnOfReusedNames(this.#options, withheld, event, signal);
     if (passing !== null) return await this.#real(passing, event, signal, statement);

@@ -362,6 +362,7 @@ class Syncer implements SyncUnit {
         spellOut: config.collationCompatible === "strict" || differInDefaults(defaults, targetDefaults),
         sourceVersion: defaults.version,
         lowerCaseTableNames: defaults.lowerCaseTableNames,
+        foldName,
         collationNames,
         timezone: config.timezone,
         log,

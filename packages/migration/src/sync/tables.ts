@@ -172,6 +172,14 @@ export class Tables {
     return copy?.table(schema, table) != null && filter.tableAllowed(schema, table) && !this.isCopied(schema, table, end);
   }
 
+  /** The tables that the copy brought to the target after the change ending there. */
+  copiedAfter(end: Position): readonly TableRef[] {
+    const { copy } = this.#options;
+    return (copy?.tables ?? []).filter(
+      ({ schema, table }) => copy?.table(schema, table)?.definition != null && this.isCopied(schema, table, end),
+    );
+  }
+
   /** How the copy found the target's table. One that it does not know was made by replication. */
   originOf(schema: string, table: string): { readonly isTargetOurs: boolean; readonly hadRows: boolean } {
     const { isTargetOurs = true, hadRows = false } = this.#options.copy?.table(schema, table) ?? {};
