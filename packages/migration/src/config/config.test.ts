@@ -210,7 +210,7 @@ describe("task.yaml", () => {
     expect(makeSubtasks(parseTask(taskToYaml(subtasks)), sources)).toEqual(subtasks);
   });
 
-  test("a rule of the task wins over the source's on the same patterns", () => {
+  test("the source's filters apply beside the task's, on the same patterns too", () => {
     const source = parseSource(
       `${sourceYaml}filters:\n  - {schema-pattern: a, events: [all], action: Ignore}\n  - {schema-pattern: b, events: [all], action: Ignore}\n`,
     );
@@ -218,6 +218,7 @@ describe("task.yaml", () => {
     const [subtask] = makeSubtasks(parseTask(yaml), new Map([["src-1", source]]));
     expect(subtask?.filters.map(({ schemaPattern, action }) => [schemaPattern, action])).toEqual([
       ["a", "Do"],
+      ["a", "Ignore"],
       ["b", "Ignore"],
     ]);
   });

@@ -31,6 +31,6 @@ export const sourceKeys = block({
   serverId: whole("server-id", 0, "server id used as a replica; random by default", { maximum: 4_294_967_295 }),
   tracer: idle("tracer", {}),
   caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive in all tasks of this source"),
-  filters: listOf("filters", filterKeys, "filters applied to all of its tasks"),
+  filters: listOf("filters", filterKeys, "added to the filters of all its tasks; `Ignore` beats `Error` beats `Do`, and `Do` rules add up"),
 });
 export type SourceShape = (typeof sourceKeys.schema)["static"];

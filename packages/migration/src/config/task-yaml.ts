@@ -75,15 +75,13 @@ export function makeSubtasks(
   });
 }
 
-/** A rule of the task wins over the source's on the same patterns. */
 export function withSource(task: TaskPart, source: SourceConfig, decrypt: (text: string) => string = (text) => text): SubtaskConfig {
-  const isSame = (a: { schemaPattern: string; tablePattern: string }, b: { schemaPattern: string; tablePattern: string }) =>
-    a.schemaPattern === b.schemaPattern && a.tablePattern === b.tablePattern;
-  const added = source.filters.filter((rule) => !task.filters.some((own) => isSame(own, rule)));
+  // A task that version 0.1.0 or TiDB DM has stored holds the source's rules already.
+  const held = new Set(task.filters.map((rule) => JSON.stringify(rule)));
   return Object.freeze({
     ...task,
     caseSensitive: task.caseSensitive || source.caseSensitive,
-    filters: [...task.filters, ...added],
+    filters: [...task.filters, ...source.filters.filter((rule) => !held.has(JSON.stringify(rule)))],
     own: { caseSensitive: task.caseSensitive, filters: task.filters },
     sourceId: source.sourceId,
     flavor: source.flavor,
