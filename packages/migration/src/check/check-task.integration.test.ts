@@ -195,7 +195,9 @@ describe.each([
     const problems = async (doTables: { schema: string; table: string }[]) =>
       (await problemsOf(subtask({ mode: "full", blockAllowList: { ...only("shop"), doTables } }, { user: "few", password: "few" }))).join();
     expect(await problems([])).toContain("tables that the account cannot see are not copied");
-    expect(await problems([{ schema: "shop", table: "ord" }])).toBe("");
+    // Only MySQL needs a lock for a snapshot.
+    const noSnapshot = /^warn [^,]+: without RELOAD or LOCK TABLES the copy is not a snapshot,[^,;]+$/;
+    expect(await problems([{ schema: "shop", table: "ord" }])).toMatch(name === "MySQL" ? noSnapshot : /^$/);
     const byPattern = subtask({ mode: "full", blockAllowList: only("shop*") }, { user: "few", password: "few" });
     expect((await problemsOf(byPattern)).join()).toContain("databases that the account cannot see are not copied");
     if (name !== "MySQL") return;

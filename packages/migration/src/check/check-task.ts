@@ -408,6 +408,8 @@ async function dumpPrivilegeProblems(
     : warn(
         "without SELECT on *.*, databases that the account cannot see are not copied; list them by name in `do-dbs` to have them checked",
       );
+  if (subtask.mode === "full" && consistency === null && lackingForCopy(grants, { ...facts, consistency: "auto", isDump: true }).length > 0)
+    problems.push(...warn("without RELOAD or LOCK TABLES the copy is not a snapshot, so the source must not be written to meanwhile"));
   const { filter } = selectionOf(subtask);
   const revoked = grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
   const visible = new Set(tables.map((table) => table.schema));

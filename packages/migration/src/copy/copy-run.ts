@@ -42,6 +42,8 @@ export interface CopyRun {
   /** LOAD DATA may be used where it is exact. */
   readonly canLoad: boolean;
   readonly canPrepare: boolean;
+  /** Tables that could do without a snapshot are read in one too, because no replication will bring them to one moment. */
+  wantsOneMoment: boolean;
   /** Rows that are committed in the target. */
   count(table: CopyTable, rows: number, bytes: number): void;
   /** Rows that an open transaction has sent; negative when it ends. */
@@ -55,6 +57,8 @@ export interface CopyTable {
   readonly route: Route;
   readonly rowsEstimate: number;
   readonly bytesEstimate: number;
+  /** As the source showed it when the table was first listed. */
+  readonly createdAt: string;
   /** As stored in the target's meta schema. */
   row: CopyTableRow;
   state: TableState;
@@ -67,7 +71,14 @@ export interface CopyTable {
   /** How its rows are read and written; null until it is read in chunks. */
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null if they may be read at any time. */
-  snapshot: { readonly shared: SharedSnapshot; readonly source: SourceDefinition } | null;
+  snapshot: TableSnapshot | null;
+}
+
+export interface TableSnapshot {
+  readonly shared: SharedSnapshot;
+  readonly source: SourceDefinition;
+  /** The table does not need it: if it is lost, the chunks stay and the rest is read later. */
+  readonly isOptional: boolean;
 }
 
 /** How a table is cut into chunks and written. */

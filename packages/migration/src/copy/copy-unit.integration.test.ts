@@ -195,21 +195,21 @@ describe.each([
     expect(world.clock.monotonicMs() - startedMs).toBeLessThan(30_000);
   });
 
-  test("begins a table again when its structure changes under the copy", async () => {
+  test.each(["full", "all"] as const)("begins a table again when its structure changes under the copy of task mode %s", async (mode) => {
     await clean(source, target);
     await source.sql(
       `CREATE DATABASE d; CREATE TABLE d.big (id INT PRIMARY KEY AUTO_INCREMENT, v VARCHAR(100)) CHARACTER SET utf8mb4; INSERT INTO d.big (v) VALUES ('x'),('y'),('z'),('w')`,
     );
     for (let round = 0; round < 11; round++) await source.sql("INSERT INTO d.big (v) SELECT SHA2(id, 256) FROM d.big", { database: "d" });
     let altering: Promise<unknown> | undefined;
-    // Holding the copy at a fault point keeps it from finishing before the ALTER.
-    const at = async (): Promise<void> => {
+    // Holding the copy between chunks keeps it from finishing before the ALTER.
+    const pace = async (): Promise<void> => {
       const status = unit.status();
       if (status.kind !== "Load" || status.load.finishedRows <= 1000) return;
       altering ??= source.sql("ALTER TABLE d.big ADD COLUMN more INT NOT NULL DEFAULT 7");
       await altering;
     };
-    await using unit = createCopyUnit({ ...world, faults: { at } }, subtask(source, target), { worker: "w1", chunkBytes: 20_000 });
+    await using unit = createCopyUnit(world, { ...subtask(source, target), mode }, { worker: "w1", chunkBytes: 20_000, pace });
     await unit.run(never);
     expect(altering).toBeDefined();
     expect(await rowsOf(target, "d.big")).toEqual(await rowsOf(source, "d.big"));
@@ -232,6 +232,69 @@ describe.each([
     await using unit = createCopyUnit(world, config, { worker: "w1", chunkBytes: 5000, pace });
     await unit.run(never);
     expect(await target.sql("SELECT HEX(v) v, COUNT(*) n FROM d.t GROUP BY 1")).toEqual([{ v: "4DC3BC6C6C6572", n: "3000" }]);
+  });
+
+  describe("a full task on a source that is written to", () => {
+    const total = async () =>
+      (await target.sql("SELECT CONCAT(SUM(n)) n FROM (SELECT n FROM d.a UNION ALL SELECT n FROM d.b) s"))[0]?.["n"];
+    /** Moves amounts between two tables before every step of the copy. */
+    async function copyAmongTransfers(user: string, meanwhile: (finishedRows: number) => Promise<void> = async () => {}) {
+      await clean(source, target);
+      const rows = Array.from({ length: 3000 }, (_, id) => `(${id}, 1)`);
+      await source.sql(`CREATE DATABASE d; CREATE TABLE d.a (id INT PRIMARY KEY, n INT); INSERT d.a VALUES ${rows.join()};
+        SET timestamp = 1e9; CREATE TABLE d.b LIKE d.a; SET timestamp = DEFAULT; INSERT d.b SELECT * FROM d.a; CREATE TABLE d.keyless (n INT);
+        CREATE USER IF NOT EXISTS reader IDENTIFIED BY '${source.password}'; GRANT SELECT, PROCESS, REPLICATION CLIENT ON *.* TO reader`);
+      const pace = async (): Promise<void> => {
+        await source.sql("BEGIN; UPDATE d.a SET n = n - 1 WHERE id = 0; UPDATE d.b SET n = n + 1 WHERE id = 2999; COMMIT");
+        const status = unit.status();
+        if (status.kind === "Load") await meanwhile(status.load.finishedRows);
+      };
+      const usual = subtask(source, target);
+      const blockAllowList = { ...usual.blockAllowList, ignoreTables: user === "reader" ? [{ schema: "d", table: "keyless" }] : [] };
+      const config = { ...usual, blockAllowList, from: { ...usual.from, user }, dumper: { ...usual.dumper, threads: 1 } };
+      await using unit = createCopyUnit(world, config, { worker: "w1", chunkBytes: 5000, pace });
+      await unit.run(never);
+      return unit.status();
+    }
+
+    test("copies one moment", async () => {
+      expect(await copyAmongTransfers(source.user)).toMatchObject({ load: { finishedRows: 6000, warnings: [] } });
+      expect(await total()).toBe("6000");
+    });
+
+    test("warns if the account cannot take a snapshot, which on MariaDB any account can", async () => {
+      const warnings = source.family === "mariadb" ? [] : [{ code: 34033 }];
+      expect(await copyAmongTransfers("reader")).toMatchObject({ load: { finishedRows: 6000, warnings } });
+    });
+
+    test("lets tables be swapped, and warns", async () => {
+      let swapping: Promise<unknown> | undefined;
+      const swap = async () => {
+        // Servers tell creation times in whole seconds.
+        const recent = "SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd' AND CREATE_TIME >= SYSDATE()";
+        await expect.poll(() => source.sql(recent), { timeout: 10_000 }).toEqual([]);
+        await source.sql("RENAME TABLE d.a TO d.old, d.b TO d.a, d.old TO d.b");
+      };
+      const status = await copyAmongTransfers(source.user, async (rows) => {
+        if (rows > 0) await (swapping ??= swap());
+      });
+      expect(status).toMatchObject({ load: { warnings: [{ code: 34033 }] } });
+    });
+
+    test("keeps its chunks and warns if the snapshot is lost", async () => {
+      const seen: number[] = [];
+      let killing: Promise<void> | undefined;
+      const kill = async () => {
+        for (const { id } of await source.sql("SELECT trx_mysql_thread_id id FROM information_schema.innodb_trx"))
+          await source.sql(`KILL ${String(id)}`).catch(() => {});
+      };
+      const status = await copyAmongTransfers(source.user, async (rows) => {
+        seen.push(rows);
+        if (rows > 0) await (killing ??= kill());
+      });
+      expect(status).toMatchObject({ load: { finishedRows: 6000, warnings: [{ code: 34033 }] } });
+      expect(seen).toEqual(seen.toSorted((a, b) => a - b));
+    });
   });
 
   test("a consistent snapshot when it is asked for", async () => {

@@ -7,11 +7,12 @@
  *      └───────────────────────── rows and chunks of this table are removed ◀──────┘
  *
  * A table without a usable key, and every table when `--consistency` is asked for, is read whole in a snapshot whose position is
- * known: low and high are that position. Such a table starts again when its worker is lost.
+ * known: low and high are that position. Such a table starts again when its worker is lost. In a `full` task the other tables are read in
+ * that snapshot too, and continue in a new one.
  */
 
-import { TaskGroup, type World } from "@skein/base";
-import { type Connection, formatPosition, logOwner, type Position } from "@skein/mysql";
+import { type CodedError, TaskGroup, type World } from "@skein/base";
+import { type Connection, formatPosition, logOwner, type Position, quoteTable } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -21,7 +22,7 @@ import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { listWarnings, type StoredWarning } from "../target/row-warning-store.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
@@ -30,12 +31,13 @@ import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
+import { outOfMoment } from "./core/snapshot-groups.ts";
 import { nextWork } from "./core/table-state.ts";
 import { createAdmission } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { listTables, lowWatermark } from "./source.ts";
+import { listTables, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys, targetName } from "./structures.ts";
 import { createEmptySchemas, forgetEmptiedTables, forgetTable } from "./table-place.ts";
@@ -80,7 +82,7 @@ class CopyUnit implements Unit {
   #target: Target | null = null;
   #begin: Position | null = null;
   #landmark: Landmark | undefined;
-  #warnings: readonly StoredWarning[] = [];
+  #warnings: readonly CodedError[] = [];
   #stopping = false;
   #ended: Promise<void> = Promise.resolve();
   #wake: (() => void)[] = [];
@@ -163,8 +165,8 @@ class CopyUnit implements Unit {
       totalRows,
       metaBinlog: lowest === null ? "" : formatPosition(lowest),
       metaBinlogGtid: lowest?.gtidSet?.toString() ?? "",
-      warnings: this.#warnings.map(({ warning }) => warning),
-      movable: this.#tables.every(({ state, snapshot }) => snapshot === null || state.kind === "finished"),
+      warnings: this.#warnings,
+      movable: this.#tables.every(({ state, snapshot }) => snapshot?.isOptional !== false || state.kind === "finished"),
       tables: this.#tables.map((table) => ({
         source: `\`${table.schema}\`.\`${table.table}\``,
         target: `\`${table.route.schema}\`.\`${table.route.table}\``,
@@ -222,6 +224,7 @@ class CopyUnit implements Unit {
       tables: this.#tables,
       where: bytesOf(asked.where || config.dumper.where),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
+      wantsOneMoment: config.mode === "full" && asked.consistency === null,
       canLoad: writer !== "insert" && ["", "replace"].includes(config.loader.onDuplicateLogical) && (await takesLocalFiles(target, signal)),
       count: (table, rows, bytes) => {
         table.rows += rows;
@@ -237,7 +240,7 @@ class CopyUnit implements Unit {
     /** Every table that was there at this position is known. */
     let end: Position | null = null;
     for (let round = 0; ; round++) {
-      await this.#register(run, control, asked, signal);
+      const present = await this.#register(run, control, asked, signal);
       if (round === 0) await forgetEmptiedTables(run, signal);
       if (end !== null && config.mode !== "full") {
         const { filter } = this.#options.selection ?? selectionOf(config);
@@ -248,7 +251,7 @@ class CopyUnit implements Unit {
         for (const { row, route } of this.#tables) {
           if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
         }
-        this.#warnings = await listWarnings(target, config, signal);
+        this.#warnings = [...momentWarnings(run, present), ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {
@@ -305,8 +308,8 @@ class CopyUnit implements Unit {
     return this.#target;
   }
 
-  /** Puts tables that are not known yet into the list. */
-  async #register(run: CopyRun, control: SourceLink, asked: DumperArguments, signal: AbortSignal): Promise<void> {
+  /** Puts tables that are not known yet into the list. Returns all that the source has now. */
+  async #register(run: CopyRun, control: SourceLink, asked: DumperArguments, signal: AbortSignal): Promise<SourceTable[]> {
     const { target, store } = run;
     const connection = await control.get();
     let known = await store.tables(signal);
@@ -356,6 +359,7 @@ class CopyUnit implements Unit {
         route: run.router.route(row.schema, row.table),
         rowsEstimate: facts?.rowsEstimate ?? row.rows,
         bytesEstimate: facts?.bytesEstimate ?? row.bytes,
+        createdAt: facts?.createdAt ?? "",
         row,
         state: { kind: row.state === "finished" || row.state === "gone" ? "finished" : "parked" },
         rows: row.rows,
@@ -367,6 +371,7 @@ class CopyUnit implements Unit {
     }
     const planned = this.#tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
     await claimPlans(target, planned, { where: textOf(run.where), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
+    return listed;
   }
 
   /**
@@ -402,7 +407,7 @@ class CopyUnit implements Unit {
     if (kind === "begin") move(table, { kind: "take" });
     const { snapshot } = table;
     if (kind === "begin" && snapshot === null) return await beginTable(run, table, link, signal);
-    using lease = snapshot?.shared.lease();
+    await using lease = snapshot?.shared.lease(snapshot.isOptional, signal);
     if (kind === "begin" && snapshot !== null) return await beginInSnapshot(run, table, snapshot, lease as SourceReader, link, signal);
     const reading = table.reading as TableReading;
     const chunk = await cutChunk(table, reading, lease ?? link, signal, () => this.#wakeAll());
@@ -434,6 +439,20 @@ class CopyUnit implements Unit {
       });
     });
   }
+}
+
+/** Not stored: if the task goes on to replicate, that brings the tables to one moment. */
+function momentWarnings({ config, tables, world }: CopyRun, present: readonly SourceTable[]): CodedError[] {
+  if (config.mode !== "full") return [];
+  const copied = tables.filter(({ kind }) => kind === "table");
+  const createdAt = new Map(present.map((table) => [quoteTable(table.schema, table.table), table.createdAt]));
+  // A snapshot holds rows, not names: under a name that has changed hands it shows another table.
+  const replaced = copied.filter((table) => createdAt.get(quoteTable(table.schema, table.table)) !== table.createdAt);
+  const [first, ...others] = new Set([...outOfMoment(copied.map(({ row }) => row)), ...replaced.map(({ row }) => row)]);
+  if (first === undefined) return [];
+  const error = dmErrors.notOfOneMoment([quoteTable(first.schema, first.table), others.length]);
+  world.log.warn("the copy is not a snapshot", { task: config.name, error });
+  return [error];
 }
 
 /** Tells later which server and which binlog the watermarks belong to. */

@@ -307,8 +307,7 @@ class LoadUnit implements Unit {
       if (!definition.columns.some(({ type }) => type.name === "float" && type.decimals === undefined)) continue;
       const name = quoteTable(schema, table);
       const error = dmErrors.rowsInDoubt([name, "other tools dump only six digits of a FLOAT"]);
-      await storeWarning(target, this.#config, `${name} digits`, error, signal);
-      this.#world.log.warn("rows may differ in the target", { task: this.#config.name, error });
+      await storeWarning({ world: this.#world, target, config: this.#config }, `${name} digits`, error, signal);
     }
   }
 

@@ -96,8 +96,7 @@ export async function writeAmongOthers(
     if (sharers !== null) {
       const name = quoteTable(table.route.schema, table.route.table);
       const warning = dmErrors.shardRowsFolded([name, sharers]);
-      await storeWarning(run.target, run.config, `${name} folded`, warning, signal);
-      run.world.log.warn("rows may differ in the target", { task: run.config.name, error: warning });
+      await storeWarning(run, `${name} folded`, warning, signal);
       reading.isFolded = true;
     }
     const { affectedRows } = await connection.execute(`DELETE FROM ${place.name} WHERE ${keyCondition(key)}`, signal);

@@ -50,7 +50,7 @@ export async function parkReplacedTables(
     // Its old rows go without a statement that a filter could judge.
     if (eventFilter.hasRulesFor(table.schema, table.table)) {
       const name = quoteTable(table.schema, table.table);
-      await storeWarning(run.target, config, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
+      await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
     }
     await clearTable(run, table, signal);
     move(table, { kind: "park" });

@@ -31,13 +31,20 @@ export class SharedSnapshot {
     return this.#failure !== null || this.#free.length > 0;
   }
 
-  /** One of its connections, for as long as it is used. */
-  lease(): SourceReader & Disposable {
+  /**
+   * One of its connections, for as long as it is used.
+   *
+   * @param letsAlter give up the metadata locks afterwards, which an ALTER and every statement behind it would wait for
+   */
+  lease(letsAlter: boolean, signal: AbortSignal): SourceReader & AsyncDisposable {
     const connection = this.#free.pop();
+    let hasSavepoint = false;
     return {
       get: async () => {
         if (this.#failure !== null) throw this.#failure;
         if (connection === undefined) throw new Error("no connection of the snapshot is free");
+        if (letsAlter && !hasSavepoint) await connection.execute("SAVEPOINT lease", signal);
+        hasSavepoint = letsAlter;
         return connection;
       },
       recover: async (failure) => {
@@ -46,8 +53,11 @@ export class SharedSnapshot {
         this.#fail(failure);
         return "broken";
       },
-      [Symbol.dispose]: () => {
-        if (connection !== undefined && this.#failure === null) this.#free.push(connection);
+      [Symbol.asyncDispose]: async () => {
+        if (connection === undefined || this.#failure !== null) return;
+        if (hasSavepoint)
+          await connection.execute("ROLLBACK TO lease", signal).catch((error: unknown) => this.#fail(new SourceFailure(error)));
+        if (this.#failure === null) this.#free.push(connection);
       },
     };
   }

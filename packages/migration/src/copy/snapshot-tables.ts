@@ -1,17 +1,20 @@
 /**
- * Tables that are read at one position: those joined by cascading foreign keys, those without a key or with partial row images, and all when a consistent
- * snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a connection is
- * lost, or when a table was changed since, is planned again with its whole group.
+ * Tables that are read at one position: those joined by cascading foreign keys, those without a key or with partial row images, and all
+ * when a consistent snapshot is asked for. Low and high watermark are the snapshot's position. What is not finished when its worker or a
+ * connection is lost, or when a table was changed since, is planned again with its whole group.
+ *
+ * If no replication follows, the other tables join that snapshot, but keep their chunks when it is lost.
  */
 
-import { type Connection, comparePositions } from "@skein/mysql";
+import { type Connection } from "@skein/mysql";
 import { readGrants } from "../check/source-facts.ts";
+import { dmErrors } from "../errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey } from "./copy-run.ts";
 import { chunkKey } from "./core/chunk-plan.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { isLoggedInPart } from "./core/row-image.ts";
 import { ignoresSnapshots, needsOneMoment } from "./core/row-rules.ts";
-import { sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
+import { outOfMoment, sharedSnapshots, snapshotGroups, type TableFacts } from "./core/snapshot-groups.ts";
 import { isRead } from "./core/table-state.ts";
 import { SharedSnapshot } from "./shared-snapshot.ts";
 import { openLocked, openSnapshot } from "./snapshot.ts";
@@ -30,6 +33,8 @@ export interface SnapshotPlan {
   readonly tables: readonly CopyTable[];
   /** Their engine has no snapshots, so writes must be blocked while they are read. */
   readonly isLocked: boolean;
+  /** Those of them that do not need it. */
+  readonly optional: ReadonlySet<CopyTable>;
 }
 
 /**
@@ -61,24 +66,27 @@ export async function planSnapshots(
   const isOpen = ({ state }: CopyTable) => state.kind !== "finished";
   const groups = snapshotGroups(facts).filter((group) => {
     const tables = group.map(({ of }) => of);
-    return tables.some(isOpen) || (consistency !== "none" && !isOfOneMoment(tables));
+    return tables.some(isOpen) || (consistency !== "none" && outOfMoment(tables.map(({ row }) => row)).length > 0);
   });
   let snapshots: (typeof facts)[] = sharedSnapshots(
     groups.filter((group) => !group.some(({ isLocked }) => isLocked)),
     sharedBytesMax,
   );
   let locked = groups.filter((group) => group.some(({ isLocked }) => isLocked));
+  const grouped = new Set(groups.flat());
+  const joining = run.wantsOneMoment ? facts.filter((table) => isOpen(table.of) && !grouped.has(table) && !table.isLocked) : [];
+  if (run.wantsOneMoment) snapshots = [[...snapshots.flat(), ...joining]];
   if (consistency !== null) {
-    const grouped = new Set(groups.flat());
     const open = facts.filter((table) => isOpen(table.of) || grouped.has(table));
     // With no replication to follow, the copy itself must be consistent.
     const all = run.config.mode === "full" && open.length > 0 ? facts : open;
     snapshots = [all.filter(({ isLocked }) => !isLocked)];
     locked = [all.filter(({ isLocked }) => isLocked)];
   }
+  const optional = new Set(joining.map(({ of }) => of));
   const plans = [...locked, ...snapshots]
     .filter((group) => group.length > 0)
-    .map((group) => ({ tables: group.map(({ of }) => of), isLocked: locked.includes(group) }));
+    .map((group) => ({ tables: group.map(({ of }) => of), isLocked: locked.includes(group), optional }));
   const parked = new Set(plans.flatMap(({ tables }) => tables));
   for (const table of run.tables) {
     if (parked.has(table)) move(table, { kind: "park" });
@@ -106,24 +114,34 @@ export async function openSnapshots(
   signal: AbortSignal,
 ): Promise<void> {
   const { consistency, threads, admit, isStopping, wake, moved } = options;
-  for (const { tables, isLocked } of plans) {
+  for (const { tables, isLocked, optional } of plans) {
     if (isStopping()) return;
-    for (const table of tables) if (table.row.state !== "waiting" || table.row.isTargetOurs) await clearTable(run, table, signal);
+    for (const table of tables) {
+      if (!optional.has(table) && (table.row.state !== "waiting" || table.row.isTargetOurs)) await clearTable(run, table, signal);
+    }
+    const isOffered = tables.some((table) => optional.has(table));
     const bytes = tables.reduce((sum, { bytesEstimate }) => sum + bytesEstimate, 0);
-    const connections = Math.max(1, Math.min(threads, Math.ceil(bytes / run.limits.chunkBytes)));
+    const connections = isOffered ? threads : Math.max(1, Math.min(threads, Math.ceil(bytes / run.limits.chunkBytes)));
     await using control = await sourceWork(() => openSource(run.world, run.config.from, signal), signal);
     await sourceWork(() => admit(control, signal), signal);
     const before = await readDefinitions(tables, control, signal);
-    await using opened = isLocked
-      ? await openLocked(run.world, run.config, tables, signal)
-      : await openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables }, signal);
+    const opening = isLocked
+      ? openLocked(run.world, run.config, tables, signal)
+      : openSnapshot(run.world, run.config, { consistency: consistency ?? "auto", connections, tables, usesSavepoints: isOffered }, signal);
+    await using opened = await opening.catch((error: unknown) => {
+      if (!isOffered || !dmErrors.dumpGlobalLock.is(error)) throw error;
+      run.world.log.warn("the source cannot be locked, so tables with a key are read without a snapshot", { task: run.config.name, error });
+      run.wantsOneMoment = false;
+      return null;
+    });
+    if (opened === null) return;
     for (const connection of opened.connections) await sourceWork(() => admit(connection, signal), signal);
     // A structure is that of the snapshot when it was the same before and after.
     const after = await readDefinitions(tables, control, signal);
     if (tables.some((table) => !after.get(table) || after.get(table)?.text !== before.get(table)?.text)) continue;
     const shared = new SharedSnapshot(opened);
     for (const table of tables) {
-      table.snapshot = { shared, source: after.get(table) as SourceDefinition };
+      table.snapshot = { shared, source: after.get(table) as SourceDefinition, isOptional: optional.has(table) };
       move(table, { kind: "release" });
     }
     wake();
@@ -153,19 +171,6 @@ async function replayMayCollide(
 /** Neither finished nor begun outside a snapshot. */
 function isUnread({ row, state }: CopyTable): boolean {
   return state.kind !== "finished" && !(row.state === "copying" && row.high === null);
-}
-
-/** All are copied, at the same position. */
-function isOfOneMoment(tables: readonly CopyTable[]): boolean {
-  const low = tables[0]?.row.low ?? null;
-  return tables.every(
-    ({ row }) =>
-      low !== null &&
-      row.low !== null &&
-      row.high !== null &&
-      comparePositions(row.low, low) === 0 &&
-      comparePositions(row.high, low) === 0,
-  );
 }
 
 function factsOf({ schema, table, bytesEstimate }: CopyTable, { definition }: SourceDefinition, keysMatter: boolean): TableFacts {

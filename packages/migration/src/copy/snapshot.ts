@@ -30,6 +30,8 @@ interface SnapshotOptions {
   readonly consistency: Consistency;
   readonly connections: number;
   readonly tables: readonly { readonly schema: string; readonly table: string }[];
+  /** Its readers will roll back to savepoints to give up their metadata locks. */
+  readonly usesSavepoints?: boolean;
 }
 
 export async function openSnapshot(world: World, config: SubtaskConfig, options: SnapshotOptions, signal: AbortSignal): Promise<Snapshot> {
@@ -80,6 +82,7 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
   });
   try {
     for (let index = 0; index < options.connections; index++) connections.push(await openSource(world, config.from, signal));
+    if (options.usesSavepoints === true) for (const connection of connections) await letSavepointsUnlock(connection, signal);
     const first = connections[0] as Connection;
     const begin = async () => {
       for (const connection of connections) await connection.execute(beginSnapshot, signal);
@@ -118,6 +121,14 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
     if (error instanceof MysqlServerError) throw dmErrors.dumpRun([error.message], error);
     throw error;
   }
+}
+
+/** MariaDB keeps the metadata locks of a session that may write to the binlog. An account that cannot turn that off reads all the same. */
+async function letSavepointsUnlock(connection: Connection, signal: AbortSignal): Promise<void> {
+  if (connection.flavor !== "mariadb") return;
+  await connection.execute("SET SESSION sql_log_bin = 0", signal).catch((error: unknown) => {
+    if (!(error instanceof MysqlServerError)) throw error;
+  });
 }
 
 /** MariaDB: starts all snapshots at the same position, retrying on a busy source. Null if that fails. */

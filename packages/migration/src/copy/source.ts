@@ -131,30 +131,33 @@ export interface SourceTable {
   readonly kind: TableKind;
   readonly rowsEstimate: number;
   readonly bytesEstimate: number;
+  /** Tells the table from another that takes its name. */
+  readonly createdAt: string;
 }
 
 /**
- * Tables and sequences, by name. Views and system schemas are not among them. Estimates make the server open every table, so they are 0
- * unless asked for.
+ * Tables and sequences, by name. Views and system schemas are not among them. Estimates and times make the server open every table, so
+ * they are 0 unless asked for.
  */
 export async function listTables(
   connection: Pick<Connection, "query"> & Partial<Pick<Connection, "mode">>,
   signal: AbortSignal,
   { withEstimates = false } = {},
 ): Promise<SourceTable[]> {
-  const estimates = withEstimates ? "COALESCE(TABLE_ROWS, 0), COALESCE(DATA_LENGTH, 0)" : "0, 0";
+  const estimates = withEstimates ? "COALESCE(TABLE_ROWS, 0), COALESCE(DATA_LENGTH, 0), CREATE_TIME" : "0, 0, 0";
   const { rows } = await connection.query(
     `SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, COALESCE(ENGINE, ''), ${estimates} FROM information_schema.TABLES ` +
       "WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND TABLE_SCHEMA NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys') ORDER BY TABLE_SCHEMA, TABLE_NAME",
     signal,
   );
   const text = (name: string | null | undefined) => (connection.mode === "text" ? (name ?? "") : textOf(name ?? ""));
-  return rows.map(([schema, table, type, engine, count, bytes]) => ({
+  return rows.map(([schema, table, type, engine, count, bytes, createdAt]) => ({
     schema: text(schema),
     table: text(table),
     kind: type === "SEQUENCE" ? "sequence" : /^MRG_/i.test(engine ?? "") ? "merge" : "table",
     rowsEstimate: Number(count),
     bytesEstimate: Number(bytes),
+    createdAt: createdAt ?? "",
   }));
 }
 

@@ -3,7 +3,7 @@
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
-import { type CopyRun, type CopyTable, move, saveRow } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, saveRow, type TableSnapshot } from "./copy-run.ts";
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
@@ -23,20 +23,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   const connection = await link.get();
   const read = () => sourceWork(() => readDefinition(connection, schema, name, signal), signal);
   let before = await read();
-  if (table.row.state === "copying" && before !== null) {
-    const key = chunkKey(before.definition);
-    const isSame = JSON.stringify(before.definition) === JSON.stringify(table.row.definition);
-    // With a high watermark it was begun in a snapshot, which is lost.
-    if (isSame && key !== null && table.row.high === null) {
-      const done = await run.store.chunks(schema, name, signal);
-      const place = await prepareTargetTable(run.target, before, table.route, signal, run);
-      table.place = place;
-      table.reading = planReading(run, table, before.text, key, place);
-      return move(table, { kind: "readInChunks", left: remainingStretches(done) });
-    }
-    await clearTable(run, table, signal);
-  }
-  if (table.row.state === "waiting" && table.row.isTargetOurs) await clearTable(run, table, signal); // made by a worker that died right then
+  if (await continueOrClear(run, table, before, signal)) return;
   let low: Position;
   for (let tries = 1; ; tries++) {
     low = await sourceWork(() => lowWatermark(run.world, connection, signal), signal);
@@ -55,6 +42,26 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   await saveRow(run, table, { state: "copying", low, high: null, definition: before.definition, isTargetOurs });
   table.reading = planReading(run, table, before.text, key, place);
   move(table, { kind: "readInChunks", left: remainingStretches([]) });
+}
+
+/** Continues after the chunks that are in the target, or else removes what an earlier attempt left. True if it continues. */
+async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDefinition | null, signal: AbortSignal): Promise<boolean> {
+  if (table.row.state === "copying" && source !== null) {
+    const key = chunkKey(source.definition);
+    const isSame = JSON.stringify(source.definition) === JSON.stringify(table.row.definition);
+    // With a high watermark it needed a snapshot, which is lost.
+    if (isSame && key !== null && table.row.high === null) {
+      const done = await run.store.chunks(table.schema, table.table, signal);
+      const place = await prepareTargetTable(run.target, source, table.route, signal, run);
+      table.place = place;
+      table.reading = planReading(run, table, source.text, key, place);
+      move(table, { kind: "readInChunks", left: remainingStretches(done) });
+      return true;
+    }
+    await clearTable(run, table, signal);
+  }
+  if (table.row.state === "waiting" && table.row.isTargetOurs) await clearTable(run, table, signal); // made by a worker that died right then
+  return false;
 }
 
 /** Detects values that a narrower target column changes without an error. */
@@ -105,16 +112,23 @@ async function copyOther(
 export async function beginInSnapshot(
   run: CopyRun,
   table: CopyTable,
-  { shared, source }: NonNullable<CopyTable["snapshot"]>,
+  { shared, source, isOptional }: TableSnapshot,
   reader: SourceReader,
   link: SourceLink,
   signal: AbortSignal,
 ): Promise<void> {
   await run.world.faults.at("copy:snapshot");
+  if (isOptional && (await continueOrClear(run, table, source, signal))) return;
   const { definition, text } = source;
   const place = await makePlace(run, table, source, await link.get(), signal);
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
-  await saveRow(run, table, { state: "copying", low: shared.position, high: shared.position, definition, isTargetOurs });
+  await saveRow(run, table, {
+    state: "copying",
+    low: shared.position,
+    high: isOptional ? null : shared.position,
+    definition,
+    isTargetOurs,
+  });
   const key = chunkKey(definition);
   if (key === null) return await copyWhole(run, table, place, reader, signal);
   table.reading = planReading(run, table, text, key, place);
@@ -137,17 +151,18 @@ export async function endTable(run: CopyRun, table: CopyTable, link: SourceLink,
   const { place } = table;
   const isAltered = place !== undefined && (await hasLeftPlace(run.target, table.route, place, signal));
   if (isAltered) await leaveToUser(run, table, signal);
-  if (!isBroken && !isAltered && (snapshot !== null || now?.text === table.reading?.text)) {
+  const needsSnapshot = snapshot?.isOptional === false;
+  if (!isBroken && !isAltered && (needsSnapshot || now?.text === table.reading?.text)) {
     await refuseLostDigits(run, table, await link.get(), signal);
     const position = snapshot?.shared.isExact === true ? snapshot.shared.position : high;
     return await finishTable(run, table, position, now?.create ?? "", signal);
   }
+  if (!isAltered && isBroken && snapshot?.isOptional === true && snapshot.shared.failure !== null) return move(table, { kind: "park" });
   if (++table.restarts > restartsMax) {
     throw dmErrors.dumpRun([
       `the structure of ${table.schema}.${table.table} changed, or its snapshot was lost, ${restartsMax} times while it was copied`,
     ]);
   }
-  if (snapshot !== null) return move(table, { kind: "park" });
-  await clearTable(run, table, signal);
-  move(table, { kind: "again" });
+  if (!needsSnapshot) await clearTable(run, table, signal);
+  move(table, { kind: snapshot === null ? "again" : "park" });
 }

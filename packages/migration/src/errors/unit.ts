@@ -97,7 +97,7 @@ export const unitErrors = {
   dumpGlobalLock: dumpUnit(
     32004,
     () => "Couldn't acquire global lock",
-    "Please check that the source's account has `RELOAD`, and `LOCK TABLES` for tables of other engines than InnoDB, or set `--consistency none` in `extra-args`; tables with a key are copied without any lock by default.",
+    "Please check that the source's account has `RELOAD`, and `LOCK TABLES` for tables of other engines than InnoDB, or set `--consistency none` in `extra-args`; by default, tables with a key need no lock.",
     { mayHeal: false },
   ),
   sourceBehind: dumpUnit(
@@ -139,6 +139,13 @@ export const unitErrors = {
     (table: string, there: string) => `${table} has to be copied again, but ${there} had rows before the copy, which would be deleted too`,
     "Please save the rows that you want to keep, empty that table in the target, and `resume-task`.",
     { mayHeal: false },
+  ),
+  notOfOneMoment: loadUnit(
+    34033,
+    (table: string, others: number) =>
+      `the source was written to during the copy, and ${table}${others === 0 ? "" : ` and ${others} more`} could not be read from one snapshot with the rest: rows may be missing or may not match each other`,
+    'If these tables were written to, start the task again with `task-mode: all`, or empty the target and copy again with `--remove-meta` and `extra-args: "--consistency auto"`.',
+    { level: "medium" },
   ),
   dumpReplaced: loadUnit(
     34030,

@@ -1,7 +1,7 @@
 /** Statements that the source and the target both accept, but would interpret differently. */
 
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkTask } from "../check/check-task.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { loadCopyState } from "../copy/copy-store.ts";
@@ -634,7 +634,8 @@ describe.each([
     ["RENAME TABLE u TO o", "DO 0", ["o"]],
     ["CREATE DATABASE IF NOT EXISTS gone; DROP TABLE IF EXISTS gone.u; RENAME TABLE u TO gone.u", "INSERT u VALUES (-1, 1)", []],
   ])("is not dropped if the user made it: %s", async (during, own, left) => {
-    const target = pair()[1];
+    const [source, target] = pair();
+    onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS gone")));
     const blockAllowList = { doDbs: [], ignoreDbs: ["gone"], doTables: [], ignoreTables: [] };
     const { replicate } = await copyWith(during, { blockAllowList }, `CREATE TABLE u (id INT PRIMARY KEY, own INT); ${own}`);
     await expect(replicate()).rejects.toMatchObject({ code: 36061, rawCause: expect.stringContaining("`d`.`u`") });

@@ -1,5 +1,5 @@
 /** Warnings that rows may differ, as stored in the target. The table exists only once there has been one. */
-import { CodedError, type CodedErrorFields, hexDigest } from "@skein/base";
+import { CodedError, type CodedErrorFields, hexDigest, type World } from "@skein/base";
 import type { Pool } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { metaTable, metaTableOptions, textLiteral, textOf } from "./core/meta-tables.ts";
@@ -40,13 +40,15 @@ export function warningStatement(place: WarningPlace, key: string, warning: Code
 }
 
 /** For the copy and a load, which show the stored warnings when they end. */
-export const storeWarning = (
-  target: Pick<Target, "ensure">,
-  place: WarningPlace,
+export async function storeWarning(
+  { world, target, config }: { readonly world: World; readonly target: Pick<Target, "ensure">; readonly config: WarningPlace },
   key: string,
   warning: CodedError,
   signal: AbortSignal,
-): Promise<void> => target.ensure([createRowWarningTable(place), warningStatement(place, key, warning)], signal);
+): Promise<void> {
+  await target.ensure([createRowWarningTable(config), warningStatement(config, key, warning)], signal);
+  world.log.warn("rows may differ in the target", { task: config.name, error: warning });
+}
 
 /** Oldest first. `target` is in "bytes" mode. */
 export async function listWarnings(target: Queries, place: WarningPlace, signal: AbortSignal): Promise<StoredWarning[]> {

@@ -6,6 +6,8 @@
  * one position, and replicated from there. A table without a key is a group of its own: a row met twice would stay twice.
  */
 
+import { formatPosition, type Position } from "@skein/mysql";
+
 export interface TableName {
   readonly schema: string;
   readonly table: string;
@@ -70,4 +72,14 @@ export function sharedSnapshots<T extends TableFacts>(groups: readonly (readonly
     size += bytes;
   }
   return snapshots;
+}
+
+/** The tables that were not read at the one position that most were read at. Empty if all rows are of one moment. */
+export function outOfMoment<T extends { readonly low: Position | null; readonly high: Position | null }>(tables: readonly T[]): T[] {
+  const momentOf = ({ low, high }: T) =>
+    low !== null && high !== null && formatPosition(low) === formatPosition(high) ? formatPosition(low) : null;
+  const moments = Map.groupBy(tables, momentOf);
+  moments.delete(null);
+  const most = new Set([...moments.values()].reduce((best, some) => (some.length > best.length ? some : best), []));
+  return tables.filter((table) => !most.has(table));
 }
