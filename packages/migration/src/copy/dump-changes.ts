@@ -46,9 +46,25 @@ export async function refuseChangedTables(
   }
 }
 
-/** It only adds something, or changes defaults and options. */
+/** They only add something, or change defaults and options. */
+const harmlessChanges: ReadonlySet<AlterChange["kind"]> = new Set([
+  "addCheck",
+  "addColumn",
+  "addForeignKey",
+  "addIndex",
+  "addPartition",
+  "addPeriod",
+  "alterCheck",
+  "alterColumnDefault",
+  "alterColumnVisibility",
+  "alterIndexVisibility",
+  "maintainPartition",
+  "maintenance",
+  "options",
+]);
+
 function isRepeatable(event: QueryEvent, server: LoggingServer): boolean {
-  const keepsValues = ({ kind }: AlterChange) => ["add", "alter", "options", "maint"].some((start) => kind.startsWith(start));
+  const keepsValues = ({ kind }: AlterChange) => harmlessChanges.has(kind);
   try {
     return parseEvent(event, server).every((statement) => statement.kind === "alterTable" && statement.changes.every(keepsValues));
   } catch (error) {

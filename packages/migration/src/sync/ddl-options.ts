@@ -10,7 +10,7 @@ import type { TableFilter } from "../filter/core/table-filter.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { TaskTable } from "../shard/task-tables.ts";
 import type { Target } from "../target/target.ts";
-import type { AlteredTables } from "./core/altered-tables.ts";
+import type { ComparisonQueue } from "./core/altered-tables.ts";
 import type { Operators } from "./core/operators.ts";
 import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TemporaryTables } from "./core/temporary-tables.ts";
@@ -32,7 +32,7 @@ export interface DdlHandlerOptions {
   readonly temporary: TemporaryTables;
   readonly definitions: Pick<DefinitionGuard, "mark" | "markSchemas" | "warnOfRows">;
   /** Null if the task does not compare rows after schema changes. */
-  readonly altered: AlteredTables | null;
+  readonly altered: ComparisonQueue | null;
   readonly filter: TableFilter;
   readonly eventFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;

@@ -5,7 +5,7 @@ import { dmErrors } from "../errors.ts";
 import type { SourceShards } from "../shard/source-shards.ts";
 import type { Target } from "../target/target.ts";
 import type { Applier } from "./applier.ts";
-import type { AlteredTables } from "./core/altered-tables.ts";
+import type { ComparisonQueue } from "./core/altered-tables.ts";
 import type { LogOrder } from "./core/log-order.ts";
 import type { LogReader } from "./log-reader.ts";
 import { lookRegularly } from "./look-regularly.ts";
@@ -33,7 +33,7 @@ export interface StreamParts {
   readonly tables: Tables;
   readonly targets: TargetDefinitions;
   readonly shards: SourceShards | null;
-  readonly altered: AlteredTables | null;
+  readonly altered: ComparisonQueue | null;
   readonly warnings: RowWarnings;
 }
 

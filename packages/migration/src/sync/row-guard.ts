@@ -21,7 +21,7 @@ import { dmErrors, isServerFault } from "../errors.ts";
 import type { Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import type { Target } from "../target/target.ts";
-import type { AlteredTable, AlteredTables } from "./core/altered-tables.ts";
+import type { AlteredTable, ComparisonQueue } from "./core/altered-tables.ts";
 import type { RowWarnings } from "./row-warnings.ts";
 import type { Tables } from "./tables.ts";
 
@@ -30,7 +30,7 @@ export interface RowGuardOptions {
   readonly log: Logger;
   readonly config: SubtaskConfig;
   readonly subtasks: TaskSubtasks | undefined;
-  readonly altered: AlteredTables;
+  readonly altered: ComparisonQueue;
   readonly warnings: RowWarnings;
   readonly target: Target;
   readonly router: Router;

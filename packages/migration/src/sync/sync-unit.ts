@@ -31,7 +31,7 @@ import { createCheckpointStore } from "../target/checkpoint-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Unit, UnitStatus } from "../unit.ts";
 import { Applier } from "./applier.ts";
-import { AlteredTables } from "./core/altered-tables.ts";
+import { ComparisonQueue } from "./core/altered-tables.ts";
 import { LogOrder } from "./core/log-order.ts";
 import type { Operators } from "./core/operators.ts";
 import { PositionGuard } from "./core/position-guard.ts";
@@ -261,7 +261,7 @@ class Syncer implements SyncUnit {
     const temporaryTables = (isAnew ? undefined : stored.global?.temporaryTables) ?? [];
     store.keep({ overlapEnd, setback: order.setback, temporaryTables, mode: config.mode });
     const uncompared = stored.global?.alteredTables ?? [];
-    const altered = syncer.compareRows !== false ? new AlteredTables(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
+    const altered = syncer.compareRows !== false ? new ComparisonQueue(uncompared, (alteredTables) => store.keep({ alteredTables })) : null;
     const watermarks = watermarksOf(copy);
     const endpoint = endpointOf(config.from);
     const logWatch = new LogWatch({

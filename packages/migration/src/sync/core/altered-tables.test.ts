@@ -1,6 +1,6 @@
 import { type AlterTable, createSchemaTracker, parseCreateTable, parseStatement } from "@skein/mysql";
 import { expect, test } from "vitest";
-import { type AlteredTable, AlteredTables, rebuildsTable } from "./altered-tables.ts";
+import { type AlteredTable, ComparisonQueue, rebuildsTable } from "./altered-tables.ts";
 
 function rebuilds(clauses: string): boolean {
   const flavor = "mysql";
@@ -40,7 +40,7 @@ const place = (name: string) => ({ schema: "d", name });
 
 test("a rebuilt table stays so under another name, and its earlier mark is out of date", () => {
   let kept: readonly AlteredTable[] = [];
-  const altered = new AlteredTables([{ ...place("t"), isRebuilt: true }], (tables) => (kept = tables));
+  const altered = new ComparisonQueue([{ ...place("t"), isRebuilt: true }], (tables) => (kept = tables));
   const earlier = altered.all;
   altered.add([place("t"), place("u")], false);
   expect(earlier.map((table) => altered.isCurrent(table))).toEqual([false]);
@@ -50,7 +50,7 @@ test("a rebuilt table stays so under another name, and its earlier mark is out o
 
 test("a checkpoint holds a thousand tables, and the worker all", () => {
   let kept: readonly AlteredTable[] = [];
-  const altered = new AlteredTables([], (tables) => (kept = tables));
+  const altered = new ComparisonQueue([], (tables) => (kept = tables));
   altered.add(
     Array.from({ length: 1001 }, (_, at) => place(`t${at}`)),
     false,

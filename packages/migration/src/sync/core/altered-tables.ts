@@ -12,7 +12,7 @@ export interface AlteredTable extends PlaceName {
 /** Every checkpoint holds them all. */
 const savedMax = 1000;
 
-export class AlteredTables {
+export class ComparisonQueue {
   /** Each entry is a new object, which tells a comparison that it is out of date. */
   readonly #tables = new Map<string, AlteredTable>();
   /** Every start adds them again, so no checkpoint holds them. */
