@@ -5,7 +5,8 @@ import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
-import { type DeleteLink, deleteLinks, missedCascadeRisks } from "./core/missed-cascades.ts";
+import { versionRisks } from "./core/generated-risks.ts";
+import { type DeleteLink, deleteLinks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
@@ -53,7 +54,8 @@ export async function structureProblems(
     const servers = [connection, target];
     const losesJsonTypes = servers.every(({ flavor }) => flavor === "mysql") && !servers.every(hasJsonTable);
     const hasCascades = replicates && (await logsCascades(connection, signal));
-    if (replicates && !hasCascades && (await logsCascades(target, signal))) links.push(...deleteLinks(definitions));
+    const cascadesDiffer = replicates && !hasCascades && (await logsCascades(target, signal));
+    if (cascadesDiffer) links.push(...deleteLinks(definitions));
     const selection = selectionOf(subtask);
     if (subtask.mode !== "dump") schemas.push(...(await readRoutedSchemas(connection, selection, subtask.metaSchema, signal)));
     const isMigrated = (schema: string, table: string) => selection.filter.tableAllowed(schema, table);
@@ -73,8 +75,10 @@ export async function structureProblems(
       const risks = [
         ...valueRisks(own.definition, there, target.isTiDB, connection.flavor !== target.flavor),
         ...(connection.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
+        ...versionRisks(own.definition, there, connection, target),
         ...(losesJsonTypes ? jsonRisks(own.definition, there) : []),
         ...(replicates && !hasCascades ? cascadeRisks(own.definition, isMigrated) : []),
+        ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
         ...(replicates ? filterRisks(own.definition, there, hasCascades) : []),
       ];
       // A task that continues may have finished its copy.

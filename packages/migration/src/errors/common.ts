@@ -145,9 +145,9 @@ export const commonErrors = {
   ),
   missedCascades: check(
     26133,
-    (tables: string) =>
-      `rows of ${tables}, or their children, may stay in the target when the source deletes their parents: this MySQL skips some cascades of several levels`,
-    "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated deletes, then run `validation repair --all-rows`.",
+    (tables: string, reason: string) =>
+      `rows of ${tables}, or their children, may differ in the target after the source changes their parents: this MySQL ${reason}`,
+    "Please restart the target with `innodb_native_foreign_keys = ON`. If the task has already replicated such changes, then run `validation repair --all-rows`.",
   ),
   filterGap: check(
     26131,

@@ -70,7 +70,7 @@ export const unitErrors = {
   familyDependentColumn: check(
     26106,
     (column: string) =>
-      `generated column ${column} uses a division, a conversion or a function whose result can differ in the target's kind of server`,
+      `generated column ${column} uses a division, a conversion or a function whose result can differ in the target's kind or version of server`,
     "To keep the source's values, please make it a plain column in the target before the table is copied.",
   ),
 

@@ -89,6 +89,23 @@ test("a table that is copied again keeps the rows that it had before, until the 
   expect([await ids(), await other.sql("SELECT id FROM d.e")]).toEqual([[{ ids: "1" }], [{ id: "1" }]]);
 });
 
+test("a rollback to a name that a trigger has also given to a savepoint raises a warning", async () => {
+  const copied = `CREATE TABLE kept (a INT); CREATE TABLE undone LIKE kept; CREATE TABLE plain (a INT) ENGINE=MyISAM;
+    CREATE TRIGGER sets AFTER INSERT ON undone FOR EACH ROW BEGIN SAVEPOINT s; INSERT plain VALUES (1); END`;
+  const logged = `BEGIN; INSERT kept VALUES (1); SAVEPOINT s; INSERT undone VALUES (1); ROLLBACK TO s; INSERT kept VALUES (2); COMMIT`;
+  const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged }));
+  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("`d`.`undone`") }]);
+});
+
+test("a generated column that versions of MySQL compute differently raises a warning", async () => {
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, a TIME(3), g VARCHAR(30) AS (a + 0) STORED, h INT AS (id + 1) STORED)";
+  const config = await prepare(mysql8, mysql, { copied, logged: "DO 0" });
+  const expected = (await mysql.sql("SELECT 1 FROM DUAL WHERE VERSION() LIKE '8.0.%'")).length > 0 ? [] : ["`d`.`t`.`g`"];
+  const named = (text: string) => text.match(/(?<=generated column )\S+/g) ?? [];
+  expect(named((await doubtsOf(config)).map(({ detail }) => detail).join())).toEqual(expected);
+  expect(named((await checkTask(world, [config], {})).text)).toEqual(expected);
+});
+
 describe("a target that runs cascades outside InnoDB", () => {
   const hasOwnCascades = async () => (await mysql.sql("SHOW VARIABLES LIKE 'innodb_native_foreign_keys'")).length > 0;
 
@@ -99,6 +116,16 @@ describe("a target that runs cascades outside InnoDB", () => {
     const update = (id: number) => `SET binlog_row_image = ${image}; UPDATE p SET e = LOWER(e) WHERE id = ${id}`;
     await check(mariadb, mysql, { copied, logged: `${update(2)}; UPDATE p SET e = 'Éva ', id = 3 WHERE id = 2` });
     await check(mariadb, mysql, { copied, logged: update(1), ...((await hasOwnCascades()) && { stopsWith: 36185 }) });
+  });
+
+  test("gets a warning for a cascade between ENUM columns", async () => {
+    const copied = `CREATE TABLE p (k ENUM('a', 'b') PRIMARY KEY); CREATE TABLE plain (k ENUM('b', 'a'), FOREIGN KEY (k) REFERENCES p (k));
+      CREATE TABLE c (k ENUM('b', 'a'), FOREIGN KEY (k) REFERENCES p (k) ON UPDATE CASCADE)`;
+    const config = await prepare(mariadb, mysql, { copied, logged: "DO 0" });
+    const expected = (await hasOwnCascades()) ? ["rows of `d`.`c`, or"] : [];
+    const named = (text: string) => text.match(/rows of \S+, or/g) ?? [];
+    expect(named((await warningsOf(config)).map(({ detail }) => detail).join())).toEqual(expected);
+    expect(named((await checkTask(world, [config], {})).text)).toEqual(expected);
   });
 
   test("gets a warning for a table through which a delete cascades", async () => {

@@ -9,7 +9,8 @@
 import { type CodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
 import { type Connection, currentPosition, type MysqlEndpoint, openConnection, type Position, quoteTable } from "@skein/mysql";
 import type { FilterRisks } from "../check/core/filter-risks.ts";
-import { missedCascadeRisks } from "../check/core/missed-cascades.ts";
+import { versionRisks } from "../check/core/generated-risks.ts";
+import { memberCascadeRisks, missedCascadeRisks } from "../check/core/missed-cascades.ts";
 import { cascadeRisks, memberRisks, partitionRisks, valueRisks } from "../check/core/value-risks.ts";
 import { readRoutedSchemas, schemaRisks } from "../check/schema-defaults.ts";
 import { compareDefinition, type Shown, showTable } from "../compare/definitions.ts";
@@ -38,6 +39,14 @@ export interface Replication {
   readonly tables: Pick<Tables, "isWanted">;
   readonly filterRisks: FilterRisks;
   readonly hasApplied: (position: Position) => boolean;
+}
+
+interface SourceFacts {
+  readonly serverVersion: string;
+  /** Its binlog has them. */
+  readonly hasCascades: boolean;
+  /** It leaves them to InnoDB, and the target does not. */
+  readonly cascadesDiffer: boolean;
 }
 
 type Endpoints = Readonly<Record<"source" | "target", MysqlEndpoint>>;
@@ -176,16 +185,18 @@ export class DefinitionGuard {
 
   async #round(replication: Replication, withWarned: boolean, routine: readonly PlaceName[], signal: AbortSignal): Promise<void> {
     const schemasMark = this.#schemasMark;
-    const { read, schemas, end, hasCascades } = await this.#readSource(replication, withWarned, routine, signal);
+    const { read, schemas, end, hasCascades, serverVersion } = await this.#readSource(replication, withWarned, routine, signal);
     await this.#untilApplied(replication, end, signal);
     await using target = await this.#connect("target", signal);
-    const missed = hasCascades ? [] : await this.#missedCascades(replication, target, signal);
+    const cascadesDiffer = !hasCascades && (await logsCascades(target, signal));
+    const missed = cascadesDiffer ? await this.#missedCascades(replication, target, signal) : [];
     this.#logNew(this.#cascadeWarnings, missed);
     this.#cascadeWarnings = missed;
     for (const { place, mark, shown } of read) {
       const key = keyOf(place.schema, place.name);
       if (this.#marked.get(key) !== mark) continue;
-      const warnings = shown === null ? [] : await warningsOf(target, replication, shown, hasCascades, signal);
+      const warnings =
+        shown === null ? [] : await warningsOf(target, replication, shown, { serverVersion, hasCascades, cascadesDiffer }, signal);
       if (this.#marked.get(key) !== mark) continue;
       this.#marked.delete(key);
       if (shown === null) this.#known.delete(key);
@@ -204,7 +215,6 @@ export class DefinitionGuard {
   }
 
   async #missedCascades(replication: Replication, target: Connection, signal: AbortSignal): Promise<CodedError[]> {
-    if (!(await logsCascades(target, signal))) return [];
     const { foldName } = replication;
     const written = new Set([...this.#writtenTables(replication)].map(foldName));
     const keys = await readForeignKeys(target, (schema, table) => foldName(quoteTable(schema, table)), signal);
@@ -242,7 +252,7 @@ export class DefinitionGuard {
     const withSchemas = this.#schemasMark !== null || (withWarned && this.#schemaWarnings.length > 0);
     const schemas = !withSchemas ? null : isSharded ? [] : await readRoutedSchemas(source, replication, target.metaSchema, signal, textOf);
     const hasCascades = await logsCascades(source, signal);
-    return { read, schemas, hasCascades, end: await currentPosition(source, signal) };
+    return { read, schemas, hasCascades, serverVersion: source.serverVersion, end: await currentPosition(source, signal) };
   }
 
   /** Servers print the default of a TIMESTAMP in the session's zone. */
@@ -267,7 +277,7 @@ async function warningsOf(
   target: Connection,
   { router, tables, filterRisks, foldName }: Replication,
   own: Shown,
-  hasCascades: boolean,
+  { serverVersion, hasCascades, cascadesDiffer }: SourceFacts,
   signal: AbortSignal,
 ): Promise<CodedError[]> {
   const { there, warning } = await compareDefinition(own, target, { router, foldName }, signal);
@@ -277,7 +287,9 @@ async function warningsOf(
     ...warnings,
     ...valueRisks(own.definition, there, target.isTiDB, own.flavor !== target.flavor),
     ...(own.flavor === "mysql" || (target.flavor === "mysql" && !target.isTiDB) ? partitionRisks(own.definition, there) : []),
+    ...versionRisks(own.definition, there, { flavor: own.flavor, serverVersion }, target),
     ...memberRisks(own.definition, there),
+    ...(cascadesDiffer ? memberCascadeRisks(own.definition) : []),
     ...(hasCascades ? [] : cascadeRisks(own.definition, (of, parent) => tables.isWanted(of, parent))),
     ...filterRisks(own.definition, there, hasCascades),
   ];

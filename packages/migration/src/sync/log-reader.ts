@@ -386,6 +386,7 @@ export class LogReader {
     const { sourceKey } = rows.plan;
     if (isPartial && mayHideReplace(rows.plan, event))
       this.#options.definitions?.warnOfRows(sourceKey, () => dmErrors.hiddenReplace([quoteTable(event.table.schema, event.table.table)]));
+    if ((transaction.knownEnd ?? transaction).outline.mayBeUndone(number)) this.#warnOfSavepoint(state);
     const perChange = action === "update" ? 2 : 1;
     const count = changes.length / perChange;
     const before = transaction.changes.add(sourceKey, count);
@@ -414,6 +415,12 @@ export class LogReader {
     applier.advance({ end: at.end, gtid: transaction.gtid, rowsEvent: number, changes: transaction.changes }, false);
     // A large transaction is applied in parts anyway; small ones keep the process busy for less time at once.
     return (transaction.heldBytes > turnBytesMax ? applier.isFull : applier.isOverfull) ? applier.dispatch() : null;
+  }
+
+  #warnOfSavepoint({ schema, table }: TableState): void {
+    const name = quoteTable(schema, table);
+    const reason = "a rollback to a savepoint whose name was set twice has undone more rows if a trigger or function set the later one";
+    this.#options.definitions?.warnOfRows(`${name} savepoint`, () => dmErrors.rowsInDoubt([name, reason]));
   }
 
   #placeOf(event: BinlogEvent): EventPlace {

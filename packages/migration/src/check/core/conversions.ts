@@ -10,7 +10,7 @@ import { bytesOf } from "../../target/core/meta-tables.ts";
 type Kind =
   | ("null" | "integer" | "decimal" | "computed" | "float")
   | ("formatted" | "text" | "member" | "bytes")
-  | ("date" | "datetime" | "fraction" | "time")
+  | ("date" | "datetime" | "fraction" | "time" | "year")
   | "other";
 
 export interface Conversions {
@@ -18,6 +18,8 @@ export interface Conversions {
   readonly arePortable: boolean;
   /** Whether 30 February becomes a date or NULL then depends on `sql_mode`. */
   readonly parsesDates: boolean;
+  /** It prints a computed decimal, or reads a YEAR as a date. Versions of MySQL differ in both. */
+  readonly dependsOnVersion: boolean;
 }
 
 const numbers: readonly Kind[] = ["integer", "decimal", "computed", "float"];
@@ -38,6 +40,7 @@ const portableInto: Readonly<Record<Kind, readonly Kind[]>> = {
   datetime: ["date", "fraction", "text"],
   fraction: ["text"],
   time: [],
+  year: [],
   other: [],
 };
 
@@ -76,7 +79,7 @@ export function conversionsOf({ type, generated }: ColumnDefinition, columns: re
     if (generated !== undefined) walk.store(parseFilter(bytesOf(generated.expression)), type);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
-    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)) };
+    return { arePortable: false, parsesDates: moments.includes(kindOfType(type)), dependsOnVersion: false };
   }
   return walk;
 }
@@ -84,6 +87,7 @@ export function conversionsOf({ type, generated }: ColumnDefinition, columns: re
 class Walk {
   arePortable = true;
   parsesDates = false;
+  dependsOnVersion = false;
   readonly #columns: readonly ColumnDefinition[];
 
   constructor(columns: readonly ColumnDefinition[]) {
@@ -176,7 +180,8 @@ class Walk {
     if (to === "moment") return moments.includes(from) ? undefined : this.#convert(from, "datetime");
     if (portableInto[from].includes(to)) return;
     this.arePortable = false;
-    if (moments.includes(to) && !moments.includes(from) && from !== "time" && from !== "other") this.parsesDates = true;
+    if (moments.includes(to) && !moments.includes(from) && !/^(?:time|year|other)$/.test(from)) this.parsesDates = true;
+    if ((from === "computed" && to === "text") || (from === "year" && moments.includes(to))) this.dependsOnVersion = true;
   }
 
   #unknown(): Kind {
@@ -206,8 +211,8 @@ function operandOf(operator: Ast.Operator, kind: Kind): Parameter {
 }
 
 function kindOfType(type: ColumnType | undefined): Kind {
-  if (type === undefined || type.name === "year") return "other";
-  if (type.name === "date" || type.name === "time") return type.name;
+  if (type === undefined) return "other";
+  if (type.name === "date" || type.name === "time" || type.name === "year") return type.name;
   if (type.name === "binary") return "bytes";
   const { family } = typeFacts[type.name];
   if (family === "temporal") return type.decimals ? "fraction" : "datetime";

@@ -1,6 +1,6 @@
 /** Generated columns that the target may compute differently. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { conversionsOf } from "./conversions.ts";
 
@@ -28,6 +28,21 @@ export function generatedRisks(
   if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
   return risks;
+}
+
+/** Between two series of MySQL. `existing` is null if the target has no such table yet. */
+export function versionRisks(
+  source: TableDefinition,
+  existing: TableDefinition | null,
+  from: Pick<Connection, "flavor" | "serverVersion">,
+  to: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">,
+): CodedError[] {
+  const [own, other] = [from, to].map(({ serverVersion }) => serverVersion.split(".", 2).join("."));
+  if (from.flavor !== "mysql" || to.flavor !== "mysql" || to.isTiDB || own === other) return [];
+  const { columns } = existing ?? source;
+  return columns
+    .filter((column) => conversionsOf(column, columns).dependsOnVersion)
+    .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]));
 }
 
 /** Whether MySQL and MariaDB may compute different values from an expression. */

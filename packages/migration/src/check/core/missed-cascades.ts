@@ -6,6 +6,7 @@
 import type { CodedError } from "@skein/base";
 import { quoteTable, type TableDefinition } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { isCascading } from "../../sync/core/foreign-key-roles.ts";
 
 export interface DeleteLink {
   readonly child: string;
@@ -32,5 +33,18 @@ export function missedCascadeRisks(links: readonly DeleteLink[]): CodedError[] {
   const passed = links.flatMap(({ child, onDelete }) => (onDelete?.toUpperCase() === "CASCADE" && parents.has(child) ? child : []));
   const tables = [...new Set(passed)].sort();
   const others = tables.length > namedTablesMax ? ` and ${tables.length - namedTablesMax} more` : "";
-  return tables.length === 0 ? [] : [dmErrors.missedCascades([tables.slice(0, namedTablesMax).join(", ") + others])];
+  const named = tables.slice(0, namedTablesMax).join(", ") + others;
+  return tables.length === 0 ? [] : [dmErrors.missedCascades([named, "skips some cascades of several levels"])];
+}
+
+/** InnoDB goes by their numbers, which is the same only if the parent lists its members in the same order. */
+export function memberCascadeRisks({ schema, name, columns, foreignKeys }: TableDefinition): CodedError[] {
+  const cascaded = foreignKeys.flatMap((key) => (isCascading([key.onDelete, key.onUpdate]) ? key.columns : []));
+  if (!columns.some((column) => column.type.members !== undefined && cascaded.includes(column.name))) return [];
+  return [
+    dmErrors.missedCascades([
+      quoteTable(schema, name),
+      "cascades ENUM and SET values by name, which matters if the parent has other members",
+    ]),
+  ];
 }

@@ -1,5 +1,6 @@
 import { parseCreateTable } from "@skein/mysql";
 import { expect, test } from "vitest";
+import { versionRisks } from "./generated-risks.ts";
 import { jsonRisks, partitionRisks, valueRisks } from "./value-risks.ts";
 
 function codes(columns: string, isTiDB = false, isOtherFamily = false): number[] {
@@ -138,4 +139,18 @@ test.each([
 ])("UPPER under %s has the risks %j in TiDB and %j in the other family", (collation, inTiDB, inOtherFamily) => {
   const columns = `s VARCHAR(9) COLLATE ${collation}, g VARCHAR(9) AS (upper(s)) STORED`;
   expect([codes(columns), codes(columns, true), codes(columns, false, true)]).toEqual([[], inTiDB, inOtherFamily]);
+});
+
+test.each([
+  ["TEXT AS (`t` + 0)", 1],
+  ["TEXT AS (md5(`n` * `n`))", 1],
+  ["INT AS (year(`y`))", 1],
+  ["DECIMAL(9, 2) AS (`n` * `n`)", 0],
+  ["TEXT AS (json_extract(`j`, '$.a'))", 0],
+])("between series of MySQL, %s has %i warnings", (column, count) => {
+  const sql = `CREATE TABLE t (t TIME(3), n DECIMAL(9, 4), y YEAR, j JSON, g ${column})`;
+  const table = parseCreateTable(sql, { flavor: "mysql", schema: "d" });
+  const server = (serverVersion: string) => ({ flavor: "mysql", serverVersion, isTiDB: false }) as const;
+  expect(versionRisks(table, null, server("8.0.33"), server("9.7.4"))).toHaveLength(count);
+  expect(versionRisks(table, null, server("8.0.33"), server("8.0.40"))).toEqual([]);
 });

@@ -6,11 +6,21 @@
  */
 import { dmErrors } from "../../errors.ts";
 
+interface Savepoint {
+  readonly name: string;
+  readonly rowsEvents: number;
+  /** When the name was first set. */
+  readonly firstRowsEvents: number;
+}
+
+/** Numbers of rows events, both ends included. */
+type Ranges = { readonly from: number; readonly to: number }[];
+
 export class TransactionOutline {
   #rowsEvents = 0;
-  #savepoints: { readonly name: string; readonly rowsEvents: number }[] = [];
-  /** Numbers of rows events, both ends included. */
-  readonly #undone: { readonly from: number; readonly to: number }[] = [];
+  #savepoints: Savepoint[] = [];
+  readonly #undone: Ranges = [];
+  readonly #doubted: Ranges = [];
 
   /** Rows events so far. */
   get rowsEvents(): number {
@@ -34,20 +44,31 @@ export class TransactionOutline {
       .toLowerCase();
     const at = this.#savepoints.findLastIndex((savepoint) => savepoint.name === name);
     if (verb === "savepoint") {
-      this.#savepoints = [...this.#savepoints.filter((savepoint) => savepoint.name !== name), { name, rowsEvents: this.#rowsEvents }];
+      const set = { name, rowsEvents: this.#rowsEvents, firstRowsEvents: this.#savepoints[at]?.firstRowsEvents ?? this.#rowsEvents };
+      this.#savepoints = [...this.#savepoints.filter((savepoint) => savepoint.name !== name), set];
     } else if (at >= 0) {
-      const { rowsEvents } = this.#savepoints[at] as { readonly rowsEvents: number };
+      const { rowsEvents, firstRowsEvents } = this.#savepoints[at] as Savepoint;
       const isRelease = verb.startsWith("release");
       this.#savepoints = this.#savepoints.slice(0, isRelease ? at : at + 1);
       if (!isRelease && rowsEvents < this.#rowsEvents) this.#undone.push({ from: rowsEvents + 1, to: this.#rowsEvents });
+      if (!isRelease && firstRowsEvents < rowsEvents) this.#doubted.push({ from: firstRowsEvents + 1, to: rowsEvents });
     } else if (verb.startsWith("rollback")) {
       throw dmErrors.binlogEvent([`${sql} names no savepoint of its transaction, so the rows that it undid are unknown`]);
     }
   }
 
   isKept(rowsEvent: number): boolean {
-    return this.#undone.length === 0 || !this.#undone.some(({ from, to }) => from <= rowsEvent && rowsEvent <= to);
+    return !includes(this.#undone, rowsEvent);
   }
+
+  /** A savepoint of a trigger or function ends with it, and the caller's of that name counts again. The log shows neither. */
+  mayBeUndone(rowsEvent: number): boolean {
+    return includes(this.#doubted, rowsEvent);
+  }
+}
+
+function includes(ranges: Ranges, number: number): boolean {
+  return ranges.some(({ from, to }) => from <= number && number <= to);
 }
 
 const form =
