@@ -169,6 +169,17 @@ describe.each([
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });
 
+  test("raise a warning if they print two values of an ENUM alike", async () => {
+    await source.sql("CREATE DATABASE e; CREATE TABLE e.t (a ENUM('a', '')); CREATE TABLE e.plain (a ENUM('a'))");
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T e.t,e.plain"));
+    await dump.run(never);
+    await source.sql("DROP DATABASE e");
+    await target.sql("DROP DATABASE IF EXISTS dm_meta");
+    const status = await loadAll();
+    await target.sql("DROP DATABASE e");
+    expect(status).toMatchObject({ load: { warnings: [{ code: 36173, detail: expect.stringContaining("`e`.`t`") }] } });
+  });
+
   test("are refused once another dump has replaced them, during a load and when it resumes", async () => {
     const dump = async () => {
       await using unit = createDumpUnit(world, config({ mode: "dump" }, "-T d.keyless"));

@@ -30,6 +30,7 @@ import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
 import { type DumpMetadata, isOwnDump, parseDumpFileName, parseMetadata, withoutViews } from "./core/dump-files.ts";
+import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, orderOfKinds, tableKind } from "./core/row-rules.ts";
 import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
@@ -255,7 +256,7 @@ class LoadUnit implements Unit {
       emptied.map((table) => removeOffsets(checkpoint, config.sourceId, table)),
     );
     const restarted = new Set(emptied.map(({ schema, table }) => `${schema}\0${table}`));
-    if (!isOwnDump(dump.metadata.toString("utf8"))) await this.#warnOfFloats(target, planned, signal);
+    await this.#warnOfInexactValues(target, planned, isOwnDump(dump.metadata.toString("utf8")), signal);
     const byTarget = Map.groupBy(tables.values(), ({ route }) => targetName(route));
     const targets = [...byTarget.values()].flatMap((shards) =>
       shards.slice(0, 1).map(({ route }) => store.registerTarget(route.schema, route.table)),
@@ -302,12 +303,13 @@ class LoadUnit implements Unit {
     return true;
   }
 
-  async #warnOfFloats(target: Target, tables: readonly LoadedTable[], signal: AbortSignal): Promise<void> {
+  async #warnOfInexactValues(target: Target, tables: readonly LoadedTable[], isOwn: boolean, signal: AbortSignal): Promise<void> {
     for (const { schema, table, definition } of tables) {
-      if (!definition.columns.some(({ type }) => type.name === "float" && type.decimals === undefined)) continue;
       const name = quoteTable(schema, table);
-      const error = dmErrors.rowsInDoubt([name, "other tools dump only six digits of a FLOAT"]);
-      await storeWarning({ world: this.#world, target, config: this.#config }, `${name} digits`, error, signal);
+      for (const { key, reason } of inexactValues(definition, isOwn)) {
+        const error = dmErrors.rowsInDoubt([name, reason]);
+        await storeWarning({ world: this.#world, target, config: this.#config }, `${name} ${key}`, error, signal);
+      }
     }
   }
 
