@@ -35,6 +35,7 @@ import { outOfMoment } from "./core/snapshot-groups.ts";
 import { nextWork } from "./core/table-state.ts";
 import { createAdmission } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
+import { followRenamedParents } from "./renamed-parents.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
 import { listTables, lowWatermark, type SourceTable } from "./source.ts";
@@ -248,8 +249,11 @@ class CopyUnit implements Unit {
       }
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
       if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {
-        for (const { row, route } of this.#tables) {
-          if (row.isTargetOurs && row.definition !== null) await linkForeignKeys(target, row.definition, route, signal);
+        for (const table of this.#tables) {
+          const { isTargetOurs, definition } = table.row;
+          if (!isTargetOurs || definition === null) continue;
+          if (config.mode !== "full") await followRenamedParents(run, table, await control.get(), signal);
+          await linkForeignKeys(target, definition, table.route, signal);
         }
         this.#warnings = [...momentWarnings(run, present), ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);

@@ -40,6 +40,7 @@ import { noteAlteredTables } from "./note-altered.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
+import { refuseDropOfTwin } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { withRoomInRows } from "./row-room.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
@@ -240,11 +241,12 @@ export class DdlHandler {
     const { event, sqlMode } = logged;
     const sql = event.sql.slice(0, sqlCharactersMax);
     const names = concernedNames(outline, event.schema);
-    if (names.length === 0) {
-      const schema = outline.names[0]?.schema ?? event.schema;
-      if (isSystemSchema(schema) || !filter.schemaAllowed(schema)) return nothingDone;
+    const database = names.length === 0 ? (outline.names[0]?.schema ?? event.schema) : null;
+    if (database !== null && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
+    await refuseDropOfTwin(this.#options, logged, names, signal);
+    if (database !== null) {
       const isDropped = outline.what === "drop database" || outline.orReplace;
-      const partly = isDropped && logged.isLetPass() ? await this.#dropPartly(schema, event, signal) : null;
+      const partly = isDropped && logged.isLetPass() ? await this.#dropPartly(database, event, signal) : null;
       if (partly !== null) return partly;
     }
     const isDue = ({ schema, name }: PlaceName) => tables.isWanted(schema, name) && !tables.isCopied(schema, name, event.end);
@@ -264,6 +266,8 @@ export class DdlHandler {
     let way = this.#way(outline, names, logged);
     if (way.kind === "asWritten" && (await this.#dropsByOtherName(outline, event, signal)))
       way = { kind: "rebuilt", why: "the target has other names for the table's constraints" };
+    if (way.kind === "asWritten" && this.#mayWantTakenName(outline, names, event))
+      way = { kind: "rebuilt", why: "a table that was copied later may have the name of its constraint" };
     if (way.kind !== "nothing" && (await this.#createsNothing(outline, names, signal))) return nothingDone;
     const real = way.kind === "nothing" ? null : await realRenames(this.#options, outline, event, signal);
     if (real !== null) {
@@ -340,6 +344,11 @@ export class DdlHandler {
     if (outline.what !== "alter table" || table === undefined || !/\bDROP\s+(?:FOREIGN|CHECK|CONSTRAINT)\b/i.test(event.sql)) return false;
     await this.#readBack.track(table, nameAfter(table, renamesOf(outline, event.schema)), signal);
     return hasOtherNames(await this.#readBack.before([table], signal));
+  }
+
+  #mayWantTakenName({ what }: StatementOutline, [table]: readonly PlaceName[], { sql, end }: QueryEvent): boolean {
+    if (what !== "alter table" || table === undefined || !/\b(?:CONSTRAINT|FOREIGN)\b/i.test(sql)) return false;
+    return this.#options.tables.constraintsCopiedAfter(table.schema, end).some((name) => sql.toLowerCase().includes(name));
   }
 
   async #areThere(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<boolean> {

@@ -160,6 +160,18 @@ test("a target that ignores letter case repeats cascades, reports names that it 
   await catchUp(await prepare(source, folding, { copied: users, logged: "RENAME TABLE User TO user; INSERT user VALUES (2)" }));
   expect(await folding.sql("SELECT id FROM d.user")).toEqual([{ id: "1" }, { id: "2" }]);
 
+  for (const logged of [
+    "DROP TABLE IF EXISTS user",
+    "DROP TABLE IF EXISTS user; RENAME TABLE User TO other",
+    "CREATE OR REPLACE TABLE user (id INT)",
+    "DROP DATABASE IF EXISTS D",
+  ]) {
+    await check(source, folding, { copied: users, logged, stopsWith: 36061 });
+    expect(await folding.sql("SELECT id FROM d.user")).toEqual([{ id: "1" }]);
+  }
+  await catchUp(await prepare(source, folding, { copied: users, logged: "DROP TABLE IF EXISTS User" }));
+  expect(await folding.sql("SHOW TABLES FROM d")).toEqual([]);
+
   // The copy continues after the rename, and finds the table under its new name.
   await prepare(source, folding, { copied: users, logged: "RENAME TABLE User TO tmp; RENAME TABLE tmp TO user" });
   const all = testSubtask(source, folding, { mode: "all" });

@@ -658,6 +658,27 @@ describe.each([
     expect(await target.sql(constraints)).toEqual(await source.sql(constraints));
   });
 
+  const keysOf = (server: DatabaseServer) =>
+    server.sql(`SELECT TABLE_NAME t, CONSTRAINT_NAME c, REFERENCED_TABLE_NAME p
+      FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = 'd' ORDER BY 1, 2`);
+  const key = "CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id)";
+
+  test.each([
+    `ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE c ADD ${key}; RENAME TABLE c TO e`,
+    "ALTER TABLE c ADD w INT, ADD CONSTRAINT fw FOREIGN KEY (w) REFERENCES u (id), ADD CONSTRAINT ck CHECK (id > 0); RENAME TABLE c TO e",
+    `ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE c ADD ${key}; ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE e (id INT, ${key})`,
+    "RENAME TABLE u TO v",
+    "RENAME TABLE u TO v; RENAME TABLE v TO w",
+    "RENAME TABLE u TO v; CREATE TABLE u LIKE v",
+    "CREATE TABLE n LIKE u; RENAME TABLE u TO v, n TO u",
+  ])("leaves the foreign keys as in the source: %s", async (during) => {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(during, {}, "DO 0", `CREATE TABLE c (id INT PRIMARY KEY, ${key}); INSERT c VALUES (1)`);
+    await replicate();
+    await expectEqual(source, target, "d");
+    expect(await keysOf(target)).toEqual(await keysOf(source));
+  });
+
   test("is not dropped if its new name has the same route", async () => {
     const routes = [
       {

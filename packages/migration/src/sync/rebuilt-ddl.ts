@@ -238,7 +238,8 @@ export class RebuiltDdl {
     }
     await refuseShiftedTimes(this.#options, statement, before, event, signal);
     const changes = this.#track(whole ?? (await this.#withEngine(statement, place, event, signal)), event);
-    const adapted = await this.#adapted(this.#dialect === flavor ? routed : withoutHints(routed), before, signal);
+    const free = withoutKeyNames(routed, tables.constraintsCopiedAfter(place.schema, event.end));
+    const adapted = await this.#adapted(this.#dialect === flavor ? free : withoutHints(free), before, signal);
     const skipped = await this.#execute(
       adapted,
       printRebuilt({ ...this.#options, dialect: this.#dialect }, statement, adapted, event, isSpelledOut),
@@ -404,6 +405,17 @@ function warnOfStalePattern({ tables, definitions }: DdlHandlerOptions, made: Pl
   const name = quoteTable(made.schema, made.name);
   const reason = `they are read by the target's ${quoteTable(schema, like.name)}, since the source has changed or dropped that pattern`;
   definitions.warnOfRows(`${name} ${reason}`, () => dmErrors.rowsInDoubt([name, reason]));
+}
+
+/** A table that was copied later has the name already. So this table or its key is about to go, and any other name will do. */
+function withoutKeyNames(statement: DdlStatement, taken: readonly string[]): DdlStatement {
+  if (statement.kind !== "alterTable") return statement;
+  const changes = statement.changes.map((change) => {
+    if (change.kind !== "addForeignKey") return change;
+    const { name, indexName, ...foreignKey } = change.foreignKey;
+    return taken.includes((name ?? indexName ?? "").toLowerCase()) ? { ...change, foreignKey } : change;
+  });
+  return { ...statement, changes };
 }
 
 /** Each family has its own rules for what it can change instantly or without locks, and refuses a hint that it cannot follow. */

@@ -1,5 +1,6 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
-import { type QueryEvent, quoteTable } from "@skein/mysql";
+import { type QueryEvent, quoteTable, statementTables } from "@skein/mysql";
+import { listTables } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { tableName } from "../shard/core/group.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
@@ -41,4 +42,41 @@ export async function refuseLossByRename(
     throw refusal(
       `the table was renamed during the copy, and ${there}, which the task did not create, would be dropped; move the rows, columns and indexes that you want to keep to ${successor}, drop ${there}, and use \`resume-task\``,
     );
+}
+
+/**
+ * A source logs a conditional drop even if it has nothing of that name. Throws 36061 if a target that ignores letter case may drop a table
+ * with another spelling instead. `names` is empty for a schema.
+ */
+export async function refuseDropOfTwin(
+  options: DdlHandlerOptions,
+  logged: LoggedDdl,
+  names: readonly PlaceName[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, tracker, router, foldName, lowerCaseTableNames, pending, source, beforeExecute } = options;
+  const { outline, event } = logged;
+  if (outline === null || lowerCaseTableNames !== 0 || foldName("A") === "A") return;
+  if (!outline.orReplace && !(outline.ifExists && outline.what.startsWith("drop "))) return;
+  const database = names.length === 0 && logged.isLetPass() ? (outline.names[0]?.schema ?? event.schema) : null;
+  const unknown = logged
+    .unfiltered(names)
+    .filter(({ schema, name }) => tables.isWanted(schema, name) && tracker.table(schema, name) === undefined);
+  const dropped = (database === null ? unknown : [{ schema: database, name: "" }])
+    .filter(({ schema, name }) => !tables.isCopied(schema, name, event.end))
+    .map(({ schema, name }) => (name === "" ? router.routeSchema(schema) : tableName(router.route(schema, name))));
+  if (dropped.length === 0) return;
+  const present = (await listTables(await source(), signal)).map(({ schema, table }) => ({ schema, name: table }));
+  // The source may have renamed or dropped the other table since.
+  const changed = (await pending.list(signal)).flatMap(statementTables);
+  for (const { schema = event.schema, name } of [...present, ...changed]) {
+    const route = router.route(schema, name);
+    const own = database === null ? tableName(route) : route.schema;
+    if (dropped.includes(own) || !dropped.some((each) => foldName(each) === foldName(own)) || !tables.isWanted(schema, name)) continue;
+    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) continue;
+    await beforeExecute();
+    const problem = `the target ignores letter case, and would drop ${tableName(route)}`;
+    const advice = "if the source dropped nothing, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
+    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; ${advice}`));
+  }
 }

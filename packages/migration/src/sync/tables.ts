@@ -180,6 +180,14 @@ export class Tables {
     );
   }
 
+  /** The names, in lower case, of the foreign keys and checks in this schema that the copy created after the change ending there. */
+  constraintsCopiedAfter(schema: string, end: Position): string[] {
+    return this.copiedAfter(end).flatMap((each) => {
+      const definition = each.schema === schema ? this.#options.copy?.table(schema, each.table)?.definition : null;
+      return definition == null ? [] : [...definition.foreignKeys, ...definition.checks].map(({ name }) => name.toLowerCase());
+    });
+  }
+
   /** How the copy found the target's table. One that it does not know was made by replication. */
   originOf(schema: string, table: string): { readonly isTargetOurs: boolean; readonly hadRows: boolean } {
     const { isTargetOurs = true, hadRows = false } = this.#options.copy?.table(schema, table) ?? {};
