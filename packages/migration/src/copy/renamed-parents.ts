@@ -2,10 +2,10 @@
  * A foreign key follows its parent to a new name. The target sees no such rename during the copy: it gets the parent a second time, and
  * the keys of finished tables would stay with the old name.
  */
-import { type AlterChange, type Connection, type ForeignKeyDefinition, printStatement } from "@skein/mysql";
+import { type AlterChange, type Connection, type ForeignKeyDefinition } from "@skein/mysql";
 import { isCascading } from "../sync/core/foreign-key-roles.ts";
-import { bytesOf } from "../target/core/meta-tables.ts";
 import { refusalIn } from "../target/target-errors.ts";
+import { alterConstraints } from "./alter-constraints.ts";
 import { type CopyRun, type CopyTable, isMerged } from "./copy-run.ts";
 import { readDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
@@ -28,18 +28,13 @@ export async function followRenamedParents(run: CopyRun, table: CopyTable, sourc
     if (there === undefined) continue;
     const { name, columns, referencedSchema: _schema, referencedTable: _table, referencedColumns: _columns, ...actions } = there;
     const references = { table: { schema: to.schema, name: to.table }, columns: now.referencedColumns, ...actions };
+    const alter = (change: AlterChange) => alterConstraints(run.target, table.route, [change], signal);
     // MariaDB cannot drop and add one name in one statement.
-    await alter(run, table, { kind: "dropForeignKey", name }, signal);
-    await alter(run, table, { kind: "addForeignKey", foreignKey: { name, columns, references } }, signal).catch((error: unknown) => {
+    await alter({ kind: "dropForeignKey", name });
+    await alter({ kind: "addForeignKey", foreignKey: { name, columns, references } }).catch((error: unknown) => {
       if (refusalIn(error) === null) throw error;
       // The parent's columns have changed too. Replication adds the key again, or reports that it is missing.
       run.world.log.warn("a foreign key could not follow its parent", { task: run.config.name, table: table.table, key: name, error });
     });
   }
-}
-
-async function alter({ target }: CopyRun, { route }: CopyTable, change: AlterChange, signal: AbortSignal): Promise<void> {
-  const table = { schema: route.schema, name: route.table };
-  const sql = printStatement({ kind: "alterTable", table, changes: [change] }, { dialect: target.flavor });
-  await target.ddl(bytesOf(sql), { signal, schema: route.schema, assignments: ["foreign_key_checks = 0"] });
 }

@@ -2,8 +2,8 @@
  * The name of a foreign key, and in MySQL of a check, is unique in its schema. A table that the source has renamed or dropped since its
  * copy stays in the target until replication gets there, and holds names that a newer table needs.
  */
-import { type AlterChange, type ForeignKeyDefinition, printStatement, type TableDefinition } from "@skein/mysql";
-import { bytesOf } from "../target/core/meta-tables.ts";
+import { type AlterChange, type ForeignKeyDefinition, type TableDefinition } from "@skein/mysql";
+import { alterConstraints } from "./alter-constraints.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { readTargetTable } from "./structures.ts";
 
@@ -33,10 +33,7 @@ export async function freeNames(
     const isNeighbour = schema === table.schema && route.schema === table.route.schema && route.table !== table.route.table;
     if (!isNeighbour || !row.isTargetOurs || row.definition === null || changesOf(row.definition).length === 0) continue;
     const found = await readTargetTable(target, route, signal);
-    const changes = found === null ? [] : changesOf(found.definition);
-    const alter = { kind: "alterTable", table: { schema: route.schema, name: route.table }, changes } as const;
-    const sql = changes.length === 0 ? null : printStatement(alter, { dialect: target.flavor });
-    if (sql !== null) await target.ddl(bytesOf(sql), { signal, schema: route.schema, assignments: ["foreign_key_checks = 0"] });
+    if (found !== null) await alterConstraints(target, route, changesOf(found.definition), signal);
     isFreed = true;
   }
   return isFreed;
