@@ -21,6 +21,7 @@ import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { positionAtTime } from "../sync/start-time.ts";
+import { binlogFilterOf, unloggedSchemas } from "./core/binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
@@ -420,20 +421,12 @@ async function dumpPrivilegeProblems(
 }
 
 async function binlogSchemaProblems({ subtask, connection, tables }: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
-  const status = await logStatus(connection, signal);
-  const list = (name: string) =>
-    (status?.[name] ?? "")
-      .split(",")
-      .map((part) => part.trim())
-      .filter((part) => part !== "");
-  const fold = (name: string) => (subtask.caseSensitive ? name : name.toLowerCase());
-  const only = new Set(list("Binlog_Do_DB").map(fold));
-  const without = new Set(list("Binlog_Ignore_DB").map(fold));
-  const schemas = [...new Set(tables.map(({ schema }) => schema))];
-  const lost = schemas.filter((schema) => (only.size > 0 ? !only.has(fold(schema)) : without.has(fold(schema))));
+  const filter = binlogFilterOf(await logStatus(connection, signal));
+  const { only, without } = filter;
+  const lost = unloggedSchemas(filter, tables, subtask.caseSensitive);
   if (lost.length > 0) return fail(`the binlog excludes these schemas of the task: ${lost.join(", ")}`);
-  if (only.size === 0 && without.size === 0) return [];
-  const sessions = only.size > 0 ? `is not one of ${list("Binlog_Do_DB").join(", ")}` : `is one of ${list("Binlog_Ignore_DB").join(", ")}`;
+  if (only.length === 0 && without.length === 0) return [];
+  const sessions = only.length > 0 ? `is not one of ${only.join(", ")}` : `is one of ${without.join(", ")}`;
   return warn(
     `the binlog omits TRUNCATE, ALTER and other schema changes of the task's tables if the session's default database ${sessions}`,
   );

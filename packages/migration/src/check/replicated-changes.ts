@@ -4,15 +4,19 @@ import type { CheckProblem } from "./core/report.ts";
 import { variable } from "./source-facts.ts";
 
 export async function replicatedChangeProblems(source: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
-  const settings = [await variable(source, "log_slave_updates", signal), await variable(source, "log_replica_updates", signal)];
-  if (!settings.includes("OFF")) return [];
-  const role = await replicaRole(source, signal);
+  const role = await unloggedReplicaRole(source, signal);
   const problem = "log_slave_updates is OFF, so its binlog lacks the changes that it receives; set it to ON";
   if (role === "receiving") return [{ severity: "fail", short_error: `the source replicates from another server, and ${problem}` }];
   return role === "resting" ? [{ severity: "warn", short_error: `the source has been a replica, and ${problem} if it still is one` }] : [];
 }
 
 type Role = "receiving" | "resting" | "primary";
+
+/** "primary" also for a replica that logs what it receives. */
+export async function unloggedReplicaRole(source: Connection, signal: AbortSignal): Promise<Role> {
+  const settings = [await variable(source, "log_slave_updates", signal), await variable(source, "log_replica_updates", signal)];
+  return settings.includes("OFF") ? await replicaRole(source, signal) : "primary";
+}
 
 export function replicaRole(server: Connection, signal: AbortSignal): Promise<Role> {
   return server.flavor === "mariadb" ? mariadbRole(server, signal) : mysqlRole(server, signal);

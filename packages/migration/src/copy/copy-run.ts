@@ -72,6 +72,8 @@ export interface CopyTable {
   reading: TableReading | null;
   /** Where its rows are read, and its structure there; null if they may be read at any time. */
   snapshot: TableSnapshot | null;
+  /** The snapshot that all its rows come from; null if there is none, or if an earlier run read some. */
+  readIn: SharedSnapshot | null;
 }
 
 export interface TableSnapshot {

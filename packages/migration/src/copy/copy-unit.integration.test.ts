@@ -281,6 +281,52 @@ describe.each([
       expect(status).toMatchObject({ load: { warnings: [{ code: 34033 }] } });
     });
 
+    const exchange = "ALTER TABLE d.z EXCHANGE PARTITION p0 WITH TABLE d.a";
+    test.each([
+      ["exchanged", "root", exchange],
+      ["exchanged", "blind", exchange],
+      ["exchanged with a table that is not copied", "root", "ALTER TABLE d.z EXCHANGE PARTITION p0 WITH TABLE d.other"],
+      ["swapped", "root", "RENAME TABLE d.a TO d.old, d.z TO d.a, d.old TO d.z"],
+      ["swapped", "blind", "RENAME TABLE d.a TO d.old, d.z TO d.a, d.old TO d.z"],
+      ["dropped", "root", "ALTER TABLE d.z DROP PARTITION p0"],
+      ["dropped", "blind", "ALTER TABLE d.z DROP PARTITION p0"],
+      ["truncated", "root", "ALTER TABLE d.z TRUNCATE PARTITION p0"],
+      ["truncated", "blind", "TRUNCATE d.z"],
+      ["reorganized", "root", "ALTER TABLE d.z REORGANIZE PARTITION p0, p1 INTO (PARTITION p VALUES LESS THAN MAXVALUE)"],
+      ...(startSource === startMariadb ? [["converted", "root", "ALTER TABLE d.z CONVERT PARTITION p0 TO TABLE d.n"]] : []),
+    ])("warns if partitions or tables are %s before their turn (%s account)", async (_what, account, sql) => {
+      expect(await warningsAfter(account, sql)).toMatchObject([{ code: 34033, message: expect.stringMatching(/`d`.`[az]`/) }]);
+    });
+
+    test("does not warn of changes to tables that are not copied", async () => {
+      expect(await warningsAfter("root", "ALTER TABLE d.other FORCE")).toEqual([]);
+      expect(await warningsAfter("blind", "TRUNCATE d.other")).toEqual([]);
+    });
+
+    /** Runs the statement when `a` is copied and `z` is not. The blind account lacks PROCESS. */
+    async function warningsAfter(account: string, sql: string) {
+      await clean(source, target);
+      await source.sql(`CREATE DATABASE d; SET timestamp = 1e9; CREATE TABLE d.a (id INT PRIMARY KEY); CREATE TABLE d.other LIKE d.a;
+        CREATE TABLE d.z (id INT PRIMARY KEY) PARTITION BY RANGE (id) (PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN MAXVALUE);
+        SET timestamp = DEFAULT; INSERT d.a VALUES (1); INSERT d.z VALUES (2), (12); CREATE USER IF NOT EXISTS blind IDENTIFIED BY '${source.password}';
+        GRANT SELECT, RELOAD, REPLICATION CLIENT, ${source.family === "mariadb" ? "BINLOG ADMIN" : "SHOW VIEW"} ON *.* TO blind`);
+      let begun = 0;
+      const at = async (point: string) => {
+        if (point === "copy:snapshot" && ++begun === 2) await source.sql(sql);
+      };
+      const usual = subtask(source, target);
+      const config = {
+        ...usual,
+        from: { ...usual.from, user: account === "root" ? source.user : account },
+        blockAllowList: { ...usual.blockAllowList, ignoreTables: [{ schema: "d", table: "other" }] },
+        dumper: { ...usual.dumper, threads: 1 },
+      };
+      await using unit = createCopyUnit(nodeWorld({ faults: { at } }), config, { worker: "w1" });
+      await unit.run(never);
+      const status = unit.status();
+      return status.kind === "Load" ? status.load.warnings : null;
+    }
+
     test("keeps its chunks and warns if the snapshot is lost", async () => {
       const seen: number[] = [];
       let killing: Promise<void> | undefined;

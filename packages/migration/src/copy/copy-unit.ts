@@ -12,12 +12,11 @@
  */
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
-import { type Connection, formatPosition, logOwner, type Position, quoteTable } from "@skein/mysql";
+import { formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { selectionOf, type TableSelection } from "../filter/core/table-selection.ts";
-import { landmarkOf, readSourceLog } from "../relay/source-log.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
@@ -31,18 +30,19 @@ import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
-import { outOfMoment } from "./core/snapshot-groups.ts";
 import { nextWork } from "./core/table-state.ts";
-import { createAdmission } from "./other-server.ts";
+import { momentWarnings, readStorage } from "./one-moment.ts";
+import { createAdmission, readLandmark } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { followRenamedParents } from "./renamed-parents.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { listTables, lowWatermark, type SourceTable } from "./source.ts";
+import { isUnlogged, listTables, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys, targetName } from "./structures.ts";
 import { createEmptySchemas, forgetEmptiedTables, forgetTable } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
+import { refuseUnlogged } from "./unlogged-writes.ts";
 
 export interface CopyUnitOptions {
   /** Name of the worker: shown in the fence. */
@@ -238,10 +238,12 @@ class CopyUnit implements Unit {
         if (rows > 0 && this.#sentMeter.isDue(this.#world.clock.monotonicMs())) this.#note();
       },
     };
+    const storage = config.mode === "full" ? await sourceWork(() => readStorage(source, signal), signal) : null;
     /** Every table that was there at this position is known. */
     let end: Position | null = null;
     for (let round = 0; ; round++) {
       const present = await this.#register(run, control, asked, signal);
+      if (config.mode !== "full") refuseUnlogged(this.#begin as Position, this.#tables);
       if (round === 0) await forgetEmptiedTables(run, signal);
       if (end !== null && config.mode !== "full") {
         const { filter } = this.#options.selection ?? selectionOf(config);
@@ -255,7 +257,9 @@ class CopyUnit implements Unit {
           if (config.mode !== "full") await followRenamedParents(run, table, await control.get(), signal);
           await linkForeignKeys(target, definition, table.route, signal);
         }
-        this.#warnings = [...momentWarnings(run, present), ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
+        const last = await control.get();
+        const ofMoment = storage === null ? [] : await sourceWork(() => momentWarnings(run, storage, present, last, signal), signal);
+        this.#warnings = [...ofMoment, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {
@@ -321,6 +325,7 @@ class CopyUnit implements Unit {
     this.#landmark = begin?.landmark;
     if (begin === undefined) {
       const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
+      if (this.#config.mode !== "full" && isUnlogged(low)) throw dmErrors.emptyMasterStatus([]);
       this.#begin = low;
       this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, connection, low, signal), signal);
       await saveWhole(run, low, low, this.#landmark);
@@ -371,6 +376,7 @@ class CopyUnit implements Unit {
         restarts: 0,
         reading: null,
         snapshot: null,
+        readIn: null,
       });
     }
     const planned = this.#tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
@@ -443,33 +449,6 @@ class CopyUnit implements Unit {
       });
     });
   }
-}
-
-/** Not stored: if the task goes on to replicate, that brings the tables to one moment. */
-function momentWarnings({ config, tables, world }: CopyRun, present: readonly SourceTable[]): CodedError[] {
-  if (config.mode !== "full") return [];
-  const copied = tables.filter(({ kind }) => kind === "table");
-  const createdAt = new Map(present.map((table) => [quoteTable(table.schema, table.table), table.createdAt]));
-  // A snapshot holds rows, not names: under a name that has changed hands it shows another table.
-  const replaced = copied.filter((table) => createdAt.get(quoteTable(table.schema, table.table)) !== table.createdAt);
-  const [first, ...others] = new Set([...outOfMoment(copied.map(({ row }) => row)), ...replaced.map(({ row }) => row)]);
-  if (first === undefined) return [];
-  const error = dmErrors.notOfOneMoment([quoteTable(first.schema, first.table), others.length]);
-  world.log.warn("the copy is not a snapshot", { task: config.name, error });
-  return [error];
-}
-
-/** Tells later which server and which binlog the watermarks belong to. */
-async function readLandmark(
-  world: World,
-  { from, mode }: SubtaskConfig,
-  connection: Connection,
-  low: Position,
-  signal: AbortSignal,
-): Promise<Landmark | undefined> {
-  // Its account may not be allowed to read the binlog.
-  if (mode === "full") return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
-  return await landmarkOf(world, await readSourceLog(world, endpointOf(from), signal), signal);
 }
 
 function argumentsOf(config: SubtaskConfig): DumperArguments {

@@ -3,6 +3,7 @@
  * up to the copy's start and, if replication follows, up to their table's low watermark, since it skips those.
  */
 
+import type { World } from "@skein/base";
 import {
   type Connection,
   formatPosition,
@@ -13,14 +14,30 @@ import {
   type Position,
   parseGtidSet,
 } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { galeraCluster } from "../relay/source-log.ts";
+import { galeraCluster, landmarkOf, readSourceLog } from "../relay/source-log.ts";
+import type { Landmark } from "../target/checkpoint-store.ts";
 import type { CopyRun } from "./copy-run.ts";
 import type { Admission } from "./source-link.ts";
 
 /** A replica that keeps up has caught up by then. */
 const waitCountMax = 10;
 const waitMs = 100;
+
+/** Tells later which server and which binlog the watermarks belong to. */
+export async function readLandmark(
+  world: World,
+  { from, mode }: SubtaskConfig,
+  connection: Connection,
+  low: Position,
+  signal: AbortSignal,
+): Promise<Landmark | undefined> {
+  // Its account may not be allowed to read the binlog.
+  if (mode === "full") return { owner: await logOwner(connection, signal), file: low.file, sizeBytes: low.offset, createdSeconds: 0 };
+  return await landmarkOf(world, await readSourceLog(world, endpointOf(from), signal), signal);
+}
 
 /** @param owner the server on which the copy began; unknown if an earlier version began it */
 export function createAdmission(run: CopyRun, begin: Position, owner: string | undefined): Admission {

@@ -3,8 +3,8 @@
  *
  *   flush   FLUSH TABLES WITH READ LOCK, held while the snapshots begin (milliseconds, once running statements have ended)
  *   lock    LOCK TABLES … READ of the tables that are read, likewise
- *   auto    MariaDB: none where all connections begin at the same position, which the server reports; else flush, else lock, and when
- *           both are refused, one connection on MariaDB
+ *   auto    MariaDB: none where all connections begin at the same position, which the server reports, and every write moves it; else
+ *           flush, else lock, and when both are refused, one connection on MariaDB
  *   none    no lock: the connections may differ, the position is the one before the first
  */
 import type { World } from "@skein/base";
@@ -14,6 +14,7 @@ import { dmErrors } from "../errors.ts";
 import type { Consistency } from "./core/extra-args.ts";
 import { preparedByXa, whenCommitted } from "./prepared-transactions.ts";
 import { endOfLog, lockWaitSeconds, lowWatermark, openSource, snapshotPlace, snapshotPosition, sourceTable } from "./source.ts";
+import { unloggedWrites } from "./unlogged-writes.ts";
 
 export interface Snapshot extends AsyncDisposable {
   readonly connections: readonly Connection[];
@@ -93,7 +94,7 @@ async function open(world: World, config: SubtaskConfig, options: SnapshotOption
       return snapshot(position, false);
     }
     const mayDoWithoutLock = options.consistency === "auto" && first.flavor === "mariadb";
-    if (mayDoWithoutLock) {
+    if (mayDoWithoutLock && (connections.length === 1 || (await unloggedWrites(first, config, options.tables, signal)) !== "now")) {
       const position = await beginTogether(connections, signal);
       if (position !== null) return snapshot(position, true);
     }
@@ -137,9 +138,9 @@ async function beginTogether(connections: readonly Connection[], signal: AbortSi
     await Promise.all(connections.map((connection) => connection.execute(beginSnapshot, signal)));
     const places = await Promise.all(connections.map((connection) => snapshotPlace(connection, signal)));
     const [first] = places;
-    if (first === null || first === undefined) return null; // it writes no log
-    if (places.every((place) => place?.file === first.file && place.offset === first.offset)) {
-      return await snapshotPosition(connections[0] as Connection, signal);
+    if (places.every((place) => place?.file === first?.file && place?.offset === first?.offset)) {
+      const connection = connections[0] as Connection;
+      return (await snapshotPosition(connection, signal)) ?? (await endOfLog(connection, signal));
     }
   }
   return null;

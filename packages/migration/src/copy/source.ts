@@ -58,6 +58,7 @@ export const lockWaitSeconds = 20;
 export async function lowWatermark(world: World, connection: Connection, signal: AbortSignal): Promise<Position> {
   const position =
     (connection.flavor === "mariadb" ? await positionOfSnapshot(connection, signal) : null) ?? (await endOfLog(connection, signal));
+  if (isUnlogged(position)) return position;
   const prepared = await preparedToCommit(connection, signal);
   if (prepared === null) return await lockedEndOfLog(connection, signal);
   await whenCommitted(world, prepared, () => preparedToCommit(connection, signal), signal);
@@ -99,14 +100,19 @@ async function lockedEndOfLog(connection: Connection, signal: AbortSignal): Prom
   }
 }
 
-/** The end of the log: whatever was visible before this call lies before it. Throws 11125 when the source writes no log. */
+/** The end of the log: whatever was visible before this call lies before it. See `isUnlogged`. */
 export async function endOfLog(connection: Connection, signal?: AbortSignal): Promise<Position> {
   try {
     return await currentPosition(connection, signal);
   } catch (error) {
-    if (error instanceof MysqlServerError && error.errno === 1381) throw dmErrors.emptyMasterStatus([], error);
+    if (error instanceof MysqlServerError && error.errno === 1381) return { file: "", offset: 0, gtidSet: null };
     throw error;
   }
+}
+
+/** Whether it is the only position of a source without a binlog. A copy or a dump can do with that; replication cannot. */
+export function isUnlogged({ file }: Position): boolean {
+  return file === "";
 }
 
 /** MariaDB: the position of this connection's snapshot, exactly. Null when the server does not say it (no binlog). */

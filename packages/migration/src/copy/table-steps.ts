@@ -46,6 +46,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
 
 /** Continues after the chunks that are in the target, or else removes what an earlier attempt left. True if it continues. */
 async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDefinition | null, signal: AbortSignal): Promise<boolean> {
+  table.readIn = null;
   if (table.row.state === "copying" && source !== null) {
     const key = chunkKey(source.definition);
     const isSame = JSON.stringify(source.definition) === JSON.stringify(table.row.definition);
@@ -119,6 +120,7 @@ export async function beginInSnapshot(
 ): Promise<void> {
   await run.world.faults.at("copy:snapshot");
   if (isOptional && (await continueOrClear(run, table, source, signal))) return;
+  table.readIn = shared.isExact ? shared : null;
   const { definition, text } = source;
   const place = await makePlace(run, table, source, await link.get(), signal);
   const isTargetOurs = place.isNew || table.row.isTargetOurs;

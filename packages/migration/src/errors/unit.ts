@@ -142,9 +142,9 @@ export const unitErrors = {
   ),
   notOfOneMoment: loadUnit(
     34033,
-    (table: string, others: number) =>
-      `the source was written to during the copy, and ${table}${others === 0 ? "" : ` and ${others} more`} could not be read from one snapshot with the rest: rows may be missing or may not match each other`,
-    'If these tables were written to, start the task again with `task-mode: all`, or empty the target and copy again with `--remove-meta` and `extra-args: "--consistency auto"`.',
+    (table: string, others: number, reason: string) =>
+      `${table}${others === 0 ? "" : ` and ${others} more`} may not have been copied as of one moment, so rows may be missing, doubled or may not match each other: ${reason}`,
+    'If these tables were changed and the binlog has those changes, start the task again with `task-mode: all`. Or empty the target, and copy again with `--remove-meta` and `extra-args: "--consistency auto"` while no table is altered.',
     { level: "medium" },
   ),
   dumpReplaced: loadUnit(

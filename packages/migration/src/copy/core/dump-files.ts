@@ -99,6 +99,7 @@ const originHead = ({ file, offset }: Position): string => `Binlog of ${file}:${
 
 /** Times as `2024-01-31 23:59:59`. */
 export function formatMetadata(started: string, finished: string, { position, after, afterOtherEngines, landmark }: DumpMetadata): string {
+  if (position.file === "") return `Started dump at: ${started}\nFinished dump at: ${finished}\n`; // the source has no binlog
   const second = after === null ? "" : `\n${statusBlock("SHOW MASTER STATUS: /* AFTER CONNECTION POOL ESTABLISHED */", after)}`;
   const third = afterOtherEngines === undefined ? "" : `\n${statusBlock(otherEnginesTitle, afterOtherEngines)}`;
   // Last, where other readers have stopped.

@@ -78,6 +78,11 @@ export function sharedSnapshots<T extends TableFacts>(groups: readonly (readonly
 export function outOfMoment<T extends { readonly low: Position | null; readonly high: Position | null }>(tables: readonly T[]): T[] {
   const momentOf = ({ low, high }: T) =>
     low !== null && high !== null && formatPosition(low) === formatPosition(high) ? formatPosition(low) : null;
+  return outsideLargest(tables, momentOf);
+}
+
+/** The tables that do not have the moment that most have. Null is no moment. */
+export function outsideLargest<T>(tables: readonly T[], momentOf: (table: T) => unknown): T[] {
   const moments = Map.groupBy(tables, momentOf);
   moments.delete(null);
   const most = new Set([...moments.values()].reduce((best, some) => (some.length > best.length ? some : best), []));
