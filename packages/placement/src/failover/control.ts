@@ -53,9 +53,7 @@ export async function pendingPlanText(context: CommandContext, { state: drState 
 async function run(context: CommandContext, action: Action): Promise<void> {
   const { body, timeoutMs } = readArguments(context, action);
   const title = `dr ${action} ${body.centre}`;
-  const planning = new Session(context, planMsMax, planningAdvice);
-  const quorumPlan = action === "promote" ? await planning.call<Plan | null>("dr/quorum/plan", body) : null;
-  const plan = quorumPlan ?? (await planning.call<Plan>(`dr/${action}/plan`, body));
+  const { plan, quorumPlan } = await askForPlan(new Session(context, planMsMax, planningAdvice), action, body);
   // The quorum comes back before the stored plan begins, whose numbers `dr status` shows.
   const steps = plan.steps.map((step, at) => `  ${quorumPlan === null ? at + 1 : at}. ${step}`);
   if (plan.state === "new") context.print([...plan.findings, "Plan:", ...steps].join("\n"));
@@ -76,6 +74,17 @@ async function run(context: CommandContext, action: Action): Promise<void> {
   const { primary, dr } = await followReplicas(session);
   context.print(`Success! The state is sync, with primary ${primary} and DR centre ${dr}.`);
   context.print(`Keep a majority of the pd-servers in ${primary}, or losing ${dr} stops the cluster.`);
+}
+
+/** A quorum can be lost between the two requests, so they are repeated together. */
+async function askForPlan(session: Session, action: Action, body: object): Promise<{ plan: Plan; quorumPlan: Plan | null }> {
+  for (;;) {
+    const quorumPlan = action === "promote" ? await session.call<Plan | null>("dr/quorum/plan", body) : null;
+    if (quorumPlan !== null) return { plan: quorumPlan, quorumPlan };
+    const answer = await session.attempt(`dr/${action}/plan`, body);
+    if ("value" in answer) return { plan: answer.value as Plan, quorumPlan };
+    await session.pause(answer.problem);
+  }
 }
 
 function planningAdvice(hasAnswered: boolean): string {
@@ -167,22 +176,28 @@ class Session {
     await this.#context.world.clock.sleep(ms, this.#context.signal);
   }
 
-  /** With a body, the request is a POST. */
   async call<T>(path: string, body?: object): Promise<T> {
     for (const reportAtMs = this.elapsedMs + 2 * reportMs; ; ) {
-      this.#hasAnswered = true;
-      const { status, text } = await this.#context
-        .request(body ? "POST" : "GET", path, body && JSON.stringify(body))
-        .catch((error: unknown) => {
-          if (!(error instanceof NoEndpoint)) throw error;
-          this.#hasAnswered = false;
-          return { status: 503, text: error.message };
-        });
-      if (status === 200) return JSON.parse(text) as T;
-      const problem = text.startsWith('"') ? (JSON.parse(text) as string) : text.trim();
-      if (status < 500 || problem.startsWith("[PD:dr:")) throw new CommandFailed(problem);
-      if (this.elapsedMs > reportAtMs) this.report(`Waiting for the pd-server; start it if it has stopped (${problem})`);
-      await this.pause(problem);
+      const answer = await this.attempt(path, body);
+      if ("value" in answer) return answer.value as T;
+      if (this.elapsedMs > reportAtMs) this.report(`Waiting for the pd-server; start it if it has stopped (${answer.problem})`);
+      await this.pause(answer.problem);
     }
+  }
+
+  /** With a body, the request is a POST. Returns a problem that may pass, and throws any other. */
+  async attempt(path: string, body?: object): Promise<{ readonly value: unknown } | { readonly problem: string }> {
+    this.#hasAnswered = true;
+    const { status, text } = await this.#context
+      .request(body ? "POST" : "GET", path, body && JSON.stringify(body))
+      .catch((error: unknown) => {
+        if (!(error instanceof NoEndpoint)) throw error;
+        this.#hasAnswered = false;
+        return { status: 503, text: error.message };
+      });
+    if (status === 200) return { value: JSON.parse(text) };
+    const problem = text.startsWith('"') ? (JSON.parse(text) as string) : text.trim();
+    if (status < 500 || problem.startsWith("[PD:dr:")) throw new CommandFailed(problem);
+    return { problem };
   }
 }

@@ -6,6 +6,7 @@ import { createPdClient } from "../client/index.ts";
 import { runPdCtl } from "../control/pd-ctl.ts";
 import { pdComponents } from "../server/components.ts";
 import type { PdConfig } from "../server/config/process-config.ts";
+import { type HttpRoute, json } from "../server/http-routes.ts";
 import { listen, withoutQuorum } from "../server/listeners.ts";
 import { startTestPd, testRegion, testStore } from "../server/testing/pd-harness.ts";
 import { QuorumRecovery } from "./quorum-recovery.ts";
@@ -151,4 +152,17 @@ test("a member without a quorum refuses while another member answers, or when it
   const members = ["survivor", "other"].map((name) => ({ name, client_urls: [pd.url], peer_urls: [] }));
   await writeFile(`${config.dataDir}/DR_STATE`, JSON.stringify({ ...(await published()), members }));
   expect(await promote()).toMatch(/^1: .*still answering: pd-server other\./);
+
+  // The quorum is lost while the command runs.
+  const lost = { name: "lost", client_urls: [], peer_urls: [] };
+  await writeFile(`${config.dataDir}/DR_STATE`, JSON.stringify({ ...(await published()), members: [members[0], lost] }));
+  let requests = 0;
+  const losingQuorum = routes.map(
+    (route): HttpRoute => ({
+      ...route,
+      handle: (request) => (requests++ === 0 ? json(null) : route.handle(request)),
+    }),
+  );
+  const late = stack.use(await listen(world, config, undefined, withoutQuorum(world, config.name, losingQuorum)));
+  expect(await pdCtl(`127.0.0.1:${late.port}`, "dr promote west --dry-run")).toMatch(/^0: [^]*removing lost for good/);
 });
