@@ -7,12 +7,12 @@ import { catchUp, check, prepare } from "./testing/history.ts";
 import { expectEqual, start, synced, world } from "./testing/running-unit.ts";
 
 test.each([
-  ["mariadb", startMariadb, "FULL", null],
-  ["mariadb", startMariadb, "MINIMAL", 44007],
-  ["mysql", startMysql, "MINIMAL", 44007],
+  ["mariadb", "FULL", startMariadb, null],
+  ["mariadb", "MINIMAL", startMariadb, 44007],
+  ["mysql", "MINIMAL", startMysql, 44007],
 ] as const)(
-  "%s: rows from before an ALTER of the same columns are never read by the one after it (metadata %3$s)",
-  async (_family, startSource, metadata, code) => {
+  "%s: rows from before an ALTER of the same columns are never read by the one after it (metadata %s)",
+  async (_family, metadata, startSource, code) => {
     await using source = await startSource(world, { settings: { "binlog-row-metadata": metadata } });
     await using target = await startMariadb(world);
     const table = "CREATE DATABASE p; CREATE TABLE p.t (id INT PRIMARY KEY, a INT, b INT)";
@@ -21,9 +21,9 @@ test.each([
     const config = testSubtask(source, target, { name: "past" });
     await using connection = await openConnection(world, endpointOf(config.from), { mode: "text" });
     const { file, offset } = await currentPosition(connection);
-    await source.sql(
-      "INSERT INTO p.t VALUES (1, 10, 20); ALTER TABLE p.t MODIFY b INT AFTER id; INSERT INTO p.t (id, a, b) VALUES (2, 11, 21)",
-    );
+    // The row seems newer than the ALTER, as one does that is written while a long ALTER runs.
+    await source.sql("SET timestamp = UNIX_TIMESTAMP() + 60; INSERT INTO p.t VALUES (1, 10, 20); SET timestamp = DEFAULT");
+    await source.sql("ALTER TABLE p.t MODIFY b INT AFTER id; INSERT INTO p.t (id, a, b) VALUES (2, 11, 21)");
     const past = { ...config, meta: { binlogName: file, binlogPos: offset, binlogGtid: "" } };
     const running = start(past);
     try {

@@ -31,6 +31,7 @@ import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import {
   firstStructure,
+  isAlike,
   lacksCharset,
   withFoundCharsets,
   withLoggedCharsets,
@@ -38,7 +39,7 @@ import {
   withSourceJson,
 } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
-import { encodeDifferently, isReplaced, withPastEncodings } from "./core/past-encodings.ts";
+import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-encodings.ts";
 import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
@@ -371,7 +372,7 @@ export class Tables {
     const { schema, name } = definition;
     if (!definition.columns.some(lacksCharset)) return definition;
     const present = await this.#fromSource(schema, name, signal);
-    if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, signal)) > loggedSeconds) return definition;
+    if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, true, signal)) > loggedSeconds) return definition;
     return withFoundCharsets(definition, present);
   }
 
@@ -384,7 +385,8 @@ export class Tables {
     }
     const present = await this.#fromSource(schema, table, signal);
     const target = await this.#pastTarget(schema, table, present, signal);
-    const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, signal);
+    const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
+    const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
     const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(present, target, signal);
     const definition = firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
     if (definition !== null) await this.#adopt(definition, signal);
@@ -438,17 +440,19 @@ export class Tables {
     return { ...target, schema, name: table, columns };
   }
 
-  /** When the source's table got its present structure, as far as the server says. */
-  async #changedSeconds(schema: string, table: string, loggedSeconds: number, signal: AbortSignal): Promise<number> {
+  /**
+   * When the source's table got its present structure. The server's answer can be too early: MariaDB reads it from a file, whose clock
+   * lags, and a session can set the time of its rows. So the binlog decides if the times are close or the structure `isDoubted`.
+   */
+  async #changedSeconds(schema: string, table: string, loggedSeconds: number, isDoubted: boolean, signal: AbortSignal): Promise<number> {
     const source = await this.#options.source();
     const { rows } = await source.query(
       `SELECT UNIX_TIMESTAMP(CREATE_TIME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(table)}`,
       signal,
     );
-    const [seconds] = rows[0] ?? [];
-    // Within the same second, only the binlog shows the order.
-    if (Number(seconds) === loggedSeconds && isReplaced(schema, table, await this.#options.pending.list(signal))) return loggedSeconds + 1;
-    return seconds === null || seconds === undefined ? Number.POSITIVE_INFINITY : Number(seconds);
+    const seconds = Number(rows[0]?.[0] ?? Number.POSITIVE_INFINITY);
+    if (seconds > loggedSeconds || (seconds < loggedSeconds - 1 && !isDoubted)) return seconds;
+    return isRedefined(schema, table, await this.#options.pending.list(signal)) ? loggedSeconds + 1 : seconds;
   }
 
   async #fromSource(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {

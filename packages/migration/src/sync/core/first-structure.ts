@@ -138,7 +138,7 @@ function hasNames({ columns }: TableMap): boolean {
 }
 
 /** Whether both definitions map values to the same columns. */
-function isAlike(a: TableDefinition, b: TableDefinition): boolean {
+export function isAlike(a: TableDefinition, b: TableDefinition): boolean {
   return a.columns.every((column, at) => {
     const other = b.columns[at];
     const members = column.type.members ?? [];

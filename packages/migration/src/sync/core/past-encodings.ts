@@ -2,7 +2,7 @@
  * The binlog may omit charsets, signedness and the members of an ENUM or SET. If the source's current table and the target's disagree on
  * them, either the target differs on purpose or a pending ALTER has changed the source.
  */
-import { type ColumnDefinition, type DdlStatement, statementRenames, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, type DdlStatement, statementTables, type TableDefinition } from "@skein/mysql";
 import { standsForJson } from "./first-structure.ts";
 
 export function encodeDifferently(present: TableDefinition, target: TableDefinition): boolean {
@@ -44,10 +44,11 @@ export function withPastEncodings(present: TableDefinition, target: TableDefinit
   return { ...present, charset, collation, columns };
 }
 
-/** Whether the name now belongs to a different table. */
-export function isReplaced(schema: string, name: string, pending: readonly DdlStatement[]): boolean {
+/** Whether the table was altered, or its name now belongs to a different one. */
+export function isRedefined(schema: string, name: string, pending: readonly DdlStatement[]): boolean {
   return pending
-    .flatMap((statement) => (statement.kind === "dropTables" ? statement.tables : statementRenames(statement).map(({ from }) => from)))
+    .filter(({ kind }) => kind !== "createIndex" && kind !== "dropIndex" && kind !== "truncateTable")
+    .flatMap(statementTables)
     .some((table) => isSameName(table.schema, schema) && isSameName(table.name, name));
 }
 
