@@ -372,6 +372,8 @@ describe.each([
     expect((await found()).join("\n")).toContain("fail table structure compatibility check");
     await server.sql("CREATE TABLE target_db.merged (id INT, v VARCHAR(20), origin VARCHAR(20), PRIMARY KEY (id, origin))");
     expect((await found()).join("\n")).not.toContain("fail");
+    const missing = { ...rule, extractSchema: { regexp: "^crm(.*)", column: "origin" } };
+    expect(await problemsOf(subtask({ routes: [missing] }))).toContainEqual(expect.stringMatching(/^warn .*get an empty origin/));
     await server.sql("DROP TABLE target_db.merged");
   });
 

@@ -8,6 +8,7 @@ import { createFilterRisks } from "./core/filter-risks.ts";
 import { versionRisks } from "./core/generated-risks.ts";
 import { type DeleteLink, deleteLinks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
+import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
 import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
@@ -41,7 +42,7 @@ export async function structureProblems(
       problems.push(
         warning({ message: `${entry} at ${subtask.from.host}:${subtask.from.port}; check its spelling and the account's privileges` }),
       );
-    problems.push(...overruledEntries(source).map((message) => warning({ message })));
+    problems.push(...[...overruledEntries(source), ...routeRisks(subtask, tables)].map((message) => warning({ message })));
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
     const routed = routedTables(source);

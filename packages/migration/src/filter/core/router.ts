@@ -1,6 +1,6 @@
 /**
  * Routes: from a source's names to the target's. A table rule beats a schema rule; two table rules on one table are an error
- * (40080). A rule without `target-table` keeps the table's name. extract-* adds columns whose values come from the names.
+ * (40080); of two schema rules the first applies. A rule without `target-table` keeps the table's name. extract-* adds columns whose values come from the names.
  */
 
 import type { TableDefinition } from "@skein/mysql";
@@ -19,6 +19,8 @@ export interface Route {
 export interface Router {
   /** Throws 40080 when more than one table rule matches. */
   route(schema: string, table: string): Route;
+  /** The rule that `route` follows. */
+  ruleOf(schema: string, table: string): RouteRule | null;
   /** For statements about the schema itself. Table rules play no part. */
   routeSchema(schema: string): string;
   /** Every schema of the target that a table of this one can go to. */
@@ -33,6 +35,7 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   const compiled = rules.map((rule) => {
     const extract = (part: RouteRule["extractTable"]) => (part === null ? null : { column: part.column, regexp: safeRegExp(part.regexp) });
     return {
+      given: rule,
       schema: compilePattern(rule.schemaPattern, options.caseSensitive),
       table: rule.tablePattern === "" ? null : compilePattern(rule.tablePattern, options.caseSensitive),
       targetSchema: rule.targetSchema,
@@ -49,10 +52,13 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   const routeSchema = (schema: string) => schemaRules.find((rule) => rule.schema.matches(schema))?.targetSchema || schema;
   const tableRulesOf = (schema: string) => tableRules.filter((rule) => rule.schema.matches(schema));
 
-  const decide = (schema: string, table: string): Route => {
+  const ruleOf = (schema: string, table: string) => {
     const matching = tableRulesOf(schema).filter((rule) => rule.table?.matches(table) === true);
     if (matching.length > 1) throw dmErrors.routeConflict([schema, table]);
-    const rule = matching[0] ?? schemaRules.find((candidate) => candidate.schema.matches(schema));
+    return matching[0] ?? schemaRules.find((candidate) => candidate.schema.matches(schema));
+  };
+  const decide = (schema: string, table: string): Route => {
+    const rule = ruleOf(schema, table);
     if (rule === undefined) return { schema, table, extracted: [] };
     const extracted = rule.extractors.flatMap(({ rule: extractor, of }) => {
       if (extractor === null) return [];
@@ -67,6 +73,7 @@ export function createRouter(rules: readonly RouteRule[], options: { readonly ca
   };
   return {
     route: memoizePair(decide),
+    ruleOf: (schema, table) => ruleOf(schema, table)?.given ?? null,
     routeSchema,
     schemasOf: (schema) => [routeSchema(schema), ...tableRulesOf(schema).map((rule) => rule.targetSchema || schema)],
     mayFill: (schema, target) =>
