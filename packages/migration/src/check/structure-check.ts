@@ -5,6 +5,7 @@ import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
 import { commentVersion, hasJsonTable, nameFolding, readServerDefaults } from "../sync/server-defaults.ts";
 import { createFilterRisks } from "./core/filter-risks.ts";
+import { foreignCheckpoints } from "./core/foreign-checkpoints.ts";
 import { versionRisks } from "./core/generated-risks.ts";
 import { type DeleteLink, deleteLinks, memberCascadeRisks, missedCascadeRisks } from "./core/missed-cascades.ts";
 import type { CheckProblem } from "./core/report.ts";
@@ -46,6 +47,7 @@ export async function structureProblems(
     const definitions = tables.flatMap(({ definition }) => definition ?? []);
     if (replicates) problems.push(...rowFilterProblems(subtask, definitions));
     const routed = routedTables(source);
+    if (subtask.mode !== "dump") problems.push(...foreignCheckpoints(subtask, routed));
     const existing = await readTables(
       target,
       routed.map(({ route }) => route),

@@ -363,7 +363,7 @@ export class DdlHandler {
   async #dropPartly(schema: string, event: QueryEvent, signal: AbortSignal): Promise<DdlOutcome | null> {
     const { router, tables, target, eventFilter } = this.#options;
     const isDuringCopy = tables.isCopied(schema, "", event.end);
-    if (!isDuringCopy) await refuseSharedSchema(this.#options, schema, event, signal);
+    if (!isDuringCopy || router.routeSchema(schema) === target.metaSchema) await refuseSharedSchema(this.#options, schema, event, signal);
     const { rows } = await target.query(
       `SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${textLiteral(router.routeSchema(schema))}`,
       signal,

@@ -292,6 +292,10 @@ test("DROP DATABASE stops the task if the target's schema has a table that is no
   await expect(replicate("DROP DATABASE d", { blockAllowList })).rejects.toThrow(/`d`.`kept`, which the task does not migrate/);
 });
 
+test("DROP DATABASE stops the task if the target's schema holds the checkpoints", async () => {
+  await expect(replicate("CREATE DATABASE dm_meta; DROP DATABASE dm_meta", {})).rejects.toThrow(/code=36061.*holds the checkpoints/s);
+});
+
 test("DROP DATABASE drops a routed schema that has no other tables", async () => {
   await replicate("DROP DATABASE e", { routes: [{ ...intoD, targetSchema: "f" }] });
   expect(await target.sql("SHOW DATABASES LIKE 'f'")).toEqual([]);

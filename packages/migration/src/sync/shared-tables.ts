@@ -214,6 +214,7 @@ export async function refuseSharedSchema(
     const name = tableName(there);
     let problem: string | null = null;
     if (there.schema !== dropped) problem = router.mayFill(schema, there) ? `it would leave its rows in ${name}` : null;
+    else if (dropped === target.metaSchema) problem = `it would drop ${dropped}, which holds the checkpoints`;
     else if (sharer !== undefined) problem = `it would drop ${dropped}, where ${shardName(sharer)} goes too`;
     else if (!tables.isWanted(schema, there.table)) problem = `it would also drop ${name}, which the task does not migrate`;
     if (problem === null) continue;
