@@ -74,7 +74,7 @@ export const commonKeys = {
     read: (raw: readonly string[]) => raw.map((item) => itemNames.find((name) => name.toLowerCase() === item.toLowerCase()) ?? item),
   },
   metaSchema: textOr("meta-schema", "dm_meta", "database of the target for checkpoints", api("meta_schema", true)),
-  timezone: text("timezone", "", "time zone of expressions and of DDL, such as `+08:00` or `Asia/Shanghai`", api("timezone")),
+  timezone: text("timezone", "", "time zone of expressions, `where` and DDL, such as `+08:00` or `Asia/Shanghai`", api("timezone")),
   caseSensitive: flag("case-sensitive", false, "patterns are case-sensitive; the source can also turn this on"),
   collationCompatible: choice("collation_compatible", ["loose", "strict"], "whether tables get the source's collations by name", {
     refuse: (value) => dmErrors.collationCompatible([value]),

@@ -16,6 +16,7 @@ import {
 import { collisionError, isProtected, Overtaken, writeAmongOthers } from "./merged-rows.ts";
 import type { PreparedStatements } from "./prepared-writer.ts";
 import { refusingValues } from "./refuse-values.ts";
+import { type RowCondition, streamWhere } from "./row-condition.ts";
 import { LoadWarnings, writeRows } from "./row-writer.ts";
 import { SourceFailure, sourceTable } from "./source.ts";
 import { retried, type SourceReader } from "./source-link.ts";
@@ -101,7 +102,7 @@ export async function copyChunk(
         async (connection) => {
           forget();
           const [refusal, wasProtected] = [refusals.at(-1), reading.isProtected];
-          await withRows(readRows(source, sql, signal), table.snapshot !== null, (read) => {
+          await withRows(readRows(source, sql, run.where, signal), table.snapshot !== null, (read) => {
             const rows = refusingValues(run, table, reading.place, read);
             return refusal === undefined
               ? writeRows(run, statements, connection, reading, rows, onRows, signal)
@@ -162,7 +163,7 @@ async function withRows(
 }
 
 function selectChunk(run: CopyRun, table: CopyTable, { key, place }: TableReading, chunk: Chunk): string {
-  const conditions = [chunkCondition(key, chunk), run.where].filter((text) => text !== "");
+  const conditions = [chunkCondition(key, chunk, run.where !== null), run.where?.sql ?? ""].filter((text) => text !== "");
   const where = conditions.length === 0 ? "" : ` WHERE ${conditions.map((text) => `(${text})`).join(" AND ")}`;
   const index = bytesOf(key.index).replaceAll("`", "``");
   return `SELECT ${place.columns.select} FROM ${sourceTable(table.schema, table.table)} FORCE INDEX (\`${index}\`)${where}`;
@@ -172,11 +173,11 @@ function selectChunk(run: CopyRun, table: CopyTable, { key, place }: TableReadin
 export async function* readRows(
   source: Pick<SourceReader, "get">,
   sql: string,
+  where: RowCondition | null,
   signal: AbortSignal,
 ): AsyncGenerator<RowPacketBatch, void, void> {
   try {
-    const connection = await source.get();
-    yield* connection.streamRows(sql, { signal });
+    yield* streamWhere(await source.get(), sql, where, signal);
   } catch (error) {
     signal.throwIfAborted();
     throw error instanceof SourceFailure ? error : new SourceFailure(error);

@@ -12,6 +12,7 @@ import type { ChunkKey } from "./core/chunk-plan.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { nextState, type TableEvent, type TableState } from "./core/table-state.ts";
 import type { PreparedShape } from "./prepared-writer.ts";
+import type { RowCondition } from "./row-condition.ts";
 import type { SharedSnapshot } from "./shared-snapshot.ts";
 import type { SourceDefinition } from "./source.ts";
 import type { TargetTablePlace } from "./structures.ts";
@@ -37,8 +38,8 @@ export interface CopyRun {
   readonly referenced: Set<string>;
   readonly router: Router;
   readonly tables: readonly CopyTable[];
-  /** Condition of the user on every table's rows; "" for none. */
-  readonly where: ByteString;
+  /** Condition of the user on every table's rows. */
+  readonly where: RowCondition | null;
   /** LOAD DATA may be used where it is exact. */
   readonly canLoad: boolean;
   readonly canPrepare: boolean;

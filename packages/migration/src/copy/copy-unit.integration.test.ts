@@ -91,6 +91,38 @@ describe.each([
     }
   });
 
+  test("reads `where` as UTF-8 in the task's time zone, and keeps every value", async () => {
+    await clean(source, target);
+    // The zone's one summer ends on 25 October 2020 at 01:00 UTC.
+    await source.sql(`USE mysql; INSERT INTO time_zone VALUES (1, 'N'); INSERT INTO time_zone_name VALUES ('Europe/Berlin', 1);
+      INSERT INTO time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET'), (1, 1, 7200, 1, 'CEST');
+      INSERT INTO time_zone_transition VALUES (1, 1585443600, 1), (1, 1603587600, 0)`);
+    await source.sql(`${zeroDates} CREATE DATABASE d CHARACTER SET utf8mb4; ${everyType} USE d;
+      ALTER TABLE every_type ADD at TIMESTAMP NULL, ADD city VARCHAR(9);
+      CREATE TABLE times (at TIMESTAMP(3) NOT NULL, n INT, zero TIMESTAMP NULL, city VARCHAR(9) CHARSET latin1, PRIMARY KEY (at, n));
+      INSERT times WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 599)
+        SELECT FROM_UNIXTIME(1603573200.25 + n DIV 2 * 60), n, IF(n % 3, 0, NULL), IF(n % 5, 'München', 'Bonn') FROM s;
+      CREATE TABLE keyless AS SELECT * FROM times`);
+    const copyWhere = async (where: string, timezone: string) => {
+      await clean(target);
+      const usual = subtask(source, target);
+      await copy({ ...usual, timezone, dumper: { ...usual.dumper, where } }, { chunkBytes: 1000 });
+    };
+    const counts = async () => await target.sql("SELECT COUNT(*) n FROM d.times UNION ALL SELECT COUNT(*) FROM d.keyless");
+    await copyWhere("1", "Europe/Berlin");
+    for (const table of ["d.every_type", "d.times", "d.keyless"])
+      expect(await rowsOf(target, table), table).toEqual(await rowsOf(source, table));
+    // The rows span five hours from 21:00 UTC, and four in five are of that city.
+    await copyWhere("city = 'münchen' AND at >= '2020-10-25'", "Europe/Berlin");
+    expect(await counts()).toEqual([{ n: "384" }, { n: "384" }]);
+    await copyWhere("at < '2020-10-25 08:00'", "Asia/Tokyo");
+    expect(await counts()).toEqual([{ n: "240" }, { n: "240" }]);
+    await source.sql("SET GLOBAL time_zone = '-01:00'");
+    await copyWhere("at < '2020-10-25'", "");
+    await source.sql("SET GLOBAL time_zone = DEFAULT");
+    expect(await counts()).toEqual([{ n: "480" }, { n: "480" }]);
+  });
+
   test("resumes from the last committed chunk at another worker, whatever moment the first one is cut off at", async () => {
     await clean(source, target);
     await source.sql(

@@ -20,7 +20,6 @@ import { selectionOf, type TableSelection } from "../filter/core/table-selection
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
-import { bytesOf, textOf } from "../target/core/meta-tables.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
@@ -36,6 +35,7 @@ import { createAdmission, readLandmark } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
 import { followRenamedParents } from "./renamed-parents.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
+import { readRowCondition, whereOf } from "./row-condition.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
 import { isUnlogged, listTables, lowWatermark, type SourceTable } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
@@ -223,7 +223,7 @@ class CopyUnit implements Unit {
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router: (this.#options.selection ?? selectionOf(config)).router,
       tables: this.#tables,
-      where: bytesOf(asked.where || config.dumper.where),
+      where: await sourceWork(() => readRowCondition(source, config, this.#world.clock.nowMs(), signal), signal),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
       wantsOneMoment: config.mode === "full" && asked.consistency === null,
       canLoad: writer !== "insert" && ["", "replace"].includes(config.loader.onDuplicateLogical) && (await takesLocalFiles(target, signal)),
@@ -380,7 +380,7 @@ class CopyUnit implements Unit {
       });
     }
     const planned = this.#tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
-    await claimPlans(target, planned, { where: textOf(run.where), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
+    await claimPlans(target, planned, { where: whereOf(run.config), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
     return listed;
   }
 

@@ -129,6 +129,18 @@ describe.each([
     await expect(load.run(never)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("none of the tables") });
   });
 
+  test("hold the rows that `where` selects as UTF-8 in the task's time zone, with their times in UTC", async () => {
+    await source.sql(`SET time_zone = '+00:00'; CREATE DATABASE w; CREATE TABLE w.t (at TIMESTAMP NULL, city VARCHAR(9) CHARSET latin1);
+      INSERT w.t VALUES ('2024-12-31 15:00:00', 'München'), ('2024-12-31 19:00:00', 'München'), ('2024-12-31 20:00:00', 'Bonn')`);
+    const usual = config({ mode: "dump", timezone: "+08:00" }, `-T w.t --where "city = 'München' AND at >= '2025-01-01'"`);
+    const dir = join(folder, "where");
+    await using dump = createDumpUnit(world, { ...usual, loader: { ...usual.loader, dir } });
+    await dump.run(never);
+    await source.sql("DROP DATABASE w");
+    const text = await readFile(join(dir, "w.t.0000000000000.sql"), "latin1");
+    expect(text.match(/\d+-\d+-\d+ [\d:.]+/g)).toEqual(["2024-12-31 19:00:00"]);
+  });
+
   test("have one owner at most if two sources claim a folder at once", async () => {
     const usual = config({});
     using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir: join(folder, "shared") } }, never);

@@ -22,6 +22,7 @@ import { refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
+import { readRowCondition, streamWhere } from "./row-condition.ts";
 import { openSnapshot } from "./snapshot.ts";
 import {
   endOfLog,
@@ -191,9 +192,9 @@ class DumpUnit implements Unit {
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     this.#hasOtherEngines ||= kind === "table" && ignoresSnapshots(source.definition);
-    const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection) });
+    const where = await readRowCondition(connection, this.#config, clock.nowMs(), signal);
+    const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
     if ("missing" in columns) return;
-    const where = asked.where || this.#config.dumper.where;
     const encoder = createRowEncoder(columns.encoded, {
       format: "sql",
       isPortable: true,
@@ -227,8 +228,8 @@ class DumpUnit implements Unit {
       offset += piece.length;
     };
     try {
-      const sql = `SELECT ${columns.select} FROM ${sourceTable(schema, table)}${where === "" ? "" : ` WHERE ${bytesOf(where)}`}`;
-      for await (const batch of connection.streamRows(sql, { signal })) {
+      const sql = `SELECT ${columns.select} FROM ${sourceTable(schema, table)}${where === null ? "" : ` WHERE ${where.sql}`}`;
+      for await (const batch of streamWhere(connection, sql, where, signal)) {
         for (let from = 0; from < batch.count; ) {
           from = encoder.add(batch, from);
           if (!encoder.isFull) continue;

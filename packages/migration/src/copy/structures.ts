@@ -33,6 +33,7 @@ import { type CopyColumns, copyColumns } from "./core/columns.ts";
 import { createText } from "./core/create-text.ts";
 import { addIndexes, lateIndexes, withoutIndexes } from "./core/late-indexes.ts";
 import { takesOnlyInserts } from "./core/row-rules.ts";
+import type { RowCondition } from "./row-condition.ts";
 import { nextNumberOf, type SourceDefinition, type SourceSchema } from "./source.ts";
 
 export interface TargetTablePlace {
@@ -99,6 +100,7 @@ export async function prepareTargetTable(
   options: StructureSource & {
     readonly log?: Logger;
     readonly isJsonExact?: boolean;
+    readonly where?: RowCondition | null;
     readonly lateIndexes?: boolean;
     readonly floatDefaults?: () => Promise<ReadonlyMap<string, number>>;
     readonly beforeCreate?: () => Promise<void>;
@@ -156,6 +158,7 @@ export async function prepareTargetTable(
   const columns = copyColumns(definition, found.definition, constants, {
     takesRowStart: keepsRowStart,
     isJsonExact: options.isJsonExact,
+    isInAnyZone: options.where != null,
     keepsEmptyGeometry: options.flavor === "mariadb" && dialectOf(target) === "mariadb",
   });
   if ("missing" in columns) {

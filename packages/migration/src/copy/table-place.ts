@@ -76,6 +76,7 @@ export async function makePlace(
       flavor: run.flavor,
       router: run.router,
       isJsonExact: run.isJsonExact,
+      where: run.where,
       log: run.world.log.with({ component: "copy", task: run.config.name, source: run.config.sourceId }),
       floatDefaults: () => sourceWork(() => exactFloatDefaults(connection, source.definition, signal), signal),
       referenceSystems: () => sourceWork(() => referenceSystems(connection, source, signal), signal),

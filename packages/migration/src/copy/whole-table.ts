@@ -19,7 +19,7 @@ export async function copyWhole(
 ): Promise<void> {
   const { target, store, limits, where } = run;
   const { schema, table: name } = table;
-  const sql = `SELECT ${place.columns.select} FROM ${sourceTable(schema, name)}${where === "" ? "" : ` WHERE ${where}`}`;
+  const sql = `SELECT ${place.columns.select} FROM ${sourceTable(schema, name)}${where === null ? "" : ` WHERE ${where.sql}`}`;
   let statements: string[] = [];
   let size = 0;
   let number = 0;
@@ -41,7 +41,7 @@ export async function copyWhole(
   };
   move(table, { kind: "readWhole" });
   try {
-    const rows = refusingValues(run, table, place, readRows(source, sql, signal));
+    const rows = refusingValues(run, table, place, readRows(source, sql, where, signal));
     for await (const piece of pieces(textEncoder(run, place, constantsOf(table.route), false), rows, onRows)) {
       statements.push(piece.toString("latin1"));
       size += piece.length;

@@ -18,6 +18,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
+import { type Comparison, utcComparison } from "./utc-time.ts";
 
 export type Bound = readonly string[] | null;
 
@@ -78,20 +79,22 @@ export function boundLiteral({ type }: ColumnDefinition, value: ByteString): str
 }
 
 /** `(a > 1 OR (a = 1 AND b > 2))`: a form that both optimizers read as ranges of the index. */
-function beyond(columns: readonly ColumnDefinition[], bound: readonly string[], operator: ">" | "<", orEqual: boolean): string {
+function beyond(columns: readonly ColumnDefinition[], bound: readonly string[], operator: ">" | "<", isInAnyZone: boolean): string {
+  const compare = ({ name, type }: ColumnDefinition, how: Comparison, literal = "") =>
+    isInAnyZone && type.name === "timestamp" ? utcComparison(nameOf(name), how, literal) : `${nameOf(name)} ${how} ${literal}`;
   const terms = columns.map((column, index) => {
-    const equal = columns.slice(0, index).map((one, at) => `${nameOf(one.name)} = ${bound[at]}`);
-    const last = index === columns.length - 1 && orEqual ? `${operator}=` : operator;
-    return `(${[...equal, `${nameOf(column.name)} ${last} ${bound[index]}`].join(" AND ")})`;
+    const equal = columns.slice(0, index).map((one, at) => compare(one, "=", bound[at]));
+    const last = index === columns.length - 1 && operator === "<" ? "<=" : operator;
+    return `(${[...equal, compare(column, last, bound[index])].join(" AND ")})`;
   });
   return `(${terms.join(" OR ")})`;
 }
 
-/** The condition of a chunk's rows; "" for the whole table. */
-export function chunkCondition(key: ChunkKey, { lower, upper }: Pick<Chunk, "lower" | "upper">): string {
+/** The condition of a chunk's rows; "" for the whole table. `isInAnyZone`: the session may have another time zone than UTC. */
+export function chunkCondition(key: ChunkKey, { lower, upper }: Pick<Chunk, "lower" | "upper">, isInAnyZone = false): string {
   const parts: string[] = [];
-  if (lower !== null) parts.push(beyond(key.columns, lower, ">", false));
-  if (upper !== null) parts.push(beyond(key.columns, upper, "<", true));
+  if (lower !== null) parts.push(beyond(key.columns, lower, ">", isInAnyZone));
+  if (upper !== null) parts.push(beyond(key.columns, upper, "<", isInAnyZone));
   return parts.join(" AND ");
 }
 

@@ -26,6 +26,7 @@ import {
 } from "@skein/mysql";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
+import { utcValue } from "./utc-time.ts";
 
 export interface CopyColumns {
   /** Select list. */
@@ -52,6 +53,8 @@ interface ServerAbilities {
   readonly isJsonExact?: boolean | undefined;
   /** Both are MariaDB, where a spatial NOT NULL column is empty until it gets a value. */
   readonly keepsEmptyGeometry?: boolean;
+  /** The source's session may have another time zone than UTC. */
+  readonly isInAnyZone?: boolean;
 }
 
 const nameOf = (name: string) => quoteIdentifier(bytesOf(name));
@@ -66,7 +69,7 @@ export function copyColumns(
   source: TableDefinition,
   target: TableDefinition | null,
   constants: readonly string[],
-  { takesRowStart = false, isJsonExact = false, keepsEmptyGeometry = false }: ServerAbilities = {},
+  { takesRowStart = false, isJsonExact = false, keepsEmptyGeometry = false, isInAnyZone = false }: ServerAbilities = {},
 ): CopyColumns | ColumnMismatch {
   const targets = new Map((target ?? source).columns.map((column) => [column.name.toLowerCase(), column]));
   // A generated column that the target stores as a plain one is data like any other.
@@ -93,7 +96,7 @@ export function copyColumns(
     written.some((column) => misreadsDigits(column, targets.get(column.name.toLowerCase())));
   return {
     select: written
-      .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column)))
+      .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column, isInAnyZone)))
       .map((sql, at) => (encoded[at]?.kind === "json" ? `${jsonTypesSql(sql)}, ${sql}` : sql))
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
@@ -116,7 +119,8 @@ function onlyRows({ columns }: TableDefinition, constants: readonly string[]): C
   };
 }
 
-function selected({ name, type }: ColumnDefinition): ByteString {
+function selected({ name, type }: ColumnDefinition, isInAnyZone: boolean): ByteString {
+  if (type.name === "timestamp" && isInAnyZone) return utcValue(nameOf(name));
   if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
   return type.name === "float" ? `${nameOf(name)} + 0e0` : nameOf(name);
 }

@@ -107,6 +107,7 @@ export function parseExtraArguments(text: string): DumperArguments {
       if (next === undefined) throw new RangeError(`extra-args: ${name} needs a value`);
       return next;
     };
+    const names = () => value().split(/\s*,\s*/);
     const size = (unit: number): number => {
       const given = value();
       const bytes = parseSize(given, unit);
@@ -149,11 +150,11 @@ export function parseExtraArguments(text: string): DumperArguments {
         break;
       case "-B":
       case "--database":
-        result.databases.push(...value().split(","));
+        result.databases.push(...names());
         break;
       case "-T":
       case "--tables-list":
-        result.tables.push(...value().split(","));
+        result.tables.push(...names());
         break;
       case "-f":
       case "--filter":

@@ -1,0 +1,57 @@
+/**
+ * `where` of `mydumpers`. The source's connections work in bytes and UTC, but the user wrote the condition in UTF-8 and local time, so
+ * the session changes for the statements that contain it.
+ */
+import type { ByteString, Connection, RowPacketBatch } from "@skein/mysql";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { zoneOffset } from "../expression/core/local-time.ts";
+import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
+import { parseExtraArguments } from "./core/extra-args.ts";
+
+export interface RowCondition {
+  readonly sql: ByteString;
+  /** As SQL. */
+  readonly zone: string;
+}
+
+export function whereOf({ dumper }: SubtaskConfig): string {
+  return parseExtraArguments(dumper.extraArgs).where || dumper.where;
+}
+
+/** Null if all rows are wanted. */
+export async function readRowCondition(
+  source: Connection,
+  config: SubtaskConfig,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<RowCondition | null> {
+  const { timezone } = config;
+  const sql = bytesOf(whereOf(config));
+  if (sql === "") return null;
+  if (timezone === "") return { sql, zone: "@@global.time_zone" };
+  const offset = (await knowsZone(source, timezone, signal)) ? null : zoneOffset(timezone, Math.floor(nowMs / 1000));
+  return { sql, zone: textLiteral(offset ?? timezone) };
+}
+
+/** Names need the server's time zone tables. */
+export async function knowsZone(server: Connection, zone: string, signal: AbortSignal): Promise<boolean> {
+  const { rows } = await server.query(`SELECT CONVERT_TZ('2000-01-01 00:00:00', '+00:00', ${textLiteral(zone)})`, signal);
+  return rows[0]?.[0] != null;
+}
+
+/** Runs a SELECT that contains the condition, if there is one. The rest of it must not depend on the time zone. */
+export async function* streamWhere(
+  connection: Connection,
+  sql: ByteString,
+  where: RowCondition | null,
+  signal: AbortSignal,
+): AsyncGenerator<RowPacketBatch, void, void> {
+  if (where === null) return yield* connection.streamRows(sql, { signal });
+  await connection.execute(`SET character_set_client = utf8mb4, character_set_connection = utf8mb4, time_zone = ${where.zone}`, signal);
+  try {
+    yield* connection.streamRows(sql, { signal });
+  } finally {
+    // A result that is abandoned ends its connection.
+    if (connection.isOpen) await connection.execute("SET NAMES binary, time_zone = '+00:00'");
+  }
+}
