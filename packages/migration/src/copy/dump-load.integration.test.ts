@@ -138,6 +138,7 @@ describe.each([
     await dump.run(never);
     await source.sql("DROP DATABASE w");
     const text = await readFile(join(dir, "w.t.0000000000000.sql"), "latin1");
+    await rm(dir, { recursive: true });
     expect(text.match(/\d+-\d+-\d+ [\d:.]+/g)).toEqual(["2024-12-31 19:00:00"]);
   });
 
