@@ -207,6 +207,17 @@ describe.each([
     await server.sql("DROP USER few; SET GLOBAL partial_revokes = 0");
   });
 
+  test("so does one whose grant on a pattern is hidden by a closer one", async () => {
+    await server.sql("CREATE USER wide IDENTIFIED BY 'wide'; GRANT SELECT ON `sh%`.* TO wide; GRANT RELOAD ON *.* TO wide");
+    const task = subtask({ mode: "full", blockAllowList: only("shop", "shop_2") }, { user: "wide", password: "wide" });
+    const unreadable = async () => (await problemsOf(task)).join().match(/(?:without|lack of) SELECT[^,]+/g);
+    expect(await unreadable()).toBeNull();
+    await server.sql("GRANT LOCK TABLES ON shop.* TO wide; GRANT EXECUTE ON shop_2.* TO wide");
+    expect(await unreadable()).toEqual(["without SELECT on `shop`.*", "without SELECT on `shop_2`.*"]);
+    await server.sql("GRANT SELECT ON shop.* TO wide; GRANT SELECT ON shop_2.* TO wide");
+    expect(await unreadable()).toBeNull();
+  });
+
   test("a task that keeps the records of an earlier copy says what it will not copy", async () => {
     await server.sql("CREATE DATABASE once; CREATE TABLE once.t (id INT PRIMARY KEY); INSERT INTO once.t VALUES (1)");
     const task = subtask({ name: "once", blockAllowList: only("once"), routes: [{ ...route("t", "once"), targetTable: "once" }] });

@@ -19,7 +19,7 @@ import { parseExtraArguments } from "../copy/core/extra-args.ts";
 import { leanestRowImage, logsCascades } from "../copy/source.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
+import { routedTables } from "../filter/core/table-selection.ts";
 import { positionAtTime } from "../sync/start-time.ts";
 import { binlogFilterOf, unloggedSchemas } from "./core/binlog-filter.ts";
 import { lackingForCopy } from "./core/copy-privileges.ts";
@@ -30,7 +30,7 @@ import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
 import { collidingKeys } from "./shard-keys.ts";
-import { open, readGrants, readSource, type Source, variable } from "./source-facts.ts";
+import { open, readGrants, readSource, type Source, unreadableSchemas, variable } from "./source-facts.ts";
 import { structureProblems } from "./structure-check.ts";
 import { overlapRisks } from "./target-contents.ts";
 
@@ -391,10 +391,8 @@ async function positionProblems(
   }
 }
 
-async function dumpPrivilegeProblems(
-  { subtask, connection, grants, tables }: Source,
-  signal: AbortSignal,
-): Promise<readonly CheckProblem[]> {
+async function dumpPrivilegeProblems(source: Source, signal: AbortSignal): Promise<readonly CheckProblem[]> {
+  const { subtask, connection, grants, tables } = source;
   const { consistency } = parseExtraArguments(subtask.dumper.extraArgs);
   const rowImage = doesSync(subtask) ? await leanestRowImage(connection, signal) : "FULL";
   const facts = { flavor: connection.flavor, consistency, tables, rowImage, logsCascades: await logsCascades(connection, signal) };
@@ -411,11 +409,10 @@ async function dumpPrivilegeProblems(
       );
   if (subtask.mode === "full" && consistency === null && lackingForCopy(grants, { ...facts, consistency: "auto", isDump: true }).length > 0)
     problems.push(...warn("without RELOAD or LOCK TABLES the copy is not a snapshot, so the source must not be written to meanwhile"));
-  const { filter } = selectionOf(subtask);
-  const revoked = grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
-  const visible = new Set(tables.map((table) => table.schema));
-  const unlisted = areListed(doTables.map(({ table }) => table)) ? [] : [...visible].filter((schema) => !grants.has("SELECT", schema));
-  for (const schema of new Set([...revoked.filter((each) => !visible.has(each)), ...unlisted]))
+  // A table that is listed by name and hidden is reported as an entry that matches nothing.
+  const isEachNamed = areListed(doTables.map(({ table }) => table));
+  const named = new Set(isEachNamed ? tables.map(({ schema }) => schema) : []);
+  for (const schema of (await unreadableSchemas(source, signal)).filter((each) => !named.has(each)))
     problems.push(...warn(`without SELECT on \`${schema}\`.*, tables that the account cannot see are not copied`));
   return problems;
 }

@@ -114,6 +114,29 @@ export async function unmatchedEntries({ subtask, connection, tables }: Source, 
   ];
 }
 
+/** The task's schemas that the account may not read as a whole, so that the server may hide tables of them. */
+export async function unreadableSchemas({ subtask, connection, grants }: Source, signal: AbortSignal): Promise<string[]> {
+  const filter = createTableFilter(subtask.blockAllowList, subtask);
+  if (grants.has("SELECT")) return grants.schemasWithout("SELECT").filter((schema) => filter.schemaAllowed(schema));
+  const { rows } = await connection.query("SELECT SCHEMA_NAME FROM information_schema.SCHEMATA ORDER BY 1", signal);
+  const unreadable: string[] = [];
+  for (const [schema] of rows as [string][])
+    if (filter.schemaAllowed(schema) && !(await mayReadSchema(connection, schema, signal))) unreadable.push(schema);
+  return unreadable;
+}
+
+/** Only the server knows which of several matching grants it uses. It admits that a table is missing only to those who could read it. */
+async function mayReadSchema(connection: Connection, schema: string, signal: AbortSignal): Promise<boolean> {
+  const [schemaDenied, tableDenied] = [1044, 1142];
+  try {
+    await connection.query(`SELECT 1 FROM ${quoteTable(schema, "skein_privilege_check")} LIMIT 0`, signal);
+    return true;
+  } catch (error) {
+    if (error instanceof MysqlServerError) return error.errno !== schemaDenied && error.errno !== tableDenied;
+    throw error;
+  }
+}
+
 /** An ignore list counts only without the do list of its kind. Names the first table that is migrated in spite of it. */
 export function overruledEntries({ subtask, tables }: Source): string[] {
   const { ignoreDbs, ignoreTables } = subtask.blockAllowList;

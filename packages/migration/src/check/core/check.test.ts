@@ -40,6 +40,18 @@ describe("grants", () => {
     expect(grants.has("INSERT", "hr")).toBe(false);
   });
 
+  test("a grant on a schema's name hides the patterns of the same grantee", () => {
+    const grants = parseGrants([
+      "GRANT RELOAD ON *.* TO `a`@`%`",
+      "GRANT SELECT, TRIGGER ON `shop%`.* TO `a`@`%`",
+      "GRANT LOCK TABLES ON `shop\\_1`.* TO `a`@`%`",
+      "GRANT INSERT ON `shop2`.`t` TO `a`@`%`",
+      "GRANT EVENT ON `shop3`.* TO `role`",
+    ]);
+    expect(["shop_1", "shop2", "shop3"].map((schema) => grants.has("TRIGGER", schema))).toEqual([false, true, true]);
+    expect(["LOCK TABLES", "RELOAD"].map((name) => grants.has(name, "shop_1"))).toEqual([true, true]);
+  });
+
   test("ALL PRIVILEGES is everything; a partial revoke takes a schema out", () => {
     const all = parseGrants([
       "GRANT ALL PRIVILEGES ON *.* TO `root`@`localhost` WITH GRANT OPTION",

@@ -16,6 +16,8 @@ interface Grant {
   /** `*` for all. */
   readonly schema: string;
   readonly table: string;
+  /** The account, or one of its roles. */
+  readonly grantee: string;
 }
 
 /** Newer names of MariaDB → the ones asked for. */
@@ -39,7 +41,7 @@ export function parseGrants(lines: readonly string[]): Grants {
     if (["FUNCTION", "PROCEDURE", "PACKAGE", "PROXY"].some((kind) => scope[0]?.keyword === kind)) continue;
     const [schema, , table] = scope;
     if (schema === undefined || table === undefined) continue;
-    (isRevoke ? revoked : granted).push({ privileges, schema: schema.text, table: table.text });
+    (isRevoke ? revoked : granted).push({ privileges, schema: schema.text, table: table.text, grantee: tokens[to + 1]?.text ?? "" });
   }
   const covers = (grant: Grant, privilege: string, schema?: string, table?: string): boolean => {
     if (!grant.privileges.has(privilege) && !(grant.privileges.has("ALL") && privilege !== "GRANT OPTION")) return false;
@@ -47,9 +49,15 @@ export function parseGrants(lines: readonly string[]): Grants {
     if (schema === undefined || !matchesSchema(grant.schema, schema)) return false;
     return grant.table === "*" || (table !== undefined && grant.table === table);
   };
+  // Servers use one schema-level grant of a grantee, and try a plain name first. Their order among patterns differs, so all count here.
+  const isHidden = (grant: Grant, schema?: string) =>
+    grant.schema !== "*" &&
+    grant.table === "*" &&
+    plainName(grant.schema) === null &&
+    granted.some((other) => other.grantee === grant.grantee && other.table === "*" && plainName(other.schema) === schema);
   return {
     has: (privilege, schema, table) => {
-      if (!granted.some((grant) => covers(grant, privilege, schema, table))) return false;
+      if (!granted.some((grant) => covers(grant, privilege, schema, table) && !isHidden(grant, schema))) return false;
       return schema === undefined || !revoked.some((grant) => grant.schema !== "*" && covers(grant, privilege, schema, table));
     },
     schemasWithout: (privilege) => revoked.filter((grant) => covers(grant, privilege, grant.schema)).map(({ schema }) => schema),
@@ -87,6 +95,9 @@ function privilegesOf(tokens: readonly SqlToken[]): Set<string> {
   finish();
   return names;
 }
+
+/** Null if the pattern has a wildcard. */
+const plainName = (pattern: string) => (/(?<!\\)[_%]/.test(pattern) ? null : pattern.replace(/\\([_%])/g, "$1"));
 
 /** `_` one character, `%` any, `\_` and `\%` themselves. */
 function matchesSchema(pattern: string, schema: string): boolean {
