@@ -74,6 +74,14 @@ describe("block-allow list", () => {
     expect(both.tableAllowed("shop_1", "cust")).toBe(false);
   });
 
+  test("a schema in which no table can be allowed is left out", () => {
+    const doTables = [{ schema: "shop*", table: "ord" }];
+    for (const only of [filter({ doTables }), filter({ doTables, doDbs: ["shop_1", "reports"] })])
+      expect(["shop_1", "reports"].map((schema) => only.schemaAllowed(schema))).toEqual([true, false]);
+    const ignoring = (table: string) => filter({ ignoreTables: [{ schema: "reports", table }] }).schemaAllowed("reports");
+    expect(["", "*", "log*"].map(ignoring)).toEqual([false, false, true]);
+  });
+
   test("an entry without a table name is the whole schema; no list is everything but system schemas", () => {
     expect(filter({ doTables: [{ schema: "a", table: "" }] }).tableAllowed("a", "x")).toBe(true);
     expect(filter({ ignoreTables: [{ schema: "a", table: "log_*" }] }).tableAllowed("a", "log_1")).toBe(false);

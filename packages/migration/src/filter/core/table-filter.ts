@@ -3,6 +3,8 @@
  *
  *   1 `do-dbs` not empty: only what matches      3 `do-tables` not empty: only what matches
  *   2 else `ignore-dbs`: not what matches        4 else `ignore-tables`: not what matches
+ *
+ * A schema in which steps 3 and 4 can allow no table is not part of the task, nor are statements about it.
  */
 import type { TableFilterRules, TablePattern } from "../../config/subtask-config.ts";
 import { compilePattern, type NamePattern } from "./name-pattern.ts";
@@ -28,12 +30,15 @@ export function createTableFilter(rules: TableFilterRules, options: { readonly c
   const ignoreDbs = rules.ignoreDbs.map(compile);
   const doTables = compileTables(rules.doTables);
   const ignoreTables = compileTables(rules.ignoreTables);
+  const ignoredWhole = ignoreTables.filter(({ table }) => table === null || table.text === "*");
   const any = (patterns: readonly NamePattern[], name: string) => patterns.some((pattern) => pattern.matches(name));
   const anyTable = (patterns: ReturnType<typeof compileTables>, schema: string, table: string) =>
     patterns.some((pattern) => pattern.schema.matches(schema) && (pattern.table === null || pattern.table.matches(table)));
 
   const schemaAllowed = (schema: string) => {
     if (isSystemSchema(schema)) return false;
+    const isOfSchema = (pattern: { readonly schema: NamePattern }) => pattern.schema.matches(schema);
+    if (doTables.length > 0 ? !doTables.some(isOfSchema) : ignoredWhole.some(isOfSchema)) return false;
     return doDbs.length > 0 ? any(doDbs, schema) : !any(ignoreDbs, schema);
   };
   const decide = (schema: string, table: string) => {
