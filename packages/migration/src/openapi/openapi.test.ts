@@ -1,5 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { parseTask } from "../config/task-yaml.ts";
+import { parseSource } from "../config/source-yaml.ts";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { makeSubtasks, parseTask } from "../config/task-yaml.ts";
+import { createTableFilter } from "../filter/core/table-filter.ts";
 import type { MasterService } from "../master/service-context.ts";
 import type { ApiTask } from "./api-task.ts";
 import type { ApiContext } from "./ask-master.ts";
@@ -173,6 +176,51 @@ expression-filter: {e: {schema: shop, table: t, insert-value-expr: a = 1}}
     expect(Object.values(shape.routes)).toMatchObject([{ "schema-pattern": "shop", "target-schema": "store" }]);
     expect(Object.values(shape["block-allow-list"])).toMatchObject([{ "do-tables": [{ "db-name": "shop" }], "ignore-dbs": ["tmp"] }]);
     expect(Object.values(shape.filters)).toMatchObject([{ action: "Do" }]);
+  });
+});
+
+describe("changed rules of a task from a file", () => {
+  const tables = ["shop.a", "shop.b", "crm.a", "crm.b", "tmp.a"];
+  const entry = (key: string, schema: string, table: string) => `${key}: [{db-name: "${schema}", tbl-name: "${table}"}]`;
+  const [onlyA, everyA, notB] = [entry("do-tables", "shop", "a"), entry("do-tables", "*", "a"), entry("ignore-tables", "shop", "b*")];
+  const sources = new Map([["s", parseSource("source-id: s\nfrom: {host: h, port: 1, user: u}")]]);
+  /** The tables that are migrated after the rules were sent twice. */
+  function migrated(list: string, rules: string): string {
+    let yaml = `{name: t, task-mode: all, target-database: {host: h, port: 1, user: u, password: ""},
+      mysql-instances: [{source-id: s, block-allow-list: b}], block-allow-list: {b: {${list}}}}`;
+    const table_migrate_rule = rules.split(" ").map((rule) => {
+      const [schema = "", table = ""] = rule.split(".");
+      return { source: { source_name: "s", schema, table }, target: { schema: "there", table } };
+    });
+    const { task_config_file: _, ...shown } = taskFromYaml(yaml);
+    for (const _ of ["first", "again"]) yaml = taskYaml({ ...shown, table_migrate_rule }, yaml);
+    const subtask = makeSubtasks(parseTask(yaml), sources)[0] as SubtaskConfig;
+    const filter = createTableFilter(subtask.blockAllowList, subtask);
+    return tables.filter((name) => filter.tableAllowed(...(name.split(".") as [string, string]))).join(" ");
+  }
+
+  test.each([
+    [`do-dbs: [shop], ${onlyA}`, "shop.a shop.", "shop.a"],
+    [`do-dbs: [shop], ${onlyA}`, "shop.a shop. crm.b", "shop.a crm.b"],
+    [`do-dbs: [shop], ${onlyA}`, "shop.*", "shop.a shop.b"],
+    [`do-dbs: [shop], ${everyA}`, "*.a shop. shop.b", "shop.a shop.b"],
+    [`do-dbs: [shop], ${notB}`, "shop. shop.a", "shop.a"],
+    [`do-dbs: [shop], ${notB}`, "shop. crm.*", "shop.a crm.a crm.b"],
+    [`do-dbs: [shop], ${notB}`, "shop.a crm.b", "shop.a crm.b"],
+    [`ignore-dbs: [tmp], ${notB}`, "*. crm.a", "shop.a crm.a crm.b"],
+    ["do-dbs: [shop], ignore-dbs: [shop]", "shop. crm.a", "shop.a shop.b crm.a"],
+  ])("keep the exclusions of {%s} with %s", (list, rules, expected) => {
+    expect(migrated(list, rules)).toBe(expected);
+  });
+
+  test.each([
+    [`do-dbs: [shop], ${onlyA}`, "shop.", "do-tables"],
+    [`do-dbs: [shop], ${everyA}`, "*.a shop. crm.b", "do-dbs"],
+    [`do-dbs: [shop], ${everyA}`, "*.a", "do-dbs"],
+    [`do-dbs: [shop], ${notB}`, "shop. crm.a", "ignore-tables"],
+    [`ignore-dbs: [tmp], ${notB}`, "shop. t*.", "ignore-dbs"],
+  ])("are refused if {%s} cannot hold with %s", (list, rules, key) => {
+    expect(() => migrated(list, rules)).toThrow(`would migrate tables that its \`${key}\` leaves out`);
   });
 });
 

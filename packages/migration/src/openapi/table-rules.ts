@@ -7,6 +7,7 @@ import { checkShape } from "@skein/base";
 import { type FilterShape, type RouteShape, routeKeys } from "../config/rule-keys.ts";
 import type { InstanceShape, TaskShape } from "../config/task-keys.ts";
 import type { ApiTask, BinlogFilterRule, TableMigrateRule } from "./api-task.ts";
+import { changedList, emptyList, everyTable, type RulePattern } from "./changed-list.ts";
 
 interface ShownRules {
   readonly rules: readonly TableMigrateRule[];
@@ -42,7 +43,7 @@ export function rulesOf(shape: TaskShape, instance: InstanceShape): ShownRules {
 function sameTables<T extends RouteShape | FilterShape>(
   names: readonly string[],
   blocks: Readonly<Record<string, T>>,
-  { schema, table }: { readonly schema: string; readonly table: string },
+  { schema, table }: RulePattern,
 ): string[] {
   return names.filter((name) => {
     const rule = blocks[name];
@@ -51,9 +52,6 @@ function sameTables<T extends RouteShape | FilterShape>(
 }
 
 const noRoute = checkShape(routeKeys.schema, {}, "routes");
-
-/** No table pattern means every table. */
-const everyTable = (pattern: string) => (pattern === "" ? "*" : pattern);
 
 export const apiFilterOf = (filter: FilterShape): BinlogFilterRule => ({ ignore_event: filter.events, ignore_sql: filter["sql-pattern"] });
 
@@ -94,13 +92,9 @@ export function changeRules(shape: TaskShape, instance: InstanceShape, task: Api
       filterNames.push(name);
     }
   }
-  const list = shape["block-allow-list"][instance["block-allow-list"]];
+  const list = shape["block-allow-list"][instance["block-allow-list"]] ?? emptyList;
   const listName = `of ${source}`;
-  shape["block-allow-list"][listName] = {
-    "do-dbs": [],
-    "do-tables": given.map((rule) => ({ "db-name": rule.source.schema, "tbl-name": everyTable(rule.source.table) })),
-    "ignore-dbs": list?.["ignore-dbs"] ?? [],
-    "ignore-tables": list?.["ignore-tables"] ?? [],
-  };
+  const patterns = given.map((rule) => rule.source);
+  shape["block-allow-list"][listName] = changedList(list, patterns, source);
   return { ...instance, "route-rules": routeNames, "filter-rules": filterNames, "block-allow-list": listName };
 }
