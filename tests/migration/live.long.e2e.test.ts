@@ -308,7 +308,7 @@ test("tables that come in with `stop-task` and `start-task` are copied, or get a
   await from.query("INSERT INTO edit.b VALUES (2)");
   await live.applied("edit");
   await restart(["a", "b"]);
-  expect(await why("edit")).toContain("`edit`.`b` came into the task after its copy");
+  expect(await why("edit")).toContain("`edit`.`b` came into the task after replication began");
   await must("pause-task", "edit");
   await to.query("TRUNCATE edit.b");
   await must("resume-task", "edit");

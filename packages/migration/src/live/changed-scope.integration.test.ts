@@ -13,8 +13,9 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   const route = { schemaPattern: "d", tablePattern: "", targetSchema: "e", targetTable: "" };
   const routes = [{ ...route, extractTable: null, extractSchema: null, extractSource: null }];
   const task = testSubtask(server, server, { name: "edit", mode: "all", routes });
+  const checkpoint = `CREATE TABLE dm_meta.edit_syncer_checkpoint SELECT '${task.sourceId}' id, '' cp_schema, '' cp_table, 1 is_global`;
   await server.sql(`CREATE DATABASE d; CREATE DATABASE e; CREATE DATABASE dm_meta; CREATE TABLE d.b (id INT); CREATE TABLE e.b SELECT 1 id;
-    CREATE TABLE dm_meta.edit_syncer_checkpoint SELECT '${task.sourceId}' id, '' cp_schema, '' cp_table, 1 is_global`);
+    ${checkpoint}`);
   await using connection = await connect(world, task.to, signal);
   let { mode } = task;
   const startWith = async (...tables: string[]) => {
@@ -31,6 +32,11 @@ test("a table that comes into a stopped task is added if it is empty in the targ
   mode = "incremental";
   expect(await startWith("a")).toEqual({ isAdding: false, codes: [] });
   expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
+  await server.sql("DROP DATABASE dm_meta");
+  expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [] });
+  await server.sql(checkpoint);
+  expect(await startWith("a")).toEqual({ isAdding: false, codes: [] });
+  expect(await startWith("a", "b"), "in a task that never copied").toEqual({ isAdding: false, codes: [26115] });
   mode = "all";
   expect(await startWith("a", "b")).toEqual({ isAdding: false, codes: [26115] });
   await server.sql("TRUNCATE dm_meta.edit_used_scope");

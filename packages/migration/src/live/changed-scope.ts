@@ -4,6 +4,7 @@
  */
 import { type CodedError } from "@skein/base";
 import { dmErrors } from "../errors.ts";
+import { createMetaSchema, textOf } from "../target/core/meta-tables.ts";
 import { type Split, scopeText, splitTables, superseded } from "./core/scopes.ts";
 import { acceptScope, loadScopes, type SavedScope, saveScope } from "./saved-scopes.ts";
 import { hasCheckpoint, type Servers, surveyAdded, tablesOf } from "./survey.ts";
@@ -23,9 +24,10 @@ export async function settleScope(servers: Servers): Promise<ScopeChanges> {
   const isIncremental = config.mode === "incremental";
   if (isIncremental && former.length > 0)
     throw dmErrors.progressUnfit(["tables that were added to the task do not have their history yet"]);
-  // Without an earlier copy, the history of all tables is the user's affair.
-  if (isIncremental && used.length === 0) return { former, warnings: [] };
   if (used.length > 0 && others.length === 0) return { former, warnings: [] };
+
+  // Without a copy, nothing has been written to the target yet.
+  if (isIncremental && used.length === 0) await target.execute(textOf(createMetaSchema(config.metaSchema)), signal);
 
   const split = splitTables(others, config);
   const updated = splitTables(former, config).added;
