@@ -1,7 +1,8 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
 import { type QueryEvent, quoteTable, statementTables } from "@skein/mysql";
-import { listTables } from "../copy/source.ts";
+import { listTables, sourceTable } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { hasRows } from "../live/servers.ts";
 import { tableName } from "../shard/core/group.ts";
 import { renamesOf } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -42,6 +43,45 @@ export async function refuseLossByRename(
     throw refusal(
       `the table was renamed during the copy, and ${there}, which the task did not create, would be dropped; move the rows, columns and indexes that you want to keep to ${successor}, drop ${there}, and use \`resume-task\``,
     );
+}
+
+/**
+ * Throws 36061 if one of these tables in the target has rows, and no table of `schema` is known to go there. Without a copy the task
+ * knows only the tables that have changed, so it trusts a schema that keeps its name.
+ */
+export async function refuseDropOfStrangers(
+  { tables, router, foldName, target, beforeExecute }: DdlHandlerOptions,
+  schema: string,
+  dropped: readonly { readonly schema: string; readonly table: string }[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { names, isComplete } = tables.seenIn(schema);
+  if (!isComplete && router.routeSchema(schema) === schema) return;
+  const own = new Set(names.map((name) => foldName(tableName(router.route(schema, name)))));
+  for (const there of dropped) {
+    if (own.has(foldName(tableName(there))) || !(await hasRows(target, sourceTable(there.schema, there.table), signal))) continue;
+    await beforeExecute();
+    const problem = `it would drop ${tableName(there)}, which has rows that the task did not write there`;
+    const advice = "drop the tables that you do not need there by hand, and use `binlog skip`";
+    throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
+  }
+}
+
+/** A source logs a conditional drop even of a table that it never had. Only after a copy does the task know that. */
+export async function refuseConditionalDrop(
+  options: DdlHandlerOptions,
+  names: readonly PlaceName[],
+  event: QueryEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const { tables, tracker, router, shards } = options;
+  for (const { schema, name } of shards === null ? names : []) {
+    if (tracker.table(schema, name) !== undefined || tables.wasCopiedBefore(schema, name, event.end)) continue;
+    const route = router.route(schema, name);
+    if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null || !tables.seenIn(schema).isComplete) continue;
+    await refuseDropOfStrangers(options, schema, [route], event, signal);
+  }
 }
 
 /**

@@ -1,8 +1,12 @@
 /** Statements of one source table or schema that would remove the rows of another in the target. */
 import { metastoreErrors } from "@skein/metastore";
+import { openConnection } from "@skein/mysql";
 import { type DatabaseServer, startMariadb } from "@skein/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RouteRule, SubtaskConfig } from "../config/subtask-config.ts";
+import { loadCopyState } from "../copy/copy-store.ts";
+import { endpointOf } from "../endpoint.ts";
+import { testSubtask } from "../testing/subtask.ts";
 import type { CopyWatermarks } from "./tables.ts";
 import { catchUp, doubtsOf, prepare, warningsOf } from "./testing/history.ts";
 import { comparedWarnings, expectEqual, start, synced, world } from "./testing/running-unit.ts";
@@ -294,6 +298,28 @@ test("DROP DATABASE stops the task if the target's schema has a table that is no
 
 test("DROP DATABASE stops the task if the target's schema holds the checkpoints", async () => {
   await expect(replicate("CREATE DATABASE dm_meta; DROP DATABASE dm_meta", {})).rejects.toThrow(/code=36061.*holds the checkpoints/s);
+});
+
+test("DROP DATABASE stops the task if the schema that it is routed to has a table of the user's own", async () => {
+  await target.sql("CREATE OR REPLACE DATABASE f; CREATE TABLE f.mine (id INT); INSERT f.mine VALUES (1)");
+  const dropping = replicate("DROP DATABASE e", { routes: [{ ...intoD, targetSchema: "f" }] });
+  await expect(dropping).rejects.toThrow(/code=36061.*would drop `f`.`mine`/s);
+  await target.sql("DROP DATABASE f");
+});
+
+test.each([
+  ["DROP DATABASE d", "INSERT mine VALUES (1)", 36061],
+  ["DROP TABLE IF EXISTS mine, t", "INSERT mine VALUES (1)", 36061],
+  ["DROP TABLE IF EXISTS mine, t, never", "DO 0", null],
+  ["RENAME TABLE t TO u; CREATE TABLE v SELECT 1 a; DROP TABLE IF EXISTS v; DROP DATABASE d", "DO 0", null],
+])("after a copy, %s beside the user's own table (%s) gives the error %s", async (logged, rows, code) => {
+  const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1)";
+  await prepare(source, target, { prepared: `CREATE TABLE mine (id INT); ${rows}`, copied, logged });
+  const config = testSubtask(source, target, { mode: "all" });
+  await using connection = await openConnection(world, endpointOf(config.to), { mode: "bytes" });
+  const replication = catchUp(config, world, await loadCopyState(connection, config, "mariadb"));
+  await (code === null ? replication : expect(replication).rejects.toMatchObject({ code }));
+  expect(await target.sql("SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'd'")).toHaveLength(code === null ? 0 : 2);
 });
 
 test("DROP DATABASE drops a routed schema that has no other tables", async () => {

@@ -24,6 +24,7 @@ import type { Rename } from "./core/rename-evidence.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { DdlHandlerOptions } from "./ddl-options.ts";
 import { type LoggedDdl, passingParts } from "./logged-ddl.ts";
+import { refuseDropOfStrangers } from "./refused-drops.ts";
 
 /** Throws 36140 if the statement would take the rows of another source table with it. */
 export async function refuseSharedRemoval(
@@ -199,18 +200,20 @@ export function removalOf({ what, orReplace, names }: StatementOutline, sql: str
 
 /** Throws 36061 unless dropping the target's schema removes exactly the tables that came from `schema`. */
 export async function refuseSharedSchema(
-  { taskTables, tables, router, target, beforeExecute }: DdlHandlerOptions,
+  options: DdlHandlerOptions,
   schema: string,
   event: QueryEvent,
   signal: AbortSignal,
 ): Promise<void> {
+  const { taskTables, tables, router, target, beforeExecute } = options;
   const others = (await taskTables(signal)).filter((each) => !each.isOwnSource || each.schema !== schema);
   const dropped = router.routeSchema(schema);
   // Not by table: the source may be ahead, and have other names by now.
   const sharer = others.find(({ route }) => route.schema === dropped);
   const advice = `remove the data of ${schema} there by hand or leave it, and use \`binlog skip\`. Do not drop a table that other shards share`;
   await beforeExecute();
-  for (const there of await listTables(target, signal)) {
+  const present = await listTables(target, signal);
+  for (const there of present) {
     const name = tableName(there);
     let problem: string | null = null;
     if (there.schema !== dropped) problem = router.mayFill(schema, there) ? `it would leave its rows in ${name}` : null;
@@ -220,4 +223,6 @@ export async function refuseSharedSchema(
     if (problem === null) continue;
     throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
   }
+  const lost = present.filter((there) => there.schema === dropped && there.kind === "table");
+  await refuseDropOfStrangers(options, schema, lost, event, signal);
 }

@@ -195,6 +195,16 @@ export class Tables {
     return { isTargetOurs, hadRows };
   }
 
+  /** The tables of this schema that the copy or replication has met. After a copy these are all, unless the copy was told to omit some. */
+  seenIn(schema: string): { readonly names: readonly string[]; readonly isComplete: boolean } {
+    const { copy, saved, tracker } = this.#options;
+    const copied = (copy?.tables ?? []).map(({ schema: of, table }) => ({ schema: of, name: table }));
+    const names = [...copied, ...saved.values(), ...tracker.tables(schema)]
+      .filter((each) => each.schema === schema)
+      .map(({ name }) => name);
+    return { names, isComplete: copy?.tables !== undefined };
+  }
+
   /** Whether the copy may have read some of the table's rows after the change ending there. */
   mayBeCopied(schema: string, table: string, end: Position): boolean {
     const { copy, order } = this.#options;
