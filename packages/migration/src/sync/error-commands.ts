@@ -20,21 +20,19 @@ export interface StatementAtHand {
   readonly start: Position;
 }
 
-/** Instructions are kept for the life of the process, because the unit that follows a failed one needs them. */
-const operatorsOfWorld = new WeakMap<World, Map<string, Operators>>();
+/** Instructions outlast a unit, because the one that follows a failed one needs them. A later task of the same name has its own. */
+const operatorsOfWorld = new WeakMap<World, Map<string, { readonly startId: number; readonly operators: Operators }>>();
 
-export function operatorsOf(world: World, config: SubtaskConfig): Operators {
+export function operatorsOf(world: World, config: Pick<SubtaskConfig, "name" | "sourceId">, startId = 0): Operators {
   let all = operatorsOfWorld.get(world);
   if (all === undefined) {
     all = new Map();
     operatorsOfWorld.set(world, all);
   }
   const key = keyOf(config.name, config.sourceId);
-  let operators = all.get(key);
-  if (operators === undefined) {
-    operators = new Operators();
-    all.set(key, operators);
-  }
+  const known = all.get(key);
+  const operators = known?.startId === startId ? known.operators : new Operators();
+  all.set(key, { startId, operators });
   return operators;
 }
 

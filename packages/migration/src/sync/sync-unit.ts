@@ -71,6 +71,8 @@ export interface SyncUnitOptions {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+  /** Units share what `handleError` was told only if they have the same. */
+  readonly startId?: number | undefined;
   /** Replaces the task's tables and routes. */
   readonly selection?: TableSelection;
   readonly gate?: StreamGate;
@@ -132,7 +134,7 @@ class Syncer implements SyncUnit {
     this.#config = config;
     this.#flavor = config.flavor === "" ? "mysql" : config.flavor;
     this.#log = world.log.with({ component: "sync", task: config.name, source: config.sourceId });
-    this.#operators = operatorsOf(world, config);
+    this.#operators = operatorsOf(world, config, options.startId);
     this.#source = new SourceLink(world, config);
     this.#order = new LogOrder(config.enableGtid ? "gtid" : "file");
     this.#progress = new Progress(world, this.#log, this.#source, this.#order);

@@ -52,6 +52,7 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
           worker,
           signal,
           start,
+          startId: context.startId,
           relay: context.relay,
           ...stream,
           config: added,

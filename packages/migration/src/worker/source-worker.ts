@@ -4,7 +4,7 @@
  */
 
 import { isCodedError, type Logger, TaskGroup, unlessAborted, type World } from "@skein/base";
-import { type Comparison, decodeHexKey, follow, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
+import { type Comparison, decodeHexKey, follow, type KeyValue, type Metastore, metastoreErrors, textOf } from "@skein/metastore";
 import type { SourceConfig } from "../config/source-config.ts";
 import { sourceFromToml } from "../config/stored.ts";
 import type { StartOptions, SubtaskConfig } from "../config/subtask-config.ts";
@@ -36,6 +36,8 @@ export interface SourceWorkerOptions {
 
 interface Entry {
   readonly subtask: Subtask;
+  /** The revision at which its stage key was created. */
+  readonly startId: number;
   /** Commands that are not carried out yet end with this. */
   queue: Promise<void>;
   resume: ResumeState;
@@ -161,21 +163,22 @@ export class SourceWorker implements AsyncDisposable {
           const task = taskOf(item.key);
           if (task === null) continue;
           present.add(task);
-          this.#expect(task, textOf(item), true);
+          this.#expect(task, item, true);
         }
         for (const task of this.#entries.keys()) if (!present.has(task)) this.#drop(task);
       } else
         for (const event of step.events) {
           const task = taskOf(event.kind === "put" ? event.item.key : event.key);
           if (task === null) continue;
-          if (event.kind === "put") this.#expect(task, textOf(event.item), false);
+          if (event.kind === "put") this.#expect(task, event.item, false);
           else this.#drop(task);
         }
     }
   }
 
   /** With `isListing`, the stage may have been seen before, so an unchanged one is not a command. */
-  #expect(task: string, text: string, isListing: boolean): void {
+  #expect(task: string, item: KeyValue, isListing: boolean): void {
+    const text = textOf(item);
     let stage: Stage;
     try {
       stage = stageOf((JSON.parse(text) as StageValue).expect);
@@ -184,14 +187,17 @@ export class SourceWorker implements AsyncDisposable {
       this.#log.error("the expected stage cannot be read", { task, text, error });
       return;
     }
-    const present = this.subtask(task)?.state.stage;
+    // A listing does not show that the task was removed and started again meanwhile.
+    const isSame = this.#entries.get(task)?.startId === item.createRevision;
+    if (!isSame) this.#drop(task);
+    const present = isSame ? this.subtask(task)?.state.stage : undefined;
     if (isListing && present !== undefined && (present === stage || (stage === "Running" && present !== "Paused"))) return;
-    this.#command(task, stage);
+    this.#command(task, stage, item.createRevision);
   }
 
-  #command(task: string, stage: Stage): void {
+  #command(task: string, stage: Stage, startId = this.#entries.get(task)?.startId ?? 0): void {
     if (this.#isStopping) return;
-    const entry = this.#entry(task);
+    const entry = this.#entry(task, startId);
     entry.queue = entry.queue.then(async () => {
       if (this.#isStopping) return;
       try {
@@ -220,7 +226,7 @@ export class SourceWorker implements AsyncDisposable {
     });
   }
 
-  #entry(task: string): Entry {
+  #entry(task: string, startId: number): Entry {
     const known = this.#entries.get(task);
     if (known !== undefined && !known.isDropped) return known;
     const { world, store, worker, units, source, startOptions, log, onFailed } = this.#options;
@@ -228,12 +234,13 @@ export class SourceWorker implements AsyncDisposable {
       world,
       name: task,
       source: source.sourceId,
+      startId,
       worker,
       units,
       log,
       loadConfig: () => this.#loadConfig(entry),
       loadFiles: this.#loadFiles(task),
-      finish: this.#finish(task),
+      finish: this.#finish(task, startId),
       flagsUsed: async () => {
         if (entry.known !== null) entry.known = { ...entry.known, start: startOptions(null) };
         await store.delete({ key: keys.cliArgs(task, source.sourceId) });
@@ -245,6 +252,7 @@ export class SourceWorker implements AsyncDisposable {
     });
     const entry: Entry = {
       subtask,
+      startId,
       // A task that was stopped and is started again waits until its old run has ended.
       queue: known?.queue ?? Promise.resolve(),
       isDropped: false,
@@ -310,16 +318,13 @@ export class SourceWorker implements AsyncDisposable {
     return this.#save(keys.streamId(this.sourceId, task), String(id), [exists]);
   }
 
-  #finish(task: string): Finish {
+  #finish(task: string, start: number): Finish {
     const { store } = this.#options;
     const source = this.sourceId;
     const [key, stageKey] = [keys.finished(source, task), keys.stage(source, task)];
-    // Tells this start of the task from earlier and later ones with the same name.
-    let start = 0;
     return {
       read: async () => {
-        const [stage, item] = await Promise.all([store.get(stageKey), store.get(key)]);
-        start = stage?.createRevision ?? 0;
+        const item = await store.get(key);
         const stored = item === null ? null : (JSON.parse(textOf(item)) as FinishValue);
         return stored?.start === start ? stored.status : null;
       },

@@ -22,6 +22,7 @@ export interface SubtaskOptions {
   readonly world: World;
   readonly name: string;
   readonly source: string;
+  readonly startId: number;
   readonly worker: string;
   readonly units: Units;
   /** Read on every run, so that a resume picks up changes. */
@@ -193,11 +194,12 @@ export class Subtask {
   }
 
   #context(config: SubtaskConfig, start: StartOptions, signal: AbortSignal): UnitContext {
-    const { world, worker, flagsUsed, streamIds } = this.#options;
+    const { world, worker, startId, flagsUsed, streamIds } = this.#options;
     return {
       world,
       config,
       start,
+      startId,
       worker,
       signal,
       flagsUsed: () => unlessAborted(flagsUsed(), signal),

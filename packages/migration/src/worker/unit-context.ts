@@ -11,6 +11,8 @@ export interface UnitContext {
   readonly world: World;
   readonly config: SubtaskConfig;
   readonly start: StartOptions;
+  /** Tells this start of the task from earlier and later ones with the same name. */
+  readonly startId?: number | undefined;
   /** Where replication was when it last ran on this worker; "" if it did not. */
   readonly formerCheckpoint?: string;
   /** The source's relay log on this worker, if one is running. */
