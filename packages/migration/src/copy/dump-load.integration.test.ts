@@ -182,6 +182,45 @@ describe.each([
     expect(await target.sql("SELECT warning FROM dm_meta.t_row_warning")).toEqual([{ warning: expect.stringContaining("`d`.`f`") }]);
   });
 
+  test("of mydumper reach their own tables whatever the names are, and those in doubt raise a warning", async () => {
+    await dumpAnew();
+    const tables = { a: "a", "a.bak": "a.bak", "a.2024": "a.2024", "a%20b": "a%20b", mydumper_0: "é/", renamed: "old" };
+    const files: Record<string, string> = {
+      metadata: "Started dump at: 2026-01-01 00:00:00\n",
+      "m.n-schema-create.sql": "CREATE DATABASE /*!32312 IF NOT EXISTS*/ `m.n`;",
+      "m.n-schema-post.sql": "",
+      "m.n.a.00001.sql": "INSERT INTO `a` VALUES ('a');",
+    };
+    for (const [part, name] of Object.entries(tables)) {
+      files[`m.n.${part}-schema.sql`] = `/*!40101 SET NAMES binary*/;\nCREATE TABLE \`${name}\` (v VARCHAR(9)) CHARSET utf8mb4;`;
+      if (part !== "a") files[`m.n.${part}.sql`] = `INSERT INTO \`${name}\` VALUES ('${part.slice(0, 9)}');`;
+    }
+    const write = async (texts: Record<string, string>) => {
+      for (const [name, text] of Object.entries(texts)) await writeFile(join(folder, "dump", name), text);
+    };
+    const load = async () => {
+      const base = config({ mode: "load" });
+      await using unit = createLoadUnit(world, { ...base, blockAllowList: { ...base.blockAllowList, doDbs: ["m.n"] } }, { worker: "w" });
+      await unit.run(never);
+      return unit.status();
+    };
+    await write(files);
+    expect(await load()).toMatchObject({ load: { warnings: [] } });
+    for (const [part, name] of Object.entries({ ...tables, renamed: "renamed" }))
+      expect(await target.sql(`SELECT HEX(v) v FROM \`m.n\`.\`${name}\``)).toEqual([
+        { v: Buffer.from(part.slice(0, 9)).toString("hex").toUpperCase() },
+      ]);
+    await write({
+      "all.sql": "",
+      "m.n.a.2.sql": "INSERT INTO b VALUES ('b');",
+      "m.n.c-schema.sql": "CREATE TABLE c (a INT); INSERT INTO c VALUES (1);",
+    });
+    const status = await load();
+    await target.sql("DROP DATABASE `m.n`");
+    const warnings = ["m.n.c-schema.sql", "m.n.a.2.sql", "all.sql"].map((name) => ({ code: 34034, detail: expect.stringContaining(name) }));
+    expect(status).toMatchObject({ load: { warnings } });
+  });
+
   test("raise a warning if they print two values of an ENUM alike", async () => {
     await source.sql("CREATE DATABASE e; CREATE TABLE e.t (a ENUM('a', '')); CREATE TABLE e.plain (a ENUM('a'))");
     await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T e.t,e.plain"));

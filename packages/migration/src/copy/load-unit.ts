@@ -29,11 +29,12 @@ import type { Pace, Unit, UnitStatus } from "../unit.ts";
 import { claimPlans } from "./copy-plans.ts";
 import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
 import { floatDefaultsIn } from "./core/create-text.ts";
-import { type DumpMetadata, isOwnDump, parseDumpFileName, parseMetadata, withoutViews } from "./core/dump-files.ts";
+import { type DumpMetadata, isOwnDump, parseMetadata } from "./core/dump-files.ts";
 import { inexactValues } from "./core/inexact-values.ts";
 import { etaSeconds, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots, orderOfKinds, tableKind } from "./core/row-rules.ts";
-import { rewriteInsert, SqlSplitter } from "./core/split-sql.ts";
+import { rewriteInsert, SqlSplitter, subjectOf } from "./core/split-sql.ts";
+import { type DumpContents, readDumpContents, statementBytesMax } from "./dump-contents.ts";
 import { type DumpFolder, isOwnerFile, ownerFile, readWhole } from "./dump-folder.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import {
@@ -62,7 +63,6 @@ import {
 } from "./structures.ts";
 
 const transactionBytes = 8 * 1024 * 1024;
-const statementBytesMax = 256 * 1024 * 1024;
 const schemaBytesMax = 64 * 1024 * 1024;
 /** More connections do not help: a few saturate the target. */
 const connectionsMax = 16;
@@ -84,6 +84,8 @@ interface LoadedTable {
   readonly definition: TableDefinition;
   readonly place: TargetTablePlace;
   readonly nextNumber: bigint;
+  /** In its CREATE TABLE, as a ByteString. It differs from `table` if the files were renamed. */
+  readonly writtenName: string | null;
 }
 
 interface LoadOptions {
@@ -243,8 +245,9 @@ class LoadUnit implements Unit {
     this.#position = metadata?.position ?? null;
     const done = await claimOffsets(target, checkpoint, dump, signal);
 
-    const tables = await this.#structures(folder, withoutViews([...sizes.keys()]), target, flavor, signal);
-    const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (parseDumpFileName(name) ?? []) : []));
+    const { files, strays } = await readDumpContents(folder, [...sizes.keys()]);
+    const tables = await this.#structures(folder, files, target, flavor, signal);
+    const begun = [...done].flatMap(([name, offset]) => (offset > 0 ? (files.get(name) ?? []) : []));
     const filled = new Set(begun.flatMap((file) => (file.kind === "data" ? `${file.schema}\0${file.table}` : [])));
     const planned = [...tables].map(([key, table]) => ({ ...table, hasRows: filled.has(key) }));
     await claimPlans(target, planned, {}, signal);
@@ -267,7 +270,7 @@ class LoadUnit implements Unit {
       (byTarget.get(targetName(route))?.length !== 1 || (await store.otherSources(route.schema, route.table, signal)).length > 0);
     this.#files = [];
     for (const [fileName, sizeBytes] of sizes) {
-      const file = parseDumpFileName(fileName);
+      const file = files.get(fileName);
       if (file?.kind !== "data" || !tables.has(`${file.schema}\0${file.table}`)) continue;
       this.#files.push({
         name: fileName,
@@ -294,6 +297,9 @@ class LoadUnit implements Unit {
     await group.join();
     if (this.#stopping) return false;
     await dump.confirm();
+    const others = strays.length > 1 ? `, like ${strays.length - 1} more` : "";
+    if (strays[0] !== undefined)
+      await this.#warnOfFile(target, "strays", strays[0], `is not understood and was not loaded${others}`, signal);
     for (const { definition, route, nextNumber } of tables.values()) {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
@@ -301,6 +307,15 @@ class LoadUnit implements Unit {
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
     return true;
+  }
+
+  #warnOfFile(target: Target, key: string, file: string, reason: string, signal: AbortSignal): Promise<void> {
+    return storeWarning(
+      { world: this.#world, target, config: this.#config },
+      `dump ${key}`,
+      dmErrors.dumpFileInDoubt([file, reason]),
+      signal,
+    );
   }
 
   async #warnOfInexactValues(target: Target, tables: readonly LoadedTable[], isOwn: boolean, signal: AbortSignal): Promise<void> {
@@ -327,7 +342,7 @@ class LoadUnit implements Unit {
 
   async #structures(
     folder: DumpFolder,
-    names: readonly string[],
+    files: DumpContents["files"],
     target: Target,
     flavor: "mysql" | "mariadb",
     signal: AbortSignal,
@@ -335,13 +350,12 @@ class LoadUnit implements Unit {
     const config = this.#config;
     const router = createRouter(config.routes, { caseSensitive: config.caseSensitive, sourceId: config.sourceId });
     const filter = createTableFilter(config.blockAllowList, { caseSensitive: config.caseSensitive });
-    const definitions = names.map(parseDumpFileName).flatMap((file) => (file?.kind === "table" ? [file] : []));
+    const definitions = [...files.values()].flatMap((file) => (file.kind === "table" ? [file] : []));
     const filled = new Set(definitions.map(({ schema }) => schema));
     const defined = new Set(definitions.map(({ schema, table }) => `${schema}\0${table}`));
     const defaults = new Map<string, SourceSchema>();
-    for (const name of names) {
-      const file = parseDumpFileName(name);
-      if (file?.kind !== "schema") continue;
+    for (const [name, file] of files) {
+      if (file.kind !== "schema") continue;
       const text = Buffer.from(await readWhole(folder, name, schemaBytesMax)).toString("utf8");
       const charset = /CHARACTER SET\s*=?\s*(\w+)/i.exec(text)?.[1];
       const collation = /COLLATE\s*=?\s*(\w+)/i.exec(text)?.[1];
@@ -351,16 +365,18 @@ class LoadUnit implements Unit {
         await createSchema(target, router.routeSchema(file.schema), defaults.get(file.schema) ?? null, flavor, signal);
     }
     const found: { readonly schema: string; readonly table: string; readonly create: string; readonly definition: TableDefinition }[] = [];
-    for (const name of names) {
-      const file = parseDumpFileName(name);
-      if ((file?.kind !== "table" && file?.kind !== "data") || !filter.tableAllowed(file.schema, file.table)) continue;
+    for (const [name, file] of files) {
+      if ((file.kind !== "table" && file.kind !== "data") || !filter.tableAllowed(file.schema, file.table)) continue;
       if (file.kind === "data") {
         if (defined.has(`${file.schema}\0${file.table}`)) continue;
         throw dmErrors.loadRun([], new Error(`${name} has no -schema.sql file; dump the table again with its definition`));
       }
       const bytes = await readWhole(folder, name, schemaBytesMax);
-      const create = statementsOf(bytes).find((statement) => /^CREATE\s+TABLE/i.test(statement));
+      const statements = statementsOf(bytes);
+      const create = statements.find((statement) => /^CREATE\s+TABLE/i.test(statement));
       if (create === undefined) throw dmErrors.loadRun([], new Error(`no CREATE TABLE is in ${name}`));
+      if (statements.some((other) => other !== create && /^(?:CREATE\s+TABLE|INSERT|REPLACE)\b/i.test(other)))
+        await this.#warnOfFile(target, name, name, "has rows or further tables, which were not loaded", signal);
       const { schema, table } = file;
       // MariaDB treats a reference system as a label. MySQL would enforce it and refuse rows.
       const text = target.flavor === "mariadb" ? textOf(create) : textOf(create).replaceAll(/ \/\*M! REF_SYSTEM_ID=\d+ \*\//g, "");
@@ -378,7 +394,8 @@ class LoadUnit implements Unit {
       const log = this.#world.log.with({ component: "load", task: this.#config.name, source: this.#config.sourceId });
       const floatDefaults = async () => floatDefaultsIn(source.create);
       const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
-      tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, nextNumber: nextNumberOf(source.create) });
+      const writtenName = subjectOf(bytesOf(source.create));
+      tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
     }
     return tables;
   }
@@ -409,6 +426,7 @@ class LoadUnit implements Unit {
       !hasLongTimestamps(target) &&
       table.place.definition.columns.some(({ type }) => type.name === "timestamp");
     const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
+    const knownNames = new Set([bytesOf(table.table), table.writtenName]);
     let statements: string[] = [];
     let size = 0;
     const commit = async (offset: number) => {
@@ -442,6 +460,13 @@ class LoadUnit implements Unit {
         if (sql === null) {
           if (isHarmless(text)) continue;
           throw dmErrors.loadRun([], new Error(`${file.name}: a statement before offset ${begin + endOffset} is not a supported INSERT`));
+        }
+        const subject = subjectOf(text) ?? "";
+        if (!knownNames.has(subject)) {
+          knownNames.add(subject);
+          const own = quoteTable(table.schema, table.table);
+          const reason = `has rows of ${quoteIdentifier(textOf(subject))}, which were loaded as rows of ${own}`;
+          await this.#warnOfFile(target, own, file.name, reason, signal);
         }
         refuse?.(text);
         await this.#pace?.(signal);

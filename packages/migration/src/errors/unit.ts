@@ -147,6 +147,12 @@ export const unitErrors = {
     'If these tables were changed and the binlog has those changes, start the task again with `task-mode: all`. Or empty the target, and copy again with `--remove-meta` and `extra-args: "--consistency auto"` while no table is altered.',
     { level: "medium" },
   ),
+  dumpFileInDoubt: loadUnit(
+    34034,
+    (file: string, reason: string) => `the dump's file ${file} ${reason}`,
+    "If you did not intend this, please correct the dump, empty the task's tables in the target, and start again with `--remove-meta`.",
+    { level: "medium" },
+  ),
   dumpReplaced: loadUnit(
     34030,
     (path: string) => `the dump in ${path} is not the one that the load began with: it was replaced or removed`,

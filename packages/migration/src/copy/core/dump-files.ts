@@ -25,7 +25,7 @@ function escapeFileName(name: string): string {
   }).join("");
 }
 
-function unescapeFileName(text: string): string {
+export function unescapeFileName(text: string): string {
   return text.replaceAll(/%([0-9A-Fa-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 }
 

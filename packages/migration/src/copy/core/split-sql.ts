@@ -104,6 +104,15 @@ export function rewriteInsert(
   return `${to.verb} INTO ${to.name} ${columns} VALUES ${out}${rows.slice(from)}`;
 }
 
+const subjectHead =
+  /^\s*(?:(?:INSERT(?:\s+IGNORE)?|REPLACE)\s+INTO|CREATE\s+(?:TABLE|DATABASE)(?:\s+\/\*!\d+ IF NOT EXISTS\s*\*\/|\s+IF NOT EXISTS)?)\s+(?:(?:`(?:[^`]|``)+`|[\w$\x80-\xff]+)\s*\.\s*)?(?:`((?:[^`]|``)+)`|([\w$\x80-\xff]+))/i;
+
+/** The table or database that a statement creates or fills; null for other statements. Both are ByteStrings. */
+export function subjectOf(statement: string): string | null {
+  const [, quoted, bare] = subjectHead.exec(statement) ?? [];
+  return quoted?.replaceAll("``", "`") ?? bare ?? null;
+}
+
 /** The names in an INSERT's column list; null if it has none. */
 export function insertedColumns(statement: string): string[] | null {
   const names = insertHead.exec(statement)?.[1]?.matchAll(/`((?:[^`]|``)+)`|[\w$\x80-\xff]+/g);
