@@ -454,6 +454,19 @@ describe.each([
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", v: "1" }]);
   });
 
+  test("a shard notices lost digits although it set out to create the table itself", async () => {
+    await clean(source, target);
+    await source.sql("CREATE DATABASE d; CREATE TABLE d.s1 (v DECIMAL(5,1)); CREATE TABLE d.s2 (v DECIMAL(6,3))");
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.s (v DECIMAL(5,1))");
+    const rule = { schemaPattern: "d", tablePattern: "s?", targetSchema: "d", targetTable: "s" };
+    const config = subtask(source, target, { routes: [{ ...rule, extractTable: null, extractSchema: null, extractSource: null }] });
+    await copy(config);
+    // As when the other shard's CREATE came a moment earlier.
+    await target.sql("UPDATE dm_meta.t_copy_table SET state = 'waiting', target_is_ours = 1 WHERE cp_table = 's2'");
+    await source.sql("INSERT d.s2 VALUES (1.234)");
+    await expect(copy(config)).rejects.toMatchObject({ code: 34019, rawCause: expect.stringContaining("too narrow") });
+  });
+
   test("a table in the target that lacks a column is refused by name", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.a (id INT PRIMARY KEY, v INT)");

@@ -65,15 +65,12 @@ async function continueOrClear(run: CopyRun, table: CopyTable, source: SourceDef
   return false;
 }
 
-/** Detects values that a narrower target column changes without an error. */
+/** Detects values that a narrower target column changes without an error. Even a new table may be narrower: another shard can win its CREATE. */
 async function refuseLostDigits(run: CopyRun, table: CopyTable, connection: Connection, signal: AbortSignal): Promise<void> {
-  const { definition, isTargetOurs } = table.row;
-  const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
+  const { definition } = table.row;
   if (definition === null) return;
-  // Translating a table makes its AUTO_INCREMENT column NOT NULL.
-  const hasNullableCounter = definition.columns.some(({ autoIncrement, nullable }) => autoIncrement === true && nullable);
-  if (isTargetOurs && !hasShorterTimestamps && !hasNullableCounter) return;
-  const place = await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run);
+  const hasShorterTimestamps = hasLongTimestamps(connection) && !hasLongTimestamps(run.target);
+  const place = table.place ?? (await prepareTargetTable(run.target, { definition, create: "" }, table.route, signal, run));
   for (const { column, condition } of lostDigits(definition, place.definition, hasShorterTimestamps)) {
     const sql = `SELECT 1 FROM ${sourceTable(table.schema, table.table)} WHERE ${condition} LIMIT 1`;
     if ((await sourceWork(() => connection.query(sql, signal), signal)).rows.length === 0) continue;
