@@ -377,6 +377,14 @@ describe.each([
     await server.sql("DROP DATABASE parts");
   });
 
+  test("tables that are merged into a new one must agree on their columns, even for a copy", async () => {
+    await server.sql(`CREATE DATABASE parts; USE parts; CREATE TABLE p1 (id INT PRIMARY KEY, v DECIMAL(5,1), g INT AS (id), same INT);
+      CREATE TABLE p2 (id INT PRIMARY KEY, v DECIMAL(6,3), g INT, same INT(5))`);
+    const problems = await problemsOf(subtask({ mode: "full", blockAllowList: only("parts"), routes: [route("p*", "parts")] }));
+    await server.sql("DROP DATABASE parts");
+    expect(problems).toContainEqual(expect.stringMatching(/^warn .*`p1` and .*`p2` define `v`, `g` differently/));
+  });
+
   test("extracted columns must be in the target", async () => {
     const rule = { ...route("ord", "shop"), extractSchema: { regexp: "(.*)", column: "origin" } };
     const found = () => problemsOf(subtask({ routes: [rule] }));

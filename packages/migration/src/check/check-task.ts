@@ -26,6 +26,7 @@ import { lackingForCopy } from "./core/copy-privileges.ts";
 import { type CheckProblem, type CheckReport, type CheckResult, checkHead, detailOf, passedText, reportOf } from "./core/report.ts";
 import { autoIncrementProblems, shardProblems } from "./core/structure.ts";
 import { untestedVersion } from "./core/tested-versions.ts";
+import { dumperProblems } from "./dumper-settings.ts";
 import { ownSqlProblems } from "./own-sql.ts";
 import { replicatedChangeProblems } from "./replicated-changes.ts";
 import { checkRowImages, readTablePairs } from "./row-image-check.ts";
@@ -460,7 +461,10 @@ function structureItems(
           if (length > 1)
             problems.push(...warn(`${length} tables are merged into ${name}: without \`shard-mode\`, a schema change of one affects all`));
         const overlaps = first.subtask.mode === "dump" ? [] : sources.flatMap((source) => overlapRisks(source, started.filter(doesSync)));
-        for (const source of sources) problems.unshift(...(await ownSqlProblems(source, target, isCopying, signal)));
+        for (const source of sources) {
+          problems.unshift(...(await ownSqlProblems(source, target, signal)));
+          if (isCopying) problems.unshift(...(await dumperProblems(source, target, signal)));
+        }
         return [...overlaps.flatMap(({ message }) => warn(message)), ...problems];
       },
     },

@@ -1,5 +1,5 @@
 /** The precheck of each table: its definition on both servers, the rules that name it, and what the target already has in it. */
-import { type Connection, quoteTable } from "@skein/mysql";
+import { type Connection, quoteTable, type TableDefinition } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { routedTables, selectionOf } from "../filter/core/table-selection.ts";
@@ -11,7 +11,14 @@ import { type DeleteLink, deleteLinks, memberCascadeRisks, missedCascadeRisks } 
 import type { CheckProblem } from "./core/report.ts";
 import { routeRisks } from "./core/route-risks.ts";
 import { rowFilterProblems } from "./core/row-filters.ts";
-import { creationProblems, indexProblems, sqlServerProblems, tableProblems, targetProblems } from "./core/structure.ts";
+import {
+  creationProblems,
+  indexProblems,
+  sqlServerProblems,
+  tableProblems,
+  targetProblems,
+  unevenShardProblems,
+} from "./core/structure.ts";
 import { cascadeRisks, jsonRisks, partitionRisks, valueRisks } from "./core/value-risks.ts";
 import { type RoutedSchema, readRoutedSchemas, schemaRisks } from "./schema-defaults.ts";
 import { overruledEntries, readTables, type Source, unmatchedEntries, variable } from "./source-facts.ts";
@@ -27,7 +34,8 @@ export async function structureProblems(
   signal: AbortSignal,
 ): Promise<CheckProblem[]> {
   const problems: CheckProblem[] = [];
-  const written = new Set<string>();
+  /** The first table that goes to each. */
+  const written = new Map<string, TableDefinition>();
   const merged = new Set<string>();
   const prepared = new Set<string>();
   const continued = new Set<string>();
@@ -70,8 +78,11 @@ export async function structureProblems(
         continue;
       }
       const there = existing[index]?.definition ?? null;
-      if (written.has(quoteTable(schema, table))) merged.add(quoteTable(schema, table));
-      written.add(quoteTable(schema, table));
+      const first = written.get(quoteTable(schema, table));
+      if (first === undefined) written.set(quoteTable(schema, table), own.definition);
+      else merged.add(quoteTable(schema, table));
+      if (first !== undefined && there === null && isFresh)
+        problems.push(...unevenShardProblems(first, own.definition, quoteTable(schema, table)));
       if (there !== null) prepared.add(quoteTable(schema, table));
       const isBegun = begun?.has(quoteTable(own.schema, own.table)) === true;
       if (isBegun) continued.add(quoteTable(schema, table));
@@ -98,7 +109,7 @@ export async function structureProblems(
     }
   }
   const fold = nameFolding(await readServerDefaults(target, signal));
-  const { sameTables, triggers } = await writtenTableRisks(target, written, fold, signal);
+  const { sameTables, triggers } = await writtenTableRisks(target, new Set(written.keys()), fold, signal);
   for (const { message } of sameTables) problems.push({ severity: "fail", short_error: message });
   const contents = [...missedCascadeRisks(links), ...triggers];
   if (replicates && sources.some(({ subtask }) => subtask.syncer.safeMode))

@@ -150,6 +150,24 @@ export function targetProblems(
   return problems;
 }
 
+/** For two tables that go to one that the target lacks. Either may be the one that it is created from. */
+export function unevenShardProblems(first: TableDefinition, other: TableDefinition, name: string): CheckProblem[] {
+  const byName = new Map(first.columns.map((column) => [column.name.toLowerCase(), column]));
+  const uneven = other.columns.filter((column) => {
+    const twin = byName.get(column.name.toLowerCase());
+    if (twin === undefined) return false;
+    return mayConvert(column, twin) || mayConvert(twin, column) || (column.generated === undefined) !== (twin.generated === undefined);
+  });
+  if (uneven.length === 0) return [];
+  const columns = uneven.map((column) => `\`${column.name}\``).join(", ");
+  return [
+    {
+      severity: "warn",
+      short_error: `${quoted(first)} and ${quoted(other)} define ${columns} differently, which may change values in ${name}; create that table with columns that hold both`,
+    },
+  ];
+}
+
 /** For a table that the copy finds in the target. One that an abandoned copy has made lacks the indexes that were to be built last. */
 export function indexProblems(source: TableDefinition, existing: TableDefinition, dialect: DdlDialect): CheckProblem[] {
   const there = new Set(existing.indexes.map(partsOf));

@@ -1,0 +1,72 @@
+/** The settings of `mydumpers` that choose tables and rows, tried on the source at hand. */
+import { type Connection, quoteTable } from "@skein/mysql";
+import { askedTables, parseExtraArguments } from "../copy/core/extra-args.ts";
+import { knowsZone, whereOf } from "../copy/row-condition.ts";
+import { zoneOffset } from "../expression/core/local-time.ts";
+import { selectionOf } from "../filter/core/table-selection.ts";
+import type { CheckProblem } from "./core/report.ts";
+import { refusalOf } from "./own-sql.ts";
+import type { Source } from "./source-facts.ts";
+
+export async function dumperProblems(source: Source, target: Connection, signal: AbortSignal): Promise<CheckProblem[]> {
+  const { dumper } = source.subtask;
+  const where = whereOf(source.subtask);
+  const warnings = [
+    ...(await unmatchedArguments(source, signal)),
+    ...(dumper.where !== "" && dumper.where !== where ? ["`--where` in `extra-args` replaces `where`; join the two with AND"] : []),
+    ...(dependsOnZone(source, where) ? await zoneDoubts(source, target, signal) : []),
+  ];
+  return [
+    ...(await whereRefusals(source, where, signal)),
+    ...warnings.map((text): CheckProblem => ({ severity: "warn", short_error: text })),
+  ];
+}
+
+async function whereRefusals({ connection, tables }: Source, where: string, signal: AbortSignal): Promise<CheckProblem[]> {
+  for (const { schema, table, definition } of where === "" ? [] : tables) {
+    const name = quoteTable(schema, table);
+    const refusal = definition === null ? null : await refusalOf(connection, `SELECT 1 FROM ${name} WHERE (${where}) LIMIT 0`, signal);
+    if (refusal !== null)
+      return [{ severity: "fail", short_error: `\`where\` of \`mydumpers\` applies to every table, and fails for ${name}: ${refusal}` }];
+  }
+  return [];
+}
+
+async function unmatchedArguments({ subtask, connection }: Source, signal: AbortSignal): Promise<string[]> {
+  const asked = parseExtraArguments(subtask.dumper.extraArgs);
+  if (asked.tables.length + asked.databases.length + asked.filters.length === 0) return [];
+  const { rows } = await connection.query("SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES", signal);
+  const filter = askedTables(asked, selectionOf(subtask).filter);
+  const chosen = rows.filter(([schema, table]) => filter.tableAllowed(schema ?? "", table ?? ""));
+  const [schemas, names] = [new Set(chosen.map(([schema]) => schema)), new Set(chosen.map((row) => row.join(".")))];
+  const problems = [
+    ...asked.tables.filter((name) => !names.has(name)).map((name) => `-T "${name}" matches no table; write schema.table`),
+    ...asked.databases.filter((name) => !schemas.has(name)).map((name) => `-B "${name}" matches no database with tables to copy`),
+  ];
+  return (problems.length === 0 && chosen.length === 0 ? ["-f leaves no table to copy"] : problems).map((text) => `extra-args: ${text}`);
+}
+
+function dependsOnZone({ tables }: Source, where: string): boolean {
+  const words = new Set(where.toLowerCase().match(/[\p{L}\p{N}_$]+/gu));
+  return (
+    words.values().some((word) => /^(?:now|sysdate|cur(?:date|time)|(?:current_|local)(?:date|time|timestamp)|\w*unix\w*)$/.test(word)) ||
+    tables.some(({ definition }) =>
+      definition?.columns.some(({ name, type }) => type.name === "timestamp" && words.has(name.toLowerCase())),
+    )
+  );
+}
+
+/** Midwinter and midsummer of 2024. */
+const seasons = [1_705_000_000, 1_721_000_000];
+
+async function zoneDoubts({ subtask: { timezone }, connection }: Source, target: Connection, signal: AbortSignal): Promise<string[]> {
+  if (timezone !== "") {
+    const isFixed = new Set(seasons.map((seconds) => zoneOffset(timezone, seconds))).size === 1;
+    if (isFixed || (await knowsZone(connection, timezone, signal))) return [];
+    return [`the source does not know ${timezone}, so \`where\` uses its present offset all year; load the source's time zone tables`];
+  }
+  const sql = "SELECT TIMESTAMPDIFF(MINUTE, '2024-01-15', CONVERT_TZ('2024-01-15', '+00:00', @@global.time_zone))";
+  const offsets = await Promise.all([connection, target].map(async (server) => (await server.query(sql, signal)).rows[0]?.[0]));
+  if (offsets[0] === offsets[1]) return [];
+  return ["`where` is read in the source's time zone, but row filters (and TiDB DM) use the target's, which differs; set `timezone`"];
+}
