@@ -454,6 +454,19 @@ describe.each([
     expect(await target.sql("SELECT * FROM d.t")).toEqual([{ id: "1", v: "1" }]);
   });
 
+  test("a table that is copied again is not dropped with the rows of another task", async () => {
+    await clean(source, target);
+    await source.sql("CREATE DATABASE d; CREATE TABLE d.log (v INT); INSERT d.log VALUES (1), (2)");
+    const config = subtask(source, target);
+    const interrupt = "UPDATE dm_meta.t_copy_table SET state = 'copying', high_file = NULL WHERE cp_table = 'log'";
+    await copy(config);
+    await target.sql(interrupt);
+    await copy(config);
+    await target.sql(`${interrupt}; INSERT d.log VALUES (3)`);
+    await expect(copy(config)).rejects.toMatchObject({ code: 34032 });
+    expect(await target.sql("SELECT SUM(v) n FROM d.log")).toEqual([{ n: "6" }]);
+  });
+
   test("a shard notices lost digits although it set out to create the table itself", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.s1 (v DECIMAL(5,1)); CREATE TABLE d.s2 (v DECIMAL(6,3))");

@@ -6,6 +6,7 @@ import type { TableFilter } from "../filter/core/table-filter.ts";
 import { asksForOtherTable } from "../next-step.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
+import { ignoresSnapshots } from "./core/row-rules.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
@@ -101,6 +102,17 @@ export async function makePlace(
   return table.place;
 }
 
+/** Rows from before the copy, or more than it has committed, as when another task merges into the table. */
+async function hasOthersRows(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<boolean> {
+  const { hadRows, isTargetOurs, state } = table.row;
+  if (hadRows === true && !isTargetOurs) return await hasRows(run, table, signal);
+  const found = state === "copying" ? await readTargetTable(run.target, table.route, signal) : null;
+  // Other engines keep the rows of a chunk that was not committed.
+  if (found === null || ignoresSnapshots(found.definition)) return false;
+  const { rows } = await run.target.query(`SELECT 1 FROM ${targetName(table.route)} LIMIT 1 OFFSET ${table.rows}`, signal);
+  return rows.length > 0;
+}
+
 /** Removes a table's rows from the target so that its copy can restart. */
 export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   const { target, store } = run;
@@ -114,10 +126,10 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
       ),
     );
   }
+  if (!isShared && (await hasOthersRows(run, table, signal)))
+    throw dmErrors.earlierRowsMixed([quoteTable(schema, name), quoteTable(route.schema, route.table)]);
   if (!isShared && table.row.isTargetOurs) await target.ddl(`DROP TABLE IF EXISTS ${targetName(route)}`, { signal });
   else if (!isShared) {
-    if (table.row.hadRows === true && (await hasRows(run, table, signal)))
-      throw dmErrors.earlierRowsMixed([quoteTable(schema, name), quoteTable(route.schema, route.table)]);
     const some = [`DELETE FROM ${targetName(route)} LIMIT ${rowsRemovedAtOnce}`];
     for (;;) {
       const [result] = await target.transaction(some, { repeat: () => some });

@@ -136,7 +136,8 @@ export const unitErrors = {
   ),
   earlierRowsMixed: loadUnit(
     34032,
-    (table: string, there: string) => `${table} has to be copied again, but ${there} had rows before the copy, which would be deleted too`,
+    (table: string, there: string) =>
+      `${table} has to be copied again, but ${there} has rows that the copy did not write, which would be deleted too`,
     "Please save the rows that you want to keep, empty that table in the target, and `resume-task`.",
     { mayHeal: false },
   ),
