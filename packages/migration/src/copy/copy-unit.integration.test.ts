@@ -467,6 +467,19 @@ describe.each([
     expect(await target.sql("SELECT SUM(v) n FROM d.log")).toEqual([{ n: "6" }]);
   });
 
+  test.each([1, 512 * 1024])("`ignore` passes over duplicates, and nothing else (statements of %i bytes)", async (statementBytes) => {
+    await clean(source, target);
+    await source.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v VARCHAR(9)); INSERT d.t VALUES (1, 'a'), (2, 'abcdefg')");
+    await target.sql("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, v VARCHAR(3)); INSERT d.t VALUES (1, 'own')");
+    const usual = subtask(source, target);
+    const config = { ...usual, loader: { ...usual.loader, onDuplicateLogical: "ignore" as const } };
+    await expect(copy(config, { statementBytes })).rejects.toThrow(/too long/);
+    await source.sql("UPDATE d.t SET v = 'b'");
+    await target.sql("DROP DATABASE dm_meta");
+    await copy(config, { statementBytes });
+    expect(await target.sql("SELECT v FROM d.t ORDER BY id")).toEqual([{ v: "own" }, { v: "b" }]);
+  });
+
   test("a shard notices lost digits although it set out to create the table itself", async () => {
     await clean(source, target);
     await source.sql("CREATE DATABASE d; CREATE TABLE d.s1 (v DECIMAL(5,1)); CREATE TABLE d.s2 (v DECIMAL(6,3))");

@@ -150,6 +150,23 @@ describe.each([
     expect(claims).toContainEqual({ status: "rejected", reason: expect.objectContaining({ code: 32030 }) });
   });
 
+  test("are loaded with `ignore` past duplicates, but not past a value that is too long", async () => {
+    await using dump = createDumpUnit(world, config({ mode: "dump" }, "-T 'd.keyless,d.o/d.d %'"));
+    await dump.run(never);
+    const usual = config({ mode: "load" });
+    const loadInto = async (type: string) => {
+      await target.sql(`DROP DATABASE IF EXISTS dm_meta; DROP DATABASE IF EXISTS d; CREATE DATABASE d CHARACTER SET utf8mb4;
+        CREATE TABLE d.keyless (a INT, b ${type}); CREATE TABLE d.\`o/d.d %\` (id INT PRIMARY KEY, v VARCHAR(50)) SELECT 1 id, 'own' v`);
+      const loader = { ...usual.loader, onDuplicateLogical: "ignore" as const };
+      await using load = createLoadUnit(world, { ...usual, loader }, { worker: "w" });
+      await load.run(never);
+    };
+    await expect(loadInto("VARCHAR(2)")).rejects.toThrow(/too long/);
+    await loadInto("TEXT");
+    expect(await target.sql("SELECT COUNT(*) n, MIN(v) v FROM d.`o/d.d %`")).toEqual([{ n: "3000", v: "own" }]);
+    await target.sql("DROP DATABASE dm_meta; DROP DATABASE d");
+  });
+
   test("are loaded again into a table that has lost its rows", async () => {
     await dumpAnew();
     await loadAll();

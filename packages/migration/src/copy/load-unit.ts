@@ -50,7 +50,7 @@ import {
 import { commitRows } from "./merged-rows.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
 import { insertRefusal, listedColumns } from "./refuse-values.ts";
-import { insertVerb } from "./row-writer.ts";
+import { insertTail, insertVerb } from "./row-writer.ts";
 import { nextNumberOf, type SourceSchema } from "./source.ts";
 import {
   createSchema,
@@ -426,6 +426,7 @@ class LoadUnit implements Unit {
       !hasLongTimestamps(target) &&
       table.place.definition.columns.some(({ type }) => type.name === "timestamp");
     const refuse = insertRefusal({ flavor: this.#flavor, target }, table.definition, table.place.definition);
+    const tail = insertTail(this.#config, table.place, false);
     const knownNames = new Set([bytesOf(table.table), table.writtenName]);
     let statements: string[] = [];
     let size = 0;
@@ -470,7 +471,7 @@ class LoadUnit implements Unit {
         }
         refuse?.(text);
         await this.#pace?.(signal);
-        statements.push(sql);
+        statements.push(sql + tail);
         size += sql.length;
         if (size >= transactionBytes) await commit(begin + endOffset);
         if (this.#stopping && size === 0) return;

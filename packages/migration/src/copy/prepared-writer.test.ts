@@ -46,7 +46,7 @@ async function write(
   options: { bytesMax?: number; refuse?: MysqlServerError } = {},
 ) {
   const { log, connection } = recorder(options.refuse);
-  const shape: PreparedShape = { head: "I ", columns: 1, constants: [], rowsPerStatement: rows };
+  const shape: PreparedShape = { head: "I ", tail: "", columns: 1, constants: [], rowsPerStatement: rows };
   const encoder = createRowEncoder([{ kind: "quoted", introducer: "" }], { format: "sql", constants: [], head: "I ", pieceBytes: 100 });
   let counted = 0;
   async function* given() {
@@ -89,7 +89,7 @@ test("a connection keeps few statements, and closes the one that was not used fo
   const { log, connection } = recorder();
   const statements = new PreparedStatements();
   for (const rows of [1, 2, 3, 4, 1, 5, 6])
-    await statements.get(connection, { head: "I ", columns: 1, constants: [], rowsPerStatement: rows }, never);
+    await statements.get(connection, { head: "I ", tail: "", columns: 1, constants: [], rowsPerStatement: rows }, never);
   expect(log).toEqual(["close 2", "close 3"]);
 });
 

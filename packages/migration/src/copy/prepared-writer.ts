@@ -20,6 +20,8 @@ import type { RowEncoder } from "./core/encode-rows.ts";
 export interface PreparedShape {
   /** `REPLACE INTO … VALUES `. It becomes INSERT when another shard joins the table. */
   head: ByteString;
+  /** What follows the rows. */
+  tail: ByteString;
   /** Values that come with each row. */
   readonly columns: number;
   /** Literals that follow them. */
@@ -50,12 +52,12 @@ export class PreparedStatements {
   async get(connection: Connection, shape: PreparedShape, signal: AbortSignal): Promise<PreparedStatement | null> {
     let statements = this.#known.get(connection);
     if (statements === undefined) this.#known.set(connection, (statements = new Map()));
-    const key = `${shape.rowsPerStatement} ${shape.head}`;
+    const key = `${shape.rowsPerStatement} ${shape.head}${shape.tail}`;
     let statement = statements.get(key);
     if (statement === undefined) {
       const row = `(${[...Array<string>(shape.columns).fill("?"), ...shape.constants].join(",")})`;
       try {
-        statement = await connection.prepare(shape.head + Array<string>(shape.rowsPerStatement).fill(row).join(","), signal);
+        statement = await connection.prepare(shape.head + Array<string>(shape.rowsPerStatement).fill(row).join(",") + shape.tail, signal);
       } catch (error) {
         if (error instanceof MysqlServerError) return null; // too many of them on this server, or a proxy that knows none
         throw error;

@@ -5,8 +5,9 @@
  *   LOAD DATA LOCAL       about half of it; only where no column needs more than its bytes, and not after a warning
  *   text                  always
  */
-import type { ByteString, Connection, RowPacketBatch } from "@skein/mysql";
+import { type ByteString, type Connection, isRowEnd, isRowStart, quoteIdentifier, type RowPacketBatch } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { bytesOf } from "../target/core/meta-tables.ts";
 import type { CopyRun, TableReading } from "./copy-run.ts";
 import { createRowEncoder, type RowEncoder } from "./core/encode-rows.ts";
 import { type PreparedStatements, writePrepared } from "./prepared-writer.ts";
@@ -64,13 +65,17 @@ async function load(
   if (result.warnings > 0) throw new LoadWarnings();
 }
 
-export function insertVerb(
-  { loader }: SubtaskConfig,
-  place: TargetTablePlace,
-  isProtected: boolean,
-): "REPLACE" | "INSERT" | "INSERT IGNORE" {
-  if (place.takesOnlyInserts || isProtected) return "INSERT";
-  return ({ "": "REPLACE", replace: "REPLACE", error: "INSERT", ignore: "INSERT IGNORE" } as const)[loader.onDuplicateLogical];
+export function insertVerb({ loader }: SubtaskConfig, place: TargetTablePlace, isProtected: boolean): "REPLACE" | "INSERT" {
+  return !place.takesOnlyInserts && !isProtected && ["", "replace"].includes(loader.onDuplicateLogical) ? "REPLACE" : "INSERT";
+}
+
+/** What follows the rows. It ignores duplicates only, whereas INSERT IGNORE would also drop or cut rows that the target refuses. */
+export function insertTail({ loader }: SubtaskConfig, place: TargetTablePlace, isProtected: boolean): ByteString {
+  if (loader.onDuplicateLogical !== "ignore" || place.takesOnlyInserts || isProtected) return "";
+  const column = place.definition.columns.find((each) => each.generated === undefined && !isRowStart(each) && !isRowEnd(each));
+  if (column === undefined) return "";
+  const name = quoteIdentifier(bytesOf(column.name));
+  return ` ON DUPLICATE KEY UPDATE ${name} = ${name}`;
 }
 
 export function insertHead({ config }: CopyRun, place: TargetTablePlace, isProtected: boolean): ByteString {
@@ -82,6 +87,7 @@ export function textEncoder(run: CopyRun, place: TargetTablePlace, constants: re
     format: "sql",
     constants,
     head: insertHead(run, place, isProtected),
+    tail: insertTail(run.config, place, isProtected),
     pieceBytes: run.limits.statementBytes,
   });
 }

@@ -3,7 +3,7 @@ import type { ByteString } from "@skein/mysql";
 import { type CopyRun, type CopyTable, constantsOf, type TableReading } from "./copy-run.ts";
 import { type Chunk, type ChunkKey, isDense, rowsPerChunk } from "./core/chunk-plan.ts";
 import { type PreparedShape, rowsPerStatement } from "./prepared-writer.ts";
-import { insertHead } from "./row-writer.ts";
+import { insertHead, insertTail } from "./row-writer.ts";
 import type { TargetTablePlace } from "./structures.ts";
 
 const defaultChunkRowsMax = 200_000;
@@ -32,7 +32,9 @@ export function planReading(run: CopyRun, table: CopyTable, text: string, key: C
 
 export function protect(run: CopyRun, reading: TableReading): void {
   reading.isProtected = true;
-  if (reading.prepared !== null) reading.prepared.head = insertHead(run, reading.place, true);
+  if (reading.prepared === null) return;
+  reading.prepared.head = insertHead(run, reading.place, true);
+  reading.prepared.tail = insertTail(run.config, reading.place, true);
 }
 
 /** Sizes the next chunks from this one's rows and bytes. */
@@ -53,6 +55,7 @@ function preparedShape(run: CopyRun, place: TargetTablePlace, constants: readonl
   const columns = place.columns.encoded.length;
   return {
     head: insertHead(run, place, false),
+    tail: insertTail(run.config, place, false),
     columns,
     constants,
     rowsPerStatement: rowsPerStatement(columns, meanRowBytes, run.limits.statementBytes),
