@@ -1,9 +1,9 @@
 /** The settings of `mydumpers` that choose tables and rows, tried on the source at hand. */
 import { type Connection, quoteTable } from "@skein/mysql";
-import { askedTables, parseExtraArguments } from "../copy/core/extra-args.ts";
-import { knowsZone, whereOf } from "../copy/row-condition.ts";
+import { askedTables, parseExtraArguments, whereOf } from "../copy/core/extra-args.ts";
 import { zoneOffset } from "../expression/core/local-time.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
+import { knowsZone } from "../live/servers.ts";
 import type { CheckProblem } from "./core/report.ts";
 import { refusalOf } from "./own-sql.ts";
 import type { Source } from "./source-facts.ts";

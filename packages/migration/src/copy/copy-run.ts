@@ -1,6 +1,6 @@
 /** Shared state of a running copy: its tables, its target and their recorded progress. */
 import type { World } from "@skein/base";
-import { type ByteString, type Position, quoteByteString } from "@skein/mysql";
+import { type ByteString, type Position, quoteByteString, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Route, Router } from "../filter/core/router.ts";
 import type { TaskSubtasks } from "../shard/key-collisions.ts";
@@ -16,6 +16,8 @@ import type { RowCondition } from "./row-condition.ts";
 import type { SharedSnapshot } from "./shared-snapshot.ts";
 import type { SourceDefinition } from "./source.ts";
 import type { TargetTablePlace } from "./structures.ts";
+
+export const restartsMax = 10;
 
 export interface CopyLimits {
   /** Size of a chunk, and therefore of a target transaction. */
@@ -37,7 +39,7 @@ export interface CopyRun {
   /** First columns that foreign keys refer to, by `referenceKey`. */
   readonly referenced: Set<string>;
   readonly router: Router;
-  readonly tables: readonly CopyTable[];
+  readonly tables: CopyTable[];
   /** Condition of the user on every table's rows. */
   readonly where: RowCondition | null;
   /** LOAD DATA may be used where it is exact. */
@@ -67,6 +69,8 @@ export interface CopyTable {
   bytes: number;
   /** How often its structure changed under the copy. */
   restarts: number;
+  /** Its copied definition, if that stands in the way of another table's foreign key. */
+  outdated?: TableDefinition;
   /** The target's table as its rows are written for; set when its copy begins or continues. */
   place?: TargetTablePlace;
   /** How its rows are read and written; null until it is read in chunks. */

@@ -12,7 +12,7 @@
  */
 
 import { type CodedError, TaskGroup, type World } from "@skein/base";
-import { formatPosition, type Position } from "@skein/mysql";
+import { type Connection, formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
@@ -24,23 +24,24 @@ import { listWarnings } from "../target/row-warning-store.ts";
 import { openTarget, type Target } from "../target/target.ts";
 import type { Blocker, LoadStatus, Pace, TableProgress, Unit, UnitStatus } from "../unit.ts";
 import { copyChunk, cutChunk } from "./copy-chunk.ts";
-import { claimPlans } from "./copy-plans.ts";
 import { type CopyRun, type CopyTable, move, saveWhole, type TableReading } from "./copy-run.ts";
-import { createCopyStore, createCopyTables, saveAll } from "./copy-store.ts";
-import { askedTables, type Consistency, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
+import { type CopyTableRow, createCopyStore, createCopyTables } from "./copy-store.ts";
+import { argumentsOf, askedTables, type Consistency } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { nextWork } from "./core/table-state.ts";
 import { momentWarnings, readStorage } from "./one-moment.ts";
 import { createAdmission, readLandmark } from "./other-server.ts";
 import { PreparedStatements } from "./prepared-writer.ts";
+import { registerTables } from "./register-tables.ts";
 import { followRenamedParents } from "./renamed-parents.ts";
 import { parkReplacedTables } from "./replaced-tables.ts";
-import { readRowCondition, whereOf } from "./row-condition.ts";
+import { readRowCondition } from "./row-condition.ts";
+import { replacesDuplicates } from "./row-writer.ts";
 import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tables.ts";
-import { isUnlogged, listTables, lowWatermark, type SourceTable } from "./source.ts";
+import { isUnlogged, lowWatermark } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
-import { linkForeignKeys, targetName } from "./structures.ts";
-import { createEmptySchemas, forgetEmptiedTables, forgetTable } from "./table-place.ts";
+import { linkForeignKeys } from "./structures.ts";
+import { copyAgain, forgetEmptiedTables } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 import { refuseUnlogged } from "./unlogged-writes.ts";
 
@@ -208,6 +209,7 @@ class CopyUnit implements Unit {
     const writer = this.#options.writer ?? "auto";
     const source = await control.get();
     const { flavor } = source;
+    const { filter, router } = this.#options.selection ?? selectionOf(config);
     const run: CopyRun = {
       world: this.#world,
       config,
@@ -221,12 +223,12 @@ class CopyUnit implements Unit {
       flavor,
       referenced: new Set(),
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
-      router: (this.#options.selection ?? selectionOf(config)).router,
+      router,
       tables: this.#tables,
       where: await sourceWork(() => readRowCondition(source, config, this.#world.clock.nowMs(), signal), signal),
       canPrepare: writer === "auto" && !target.isTiDB, // it plans a prepared statement again for each execution
       wantsOneMoment: config.mode === "full" && asked.consistency === null,
-      canLoad: writer !== "insert" && ["", "replace"].includes(config.loader.onDuplicateLogical) && (await takesLocalFiles(target, signal)),
+      canLoad: writer !== "insert" && replacesDuplicates(config) && (await takesLocalFiles(target, signal)),
       count: (table, rows, bytes) => {
         table.rows += rows;
         table.bytes += bytes;
@@ -242,13 +244,14 @@ class CopyUnit implements Unit {
     /** Every table that was there at this position is known. */
     let end: Position | null = null;
     for (let round = 0; ; round++) {
-      const present = await this.#register(run, control, asked, signal);
+      const known = await run.store.tables(signal);
+      await this.#findBegin(run, await control.get(), known, signal);
+      const present = await registerTables(run, await control.get(), known, askedTables(asked, filter), signal);
       if (config.mode !== "full") refuseUnlogged(this.#begin as Position, this.#tables);
       if (round === 0) await forgetEmptiedTables(run, signal);
-      if (end !== null && config.mode !== "full") {
-        const { filter } = this.#options.selection ?? selectionOf(config);
+      for (const table of this.#tables) if (table.outdated === table.row.definition) await copyAgain(run, table, signal);
+      if (end !== null && config.mode !== "full")
         await parkReplacedTables(run, { connection: await control.get(), begin: this.#begin ?? end, filter }, signal);
-      }
       const snapshots = await planSnapshots(run, await control.get(), asked.consistency, signal);
       if (end !== null && this.#tables.every(({ state }) => state.kind === "finished")) {
         for (const table of this.#tables) {
@@ -316,72 +319,19 @@ class CopyUnit implements Unit {
     return this.#target;
   }
 
-  /** Puts tables that are not known yet into the list. Returns all that the source has now. */
-  async #register(run: CopyRun, control: SourceLink, asked: DumperArguments, signal: AbortSignal): Promise<SourceTable[]> {
-    const { target, store } = run;
-    const connection = await control.get();
-    let known = await store.tables(signal);
+  /** Fixes the position at which the copy begins, unless an earlier run has. */
+  async #findBegin(run: CopyRun, connection: Connection, known: readonly CopyTableRow[], signal: AbortSignal): Promise<void> {
     const begin = known.find(({ schema }) => schema === "");
     this.#landmark = begin?.landmark;
-    if (begin === undefined) {
-      const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
-      if (this.#config.mode !== "full" && isUnlogged(low)) throw dmErrors.emptyMasterStatus([]);
-      this.#begin = low;
-      this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, connection, low, signal), signal);
-      await saveWhole(run, low, low, this.#landmark);
-    } else this.#begin = begin.low;
-    const filter = askedTables(asked, (this.#options.selection ?? selectionOf(this.#config)).filter);
-    const listed = await sourceWork(() => listTables(connection, signal, { withEstimates: true }), signal);
-    // Other families have no sequences.
-    const takesSequences = run.flavor === "mariadb" && target.flavor === "mariadb" && !target.isTiDB;
-    const wanted = listed.filter(
-      ({ schema, table, kind }) => filter.tableAllowed(schema, table) && (kind !== "sequence" || takesSequences),
-    );
-    await createEmptySchemas(run, wanted, filter, connection, signal);
-    const fresh = wanted.filter(({ schema, table }) => !known.some((row) => row.schema === schema && row.table === table));
-    await saveAll(
-      target,
-      fresh.map(({ schema, table }) => store.registerTable(schema, table)),
-    );
-    if (fresh.length > 0) known = await store.tables(signal);
-    // The task may have been started again with fewer tables. Their progress stays, in case they return.
-    known = known.filter(({ schema, table }) => schema !== "" && filter.tableAllowed(schema, table));
-    // Reported before any row is written, including for tables started by an earlier worker.
-    const routes = new Map(
-      known.map(({ schema, table }) => {
-        const to = run.router.route(schema, table);
-        return [targetName(to), to];
-      }),
-    );
-    await saveAll(
-      target,
-      [...routes.values()].map((to) => store.registerTarget(to.schema, to.table)),
-    );
-    const formerCount = this.#tables.length;
-    for (const row of known) {
-      if (this.#tables.some((table) => table.schema === row.schema && table.table === row.table)) continue;
-      const facts = listed.find(({ schema, table }) => schema === row.schema && table === row.table);
-      this.#tables.push({
-        schema: row.schema,
-        table: row.table,
-        kind: facts?.kind ?? "table",
-        route: run.router.route(row.schema, row.table),
-        rowsEstimate: facts?.rowsEstimate ?? row.rows,
-        bytesEstimate: facts?.bytesEstimate ?? row.bytes,
-        createdAt: facts?.createdAt ?? "",
-        row,
-        state: { kind: row.state === "finished" || row.state === "gone" ? "finished" : "parked" },
-        rows: row.rows,
-        bytes: row.bytes,
-        restarts: 0,
-        reading: null,
-        snapshot: null,
-        readIn: null,
-      });
+    if (begin !== undefined) {
+      this.#begin = begin.low;
+      return;
     }
-    const planned = this.#tables.slice(formerCount).map((of) => ({ ...of, of, hasRows: of.rows > 0 }));
-    await claimPlans(target, planned, { where: whereOf(run.config), forget: ({ of }, hasMoved) => forgetTable(run, of, hasMoved) }, signal);
-    return listed;
+    const low = await sourceWork(() => lowWatermark(this.#world, connection, signal), signal);
+    if (this.#config.mode !== "full" && isUnlogged(low)) throw dmErrors.emptyMasterStatus([]);
+    this.#begin = low;
+    this.#landmark = await sourceWork(() => readLandmark(this.#world, this.#config, connection, low, signal), signal);
+    await saveWhole(run, low, low, this.#landmark);
   }
 
   /**
@@ -448,14 +398,6 @@ class CopyUnit implements Unit {
         resolve();
       });
     });
-  }
-}
-
-function argumentsOf(config: SubtaskConfig): DumperArguments {
-  try {
-    return parseExtraArguments(config.dumper.extraArgs);
-  } catch (error) {
-    throw dmErrors.dumpRun([(error as Error).message], error);
   }
 }
 

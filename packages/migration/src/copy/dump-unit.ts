@@ -4,7 +4,7 @@ import { TaskGroup, type World } from "@skein/base";
 import { type Connection, type Position, quoteIdentifier } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
-import { dmErrors, isServerFault } from "../errors.ts";
+import { isServerFault } from "../errors.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
 import { createdSecondsOf, readSourceLog } from "../relay/source-log.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
@@ -15,14 +15,14 @@ import { copyColumns } from "./core/columns.ts";
 import { withFloatDefaults, withReferenceSystems } from "./core/create-text.ts";
 import { dataSummary, dumpFileName, formatMetadata } from "./core/dump-files.ts";
 import { createRowEncoder } from "./core/encode-rows.ts";
-import { askedTables, type DumperArguments, parseExtraArguments } from "./core/extra-args.ts";
+import { argumentsOf, askedTables, type DumperArguments } from "./core/extra-args.ts";
 import { etaSeconds, openTotal, RateMeter } from "./core/rate.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
 import { refuseChangedTables } from "./dump-changes.ts";
 import type { DumpFolder, DumpWriter } from "./dump-folder.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
 import { openDumpFolder } from "./open-dump-folder.ts";
-import { readRowCondition, streamWhere } from "./row-condition.ts";
+import { type RowCondition, readRowCondition, streamWhere } from "./row-condition.ts";
 import { openSnapshot } from "./snapshot.ts";
 import {
   endOfLog,
@@ -109,12 +109,7 @@ class DumpUnit implements Unit {
   async #dump(signal: AbortSignal): Promise<void> {
     const { clock } = this.#world;
     using folder = await openDumpFolder(this.#world, this.#config, signal);
-    let asked: DumperArguments;
-    try {
-      asked = parseExtraArguments(this.#config.dumper.extraArgs);
-    } catch (error) {
-      throw dmErrors.dumpRun([(error as Error).message], error);
-    }
+    const asked = argumentsOf(this.#config);
     await folder.claim(this.#config.sourceId);
     const started = timeText(clock.nowMs());
     const filter = askedTables(asked, createTableFilter(this.#config.blockAllowList, this.#config));
@@ -141,13 +136,14 @@ class DumpUnit implements Unit {
       const text = `${fileHead}CREATE DATABASE ${quoteIdentifier(schema)} DEFAULT CHARACTER SET ${charset ?? "utf8mb4"} COLLATE ${collation ?? "utf8mb4_general_ci"};\n`;
       await folder.write(dumpFileName({ kind: "schema", schema }), text);
     }
+    const where = await readRowCondition(control, this.#config, clock.nowMs(), signal);
     const waiting = [...this.#tables];
     await using group = new TaskGroup(signal);
     for (const connection of snapshot.connections) {
       group.spawn(async (inner) => {
         for (let table = waiting.shift(); table !== undefined; table = waiting.shift()) {
           await this.#pace?.(inner);
-          await this.#dumpTable(connection, folder, table, asked, inner);
+          await this.#dumpTable(connection, folder, table, asked, where, inner);
           this.#completed++;
         }
       });
@@ -182,6 +178,7 @@ class DumpUnit implements Unit {
     folder: DumpFolder,
     { schema, table, kind }: SourceTable,
     asked: DumperArguments,
+    where: RowCondition | null,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock } = this.#world;
@@ -192,7 +189,6 @@ class DumpUnit implements Unit {
     await folder.write(dumpFileName({ kind: "table", schema, table }), `${fileHead}SET FOREIGN_KEY_CHECKS=0;\n${create};\n`);
     if (kind === "merge") return; // its rows are those of other tables
     this.#hasOtherEngines ||= kind === "table" && ignoresSnapshots(source.definition);
-    const where = await readRowCondition(connection, this.#config, clock.nowMs(), signal);
     const columns = copyColumns(source.definition, null, [], { isJsonExact: hasJsonTable(connection), isInAnyZone: where !== null });
     if ("missing" in columns) return;
     const encoder = createRowEncoder(columns.encoded, {

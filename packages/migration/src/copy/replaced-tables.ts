@@ -2,9 +2,9 @@
  * Log rotation gives the name of a copied table to a new one (`RENAME TABLE u TO u_old, n TO u`). Replication cannot follow that during the
  * copy, since it has no rows of `n`. So `u` is copied again. A rename that is missed here stops replication with 36061.
  */
-import { type Connection, comparePositions, type Position, type QueryEvent, quoteTable, type StatementOutline } from "@skein/mysql";
+import { type Connection, comparePositions, type Position, type QueryEvent, type StatementOutline } from "@skein/mysql";
 import { endpointOf } from "../endpoint.ts";
-import { dmErrors, isServerFault } from "../errors.ts";
+import { isServerFault } from "../errors.ts";
 import { createEventFilter } from "../filter/core/event-filter.ts";
 import { createOnlineTables, type OnlineTables } from "../filter/core/online-ddl.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
@@ -16,10 +16,8 @@ import { LogHistory } from "../sync/log-history.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
 import { isSignedCreate, isToolTrigger } from "../sync/tool-runs.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { storeWarning } from "../target/row-warning-store.ts";
-import { type CopyRun, type CopyTable, isMerged, move } from "./copy-run.ts";
-import { clearTable } from "./table-place.ts";
-import { restartsMax } from "./table-steps.ts";
+import { type CopyRun, type CopyTable, isMerged, restartsMax } from "./copy-run.ts";
+import { copyAgain } from "./table-place.ts";
 
 /** Parks the finished tables that were replaced since `begin`. Every table is parked or finished before. */
 export async function parkReplacedTables(
@@ -45,16 +43,8 @@ export async function parkReplacedTables(
     if (!isServerFault(error)) throw error;
     world.log.warn("the copy could not look for renamed tables", { task: config.name, source: config.sourceId, error });
   }
-  for (const table of replaced) {
-    if (++table.restarts > restartsMax || (await isMerged(run, table, signal))) continue;
-    // Its old rows go without a statement that a filter could judge.
-    if (eventFilter.hasRulesFor(table.schema, table.table)) {
-      const name = quoteTable(table.schema, table.table);
-      await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
-    }
-    await clearTable(run, table, signal);
-    move(table, { kind: "park" });
-  }
+  for (const table of replaced)
+    if (table.restarts < restartsMax && !(await isMerged(run, table, signal))) await copyAgain(run, table, signal);
 }
 
 /** The binlog of a long copy is large, so it is read only if a table has come or gone since its first event. */

@@ -5,17 +5,14 @@
 import type { ByteString, Connection, RowPacketBatch } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { zoneOffset } from "../expression/core/local-time.ts";
+import { knowsZone } from "../live/servers.ts";
 import { bytesOf, textLiteral } from "../target/core/meta-tables.ts";
-import { parseExtraArguments } from "./core/extra-args.ts";
+import { whereOf } from "./core/extra-args.ts";
 
 export interface RowCondition {
   readonly sql: ByteString;
   /** As SQL. */
   readonly zone: string;
-}
-
-export function whereOf({ dumper }: SubtaskConfig): string {
-  return parseExtraArguments(dumper.extraArgs).where || dumper.where;
 }
 
 /** Null if all rows are wanted. */
@@ -31,12 +28,6 @@ export async function readRowCondition(
   if (timezone === "") return { sql, zone: "@@global.time_zone" };
   const offset = (await knowsZone(source, timezone, signal)) ? null : zoneOffset(timezone, Math.floor(nowMs / 1000));
   return { sql, zone: textLiteral(offset ?? timezone) };
-}
-
-/** Names need the server's time zone tables. */
-export async function knowsZone(server: Connection, zone: string, signal: AbortSignal): Promise<boolean> {
-  const { rows } = await server.query(`SELECT CONVERT_TZ('2000-01-01 00:00:00', '+00:00', ${textLiteral(zone)})`, signal);
-  return rows[0]?.[0] != null;
 }
 
 /** Runs a SELECT that contains the condition, if there is one. The rest of it must not depend on the time zone. */

@@ -65,8 +65,12 @@ async function load(
   if (result.warnings > 0) throw new LoadWarnings();
 }
 
-export function insertVerb({ loader }: SubtaskConfig, place: TargetTablePlace, isProtected: boolean): "REPLACE" | "INSERT" {
-  return !place.takesOnlyInserts && !isProtected && ["", "replace"].includes(loader.onDuplicateLogical) ? "REPLACE" : "INSERT";
+export function replacesDuplicates({ loader }: SubtaskConfig): boolean {
+  return loader.onDuplicateLogical === "" || loader.onDuplicateLogical === "replace";
+}
+
+export function insertVerb(config: SubtaskConfig, place: TargetTablePlace, isProtected: boolean): "REPLACE" | "INSERT" {
+  return !place.takesOnlyInserts && !isProtected && replacesDuplicates(config) ? "REPLACE" : "INSERT";
 }
 
 /** What follows the rows. It ignores duplicates only, whereas INSERT IGNORE would also drop or cut rows that the target refuses. */

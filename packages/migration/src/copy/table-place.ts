@@ -2,13 +2,17 @@
 import { isCodedError } from "@skein/base";
 import { type Connection, type Position, quoteTable } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
+import { createEventFilter } from "../filter/core/event-filter.ts";
 import type { TableFilter } from "../filter/core/table-filter.ts";
+import { hasRows } from "../live/servers.ts";
 import { asksForOtherTable } from "../next-step.ts";
+import { storeWarning } from "../target/row-warning-store.ts";
 import { refusalIn } from "../target/target-errors.ts";
 import { type CopyRun, type CopyTable, isMerged, move, referenceKey, saveRow, sharing } from "./copy-run.ts";
 import { ignoresSnapshots } from "./core/row-rules.ts";
 import { emptiedTables } from "./emptied-tables.ts";
 import { exactFloatDefaults } from "./float-defaults.ts";
+import { markOutdatedNeighbours, misfitKeyErrors } from "./outdated-neighbours.ts";
 import { listSchemas, nextNumberOf, readSchema, referenceSystems, type SourceDefinition } from "./source.ts";
 import { sourceWork } from "./source-link.ts";
 import {
@@ -56,14 +60,14 @@ export async function leaveToUser(run: CopyRun, table: CopyTable, signal: AbortS
   await saveRow(run, table, { isTargetOurs: false });
 }
 
-/** The target table, created if missing. */
+/** The target table, created if missing. Null if other tables have to be copied again first. */
 export async function makePlace(
   run: CopyRun,
   table: CopyTable,
   source: SourceDefinition,
   connection: Connection,
   signal: AbortSignal,
-): Promise<TargetTablePlace> {
+): Promise<TargetTablePlace | null> {
   const schema = await sourceWork(() => readSchema(connection, table.schema, signal), signal);
   await createSchema(run.target, table.route.schema, schema, run.flavor, signal);
   // A foreign key needs its parent's index from the start.
@@ -90,22 +94,26 @@ export async function makePlace(
     if (!takenNameErrors.has(refusalIn(error)?.errno ?? 0) || !(await freeNames(run, table, source.definition, signal))) throw error;
     return await prepare();
   });
-  table.place = await preparing.catch(async (error: unknown) => {
+  const place = await preparing.catch(async (error: unknown) => {
     // The user may create it now, and a resumed copy must not drop that.
     if (isCodedError(error) && table.row.isTargetOurs && (await readTargetTable(run.target, table.route, signal)) === null)
       await saveRow(run, table, { isTargetOurs: false });
+    const isMisfit = misfitKeyErrors.has(refusalIn(error)?.errno ?? 0);
+    if (isMisfit && (await markOutdatedNeighbours(run, table, source.definition, connection, signal))) return null;
     throw error;
   });
+  if (place === null) return null;
+  table.place = place;
   // The caller saves it with the watermarks, before the first row is written.
-  const isUsers = !table.place.isNew && !table.row.isTargetOurs;
-  table.row = { ...table.row, hadRows: isUsers && (await hasRows(run, table, signal)) };
-  return table.place;
+  const isUsers = !place.isNew && !table.row.isTargetOurs;
+  table.row = { ...table.row, hadRows: isUsers && (await isFilled(run, table, signal)) };
+  return place;
 }
 
 /** Rows from before the copy, or more than it has committed, as when another task merges into the table. */
 async function hasOthersRows(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<boolean> {
   const { hadRows, isTargetOurs, state } = table.row;
-  if (hadRows === true && !isTargetOurs) return await hasRows(run, table, signal);
+  if (hadRows === true && !isTargetOurs) return await isFilled(run, table, signal);
   const found = state === "copying" ? await readTargetTable(run.target, table.route, signal) : null;
   // Other engines keep the rows of a chunk that was not committed.
   if (found === null || ignoresSnapshots(found.definition)) return false;
@@ -142,8 +150,20 @@ export async function clearTable(run: CopyRun, table: CopyTable, signal: AbortSi
   table.bytes = 0;
 }
 
-async function hasRows({ target }: CopyRun, { route }: CopyTable, signal: AbortSignal): Promise<boolean> {
-  return (await target.queryTable(`SELECT 1 FROM ${targetName(route)} LIMIT 1`, signal)).rows.length > 0;
+function isFilled({ target }: CopyRun, { route }: CopyTable, signal: AbortSignal): Promise<boolean> {
+  return hasRows({ query: (sql) => target.queryTable(sql, signal) }, targetName(route), signal);
+}
+
+/** Parks a finished table, so that the next round copies it from the start. */
+export async function copyAgain(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
+  table.restarts++;
+  // Its old rows go without a statement that a filter could judge.
+  if (createEventFilter(run.config.filters, run.config).hasRulesFor(table.schema, table.table)) {
+    const name = quoteTable(table.schema, table.table);
+    await storeWarning(run, `${name} copied anew`, dmErrors.copiedPastFilters([name]), signal);
+  }
+  await clearTable(run, table, signal);
+  move(table, { kind: "park" });
 }
 
 /** Starts a table again that has no rows in the target. If it `hasMoved`, the target's table is not the one that the copy made. */

@@ -3,7 +3,7 @@
 import type { Connection, Position } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { hasLongTimestamps } from "../sync/server-defaults.ts";
-import { type CopyRun, type CopyTable, move, saveRow, type TableSnapshot } from "./copy-run.ts";
+import { type CopyRun, type CopyTable, move, restartsMax, saveRow, type TableSnapshot } from "./copy-run.ts";
 import { chunkKey, remainingStretches } from "./core/chunk-plan.ts";
 import { lostDigits } from "./core/lost-digits.ts";
 import { needsOneMoment } from "./core/row-rules.ts";
@@ -14,7 +14,6 @@ import { clearTable, finishTable, leaveToUser, makePlace, markGone } from "./tab
 import { planReading } from "./table-reading.ts";
 import { copyWhole } from "./whole-table.ts";
 
-export const restartsMax = 10;
 const beginTriesMax = 100;
 
 /** Watermark, structure and target table; then it is read in chunks. */
@@ -38,6 +37,7 @@ export async function beginTable(run: CopyRun, table: CopyTable, link: SourceLin
   // It was changed since the snapshots were planned.
   if (key === null || needsOneMoment(before.definition, true)) return move(table, { kind: "park" });
   const place = await makePlace(run, table, before, connection, signal);
+  if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, { state: "copying", low, high: null, definition: before.definition, isTargetOurs });
   table.reading = planReading(run, table, before.text, key, place);
@@ -93,6 +93,7 @@ async function copyOther(
   signal: AbortSignal,
 ): Promise<void> {
   const place = await makePlace(run, table, source, connection, signal);
+  if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, { state: "copying", low, high: null, definition: source.definition, isTargetOurs });
   if (table.kind === "sequence") {
@@ -120,6 +121,7 @@ export async function beginInSnapshot(
   table.readIn = shared.isExact ? shared : null;
   const { definition, text } = source;
   const place = await makePlace(run, table, source, await link.get(), signal);
+  if (place === null) return move(table, { kind: "park" });
   const isTargetOurs = place.isNew || table.row.isTargetOurs;
   await saveRow(run, table, {
     state: "copying",

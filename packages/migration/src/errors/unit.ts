@@ -376,7 +376,7 @@ export const unitErrors = {
   ),
   copiedPastFilters: syncUnit(
     36178,
-    (table: string) => `${table} was renamed or replaced during the copy, and is copied anew without regard to its filters`,
+    (table: string) => `${table} was renamed, replaced or altered during the copy, and is copied anew without regard to its filters`,
     "Please check that the target has the tables, columns and rows that you intend under the old and the new name, then use `validation clear-warnings`.",
     { level: "medium" },
   ),

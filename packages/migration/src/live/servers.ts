@@ -3,6 +3,7 @@ import type { World } from "@skein/base";
 import { type Connection, MysqlServerError, openConnection, quoteTable } from "@skein/mysql";
 import type { DbConfig, SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
+import { textLiteral } from "../target/core/meta-tables.ts";
 
 export const connect = (world: World, server: DbConfig, signal: AbortSignal): Promise<Connection> =>
   openConnection(world, endpointOf(server), { mode: "text", signal });
@@ -23,6 +24,12 @@ export async function rowsIfThere(connection: Pick<Connection, "query">, sql: st
 /** `from` is a quoted table with an optional condition. */
 export async function hasRows(server: Pick<Connection, "query">, from: string, signal: AbortSignal): Promise<boolean> {
   return (await rowsIfThere(server, `SELECT 1 FROM ${from} LIMIT 1`, signal))?.length === 1;
+}
+
+/** Names need the server's time zone tables. */
+export async function knowsZone(server: Pick<Connection, "query">, zone: string, signal: AbortSignal): Promise<boolean> {
+  const { rows } = await server.query(`SELECT CONVERT_TZ('2000-01-01 00:00:00', '+00:00', ${textLiteral(zone)})`, signal);
+  return rows[0]?.[0] != null;
 }
 
 const answerMsMax = 5000;

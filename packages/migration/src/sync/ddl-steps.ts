@@ -6,7 +6,7 @@
  *   record (place, step, before) → DDL in the target → … → checkpoint after the statement
  */
 
-import { type QueryEvent, quoteTable } from "@skein/mysql";
+import { type Position, type QueryEvent, quoteTable } from "@skein/mysql";
 import { classifyTargetErrno } from "../target/core/classify.ts";
 import { bytesOf, metaTableOptions, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
@@ -48,7 +48,12 @@ export function statementKey({ end: { file, offset, gtidSet } }: QueryEvent): st
   return gtidSet === null ? `${file}:${offset}` : gtidSet.toString();
 }
 
+/** Removes what has made the target refuse a step of the statement that ends there. Returns whether there was anything. */
+export type MakeWay = (error: unknown, tables: readonly PlaceName[], end: Position, signal: AbortSignal) => Promise<boolean>;
+
 export class DdlSteps {
+  readonly #makeWay: MakeWay;
+  #end: Position | null = null;
   readonly #target: Target;
   readonly #table: string;
   /** The previous run's record; undefined until it is read. */
@@ -57,7 +62,8 @@ export class DdlSteps {
   #next = 0;
   #skipped: number[] = [];
 
-  constructor(target: Target) {
+  constructor(target: Target, makeWay: MakeWay) {
+    this.#makeWay = makeWay;
     this.#target = target;
     this.#table = target.metaTable("ddl_step");
   }
@@ -71,6 +77,7 @@ export class DdlSteps {
   async begin(event: QueryEvent, signal: AbortSignal, part = ""): Promise<void> {
     if (this.#record === undefined) this.#record = await this.#read(signal);
     this.#place = part === "" ? statementKey(event) : `${statementKey(event)} ${part}`;
+    this.#end = event.end;
     this.#next = 0;
     this.#skipped = [];
   }
@@ -96,7 +103,11 @@ export class DdlSteps {
     await save(before);
     const hasRun = async (within: AbortSignal) => !step.isRepeatable && differs(before, await this.#look(step, within));
     try {
-      if (await step.execute(hasRun)) return "ran";
+      const isNew = await step.execute(hasRun).catch(async (error: unknown) => {
+        if (this.#end === null || !(await this.#makeWay(error, step.tables, this.#end, signal))) throw error;
+        return await step.execute(hasRun);
+      });
+      if (isNew) return "ran";
     } catch (error) {
       const refusal = refusalIn(error);
       if (refusal !== null && classifyTargetErrno(refusal.errno) !== "lost" && !(await hasRun(signal))) await save({});

@@ -35,6 +35,7 @@ import { watchDroppedRows } from "./dropped-rows.ts";
 import { warnOfFilteredRows } from "./filtered-rows.ts";
 import { correctGeneratedCreate } from "./generated-create.ts";
 import { warnOfLastingDoubts } from "./lasting-doubts.ts";
+import { dropLaterKeys, restoreLaterKeys } from "./later-keys.ts";
 import { LoggedDdl, parseOwn } from "./logged-ddl.ts";
 import { noteAlteredTables } from "./note-altered.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
@@ -80,7 +81,7 @@ export class DdlHandler {
     };
     const options = { ...given, beforeExecute };
     this.#options = options;
-    this.#steps = new DdlSteps(options.target);
+    this.#steps = new DdlSteps(options.target, (...refused) => dropLaterKeys(options, ...refused));
     this.#zones = new TimeZones(options);
     this.#charsets = new SchemaCharsets(options);
     this.#readBack = new ReadBack(options);
@@ -112,11 +113,21 @@ export class DdlHandler {
     const outcome = await (shards === null
       ? this.#instructed(logged, place.start, null, signal)
       : this.#sharded(shards, logged, place, signal).run());
+    if (outline !== null && treatmentOf(outline).kind === "follow") await this.#restoreKeys(outline, event, signal);
     await noteAlteredTables(this.#options, logged, outcome.changes, signal);
     if (outcome.executed > 0) await warnOfLastingDoubts({ ...this.#options, zones: this.#zones }, outcome.changes, logged, signal);
     // The source's defaults have changed even if the target's have not.
     else if (outline?.what.endsWith("database") === true) this.#charsets.follow(outline.names[0]?.schema ?? event.schema, null);
     return outcome;
+  }
+
+  async #restoreKeys(outline: StatementOutline, { schema: current, end }: QueryEvent, signal: AbortSignal): Promise<void> {
+    const { tables, router } = this.#options;
+    const parents = concernedNames(outline, current)
+      .filter(({ schema, name }) => tables.isCopied(schema, "", end) && tables.wasCopiedBefore(schema, name, end))
+      .map(({ schema, name }) => router.route(schema, name))
+      .map(({ schema, table }) => ({ schema, name: table }));
+    if (parents.length > 0) await restoreLaterKeys(this.#options, parents, end, signal);
   }
 
   async #learnCharset(outline: StatementOutline, event: QueryEvent, signal: AbortSignal): Promise<void> {

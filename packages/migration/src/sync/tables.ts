@@ -181,12 +181,15 @@ export class Tables {
     );
   }
 
+  definitionsCopiedAfter(end: Position): TableDefinition[] {
+    return this.copiedAfter(end).flatMap(({ schema, table }) => this.#options.copy?.table(schema, table)?.definition ?? []);
+  }
+
   /** The names, in lower case, of the foreign keys and checks in this schema that the copy created after the change ending there. */
   constraintsCopiedAfter(schema: string, end: Position): string[] {
-    return this.copiedAfter(end).flatMap((each) => {
-      const definition = each.schema === schema ? this.#options.copy?.table(schema, each.table)?.definition : null;
-      return definition == null ? [] : [...definition.foreignKeys, ...definition.checks].map(({ name }) => name.toLowerCase());
-    });
+    return this.definitionsCopiedAfter(end)
+      .filter((each) => each.schema === schema)
+      .flatMap(({ foreignKeys, checks }) => [...foreignKeys, ...checks].map(({ name }) => name.toLowerCase()));
   }
 
   /** How the copy found the target's table. One that it does not know was made by replication. */

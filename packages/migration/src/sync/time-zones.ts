@@ -1,6 +1,7 @@
 /** The time zone of a statement's session, as the target takes it. */
 import type { Connection, QueryEvent } from "@skein/mysql";
 import { offsetText, zoneOffset } from "../expression/core/local-time.ts";
+import { knowsZone } from "../live/servers.ts";
 import { textLiteral } from "../target/core/meta-tables.ts";
 import type { Target } from "../target/target.ts";
 
@@ -37,12 +38,8 @@ export class TimeZones {
     // Only text that can be nothing but a zone is put into a statement.
     if (!/^[A-Za-z0-9_+:/-]{1,64}$/.test(zone)) return "+00:00";
     if (/^[+-]|^SYSTEM$/.test(zone)) return zone;
-    let isKnown = this.#known.get(zone);
-    if (isKnown === undefined) {
-      const { rows } = await this.#options.target.query(`SELECT CONVERT_TZ('2000-01-01 00:00:00', '+00:00', ${textLiteral(zone)})`, signal);
-      isKnown = rows[0]?.[0] != null;
-      this.#known.set(zone, isKnown);
-    }
+    const isKnown = this.#known.get(zone) ?? (await knowsZone(this.#options.target, zone, signal));
+    this.#known.set(zone, isKnown);
     return isKnown ? zone : (zoneOffset(zone, timestamp) ?? zone);
   }
 

@@ -1,6 +1,6 @@
 /** Which of a source's tables are compared, and with what. */
 import type { SubtaskConfig } from "../../config/subtask-config.ts";
-import { parseExtraArguments } from "../../copy/core/extra-args.ts";
+import { whereOf } from "../../copy/core/extra-args.ts";
 import { createEventFilter } from "../../filter/core/event-filter.ts";
 import { createOnlineTables } from "../../filter/core/online-ddl.ts";
 import { createRouter, type Route } from "../../filter/core/router.ts";
@@ -21,7 +21,7 @@ export function scopeOfTask(config: SubtaskConfig): Scope {
   const router = createRouter(config.routes, config);
   const online = createOnlineTables(config.shadowTableRules, config.trashTableRules);
   const isSame = (a: string, b: string) => (config.caseSensitive ? a === b : a.toLowerCase() === b.toLowerCase());
-  const copiesSome = config.dumper.where !== "" || parseExtraArguments(config.dumper.extraArgs).where !== "";
+  const copiesSome = whereOf(config) !== "";
   return {
     includes: (schema, table) => schema !== config.metaSchema && tables.tableAllowed(schema, table),
     route: (schema, table) => router.route(schema, table),

@@ -1,4 +1,6 @@
 /** Parses the dumper's `extra-args`. Unknown options are refused unless they are harmless. */
+import type { SubtaskConfig } from "../../config/subtask-config.ts";
+import { dmErrors } from "../../errors.ts";
 import { type SafeRegExp, safeRegExp } from "../../filter/core/name-pattern.ts";
 import type { TableFilter } from "../../filter/core/table-filter.ts";
 
@@ -23,6 +25,20 @@ interface FilterRule {
   readonly isExcluded: boolean;
   readonly schema: SafeRegExp;
   readonly table: SafeRegExp;
+}
+
+/** For a running task, in which a wrong option is a coded error. */
+export function argumentsOf({ dumper }: SubtaskConfig): DumperArguments {
+  try {
+    return parseExtraArguments(dumper.extraArgs);
+  } catch (error) {
+    throw dmErrors.dumpRun([(error as Error).message], error);
+  }
+}
+
+/** Empty if all rows are wanted. */
+export function whereOf(config: SubtaskConfig): string {
+  return argumentsOf(config).where || config.dumper.where;
 }
 
 /** What a copy or a dump reads. `-T` replaces the task's list, while `-B` and `-f` narrow it. Of several `-f`, the last match decides. */

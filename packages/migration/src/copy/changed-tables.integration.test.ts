@@ -1,0 +1,257 @@
+/** Tables that the source changes after their own copy, while the copy of others goes on. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { catchUp, prepare } from "../sync/testing/history.ts";
+import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
+import { listWarnings } from "../target/row-warning-store.ts";
+import { testSubtask } from "../testing/subtask.ts";
+import { loadCopyState } from "./copy-store.ts";
+import { createCopyUnit } from "./copy-unit.ts";
+import { openSource } from "./source.ts";
+
+type Pair = readonly [source: DatabaseServer, target: DatabaseServer];
+
+const servers = new AsyncDisposableStack();
+let mariadb10: DatabaseServer;
+let mariadb11: DatabaseServer;
+let mysql8: DatabaseServer;
+let mysql9: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb10, mariadb11, mysql8, mysql9] = await Promise.all([
+    startMariadb(world, { release: "mariadb" }).then(own),
+    startMariadb(world, { release: "mariadb-11" }).then(own),
+    startMysql(world, { release: "mysql-8" }).then(own),
+    startMysql(world, { release: "mysql-9" }).then(own),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+/** Runs `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
+async function copyWith([source, target]: Pair, during: string, settings: Partial<SubtaskConfig> = {}, prepared = "DO 0", others = "DO 0") {
+  await prepare(source, target, {
+    prepared,
+    copied: "DO 0",
+    logged: `CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1); ${others}`,
+  });
+  const config = testSubtask(source, target, { mode: "all", name: "rotated", ...settings });
+  let swapped: Promise<unknown> | undefined;
+  const pace = async () => {
+    const status = copy.status();
+    if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished"))
+      await (swapped ??= source.sql(`USE d; ${during}`));
+  };
+  await using copy = createCopyUnit(world, config, { worker: "w1", pace });
+  await copy.run(never);
+  await using connection = await openSource(world, config.to, never);
+  const state = await loadCopyState(connection, config, source.family, never);
+  return { config, replicate: () => catchUp(config, world, state) };
+}
+
+describe.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MySQL", () => [mysql8, mysql9] as const],
+])("%s: a table that is swapped once its copy is finished", (_family, pair) => {
+  /** Runs `after` once the copy has ended. Returns the target's tables. */
+  async function migrate(during: string, after = "DO 0", filters: SubtaskConfig["filters"] = []): Promise<string[]> {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(pair(), during, { filters });
+    await source.sql(`USE d; ${after}`);
+    await replicate();
+    expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
+    return (await target.sql("SHOW TABLES FROM d")).map((row) => String(row["Tables_in_d"])).sort();
+  }
+
+  test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {
+    const rotation = `CREATE TABLE ${name} LIKE u; INSERT ${name} VALUES (2); RENAME TABLE u TO _u_old, ${name} TO u; INSERT u VALUES (3)`;
+    expect(await migrate(rotation)).toEqual(["_u_old", "u"]);
+  });
+
+  test.each([
+    ["Error", 36015],
+    ["Ignore", 36061],
+  ] as const)("keeps its rows if a filter says %s to renames", async (action, code) => {
+    const filters = [{ schemaPattern: "d", tablePattern: "", events: ["rename table"], sqlPatterns: [], action }];
+    await expect(migrate("CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o", "DO 0", filters)).rejects.toMatchObject({
+      code,
+    });
+    expect(await pair()[1].sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
+  });
+
+  test.each([
+    ["drop table", "CREATE TABLE n LIKE u; RENAME TABLE u TO o, n TO u; DROP TABLE o"],
+    ["drop table", "RENAME TABLE u TO o"],
+    ["drop column", "ALTER TABLE u ADD w INT; ALTER TABLE u DROP w; ALTER TABLE u RENAME o"],
+  ])("warns that a filter for %s did not hold: %s", async (event, during) => {
+    const filters = [{ schemaPattern: "d", tablePattern: "", events: [event], sqlPatterns: [], action: "Ignore" as const }];
+    const { config, replicate } = await copyWith(pair(), during, { filters });
+    await replicate();
+    await using connection = await openSource(world, config.to, never);
+    expect(await listWarnings(connection, config, never)).toMatchObject([{ warning: { code: 36178 } }]);
+  });
+
+  test.each([
+    ["RENAME TABLE u TO o", "DO 0", ["o"]],
+    ["CREATE DATABASE IF NOT EXISTS gone; DROP TABLE IF EXISTS gone.u; RENAME TABLE u TO gone.u", "INSERT u VALUES (-1, 1)", []],
+  ])("is not dropped if the user made it: %s", async (during, own, left) => {
+    const [source, target] = pair();
+    onTestFinished(async () => void (await source.sql("DROP DATABASE IF EXISTS gone")));
+    const blockAllowList = { doDbs: [], ignoreDbs: ["gone"], doTables: [], ignoreTables: [] };
+    const { replicate } = await copyWith(pair(), during, { blockAllowList }, `CREATE TABLE u (id INT PRIMARY KEY, own INT); ${own}`);
+    await expect(replicate()).rejects.toMatchObject({ code: 36061, rawCause: expect.stringContaining("`d`.`u`") });
+    await target.sql("DROP TABLE d.u");
+    await replicate();
+    expect((await target.sql("SHOW TABLES FROM d")).map((row) => row["Tables_in_d"])).toEqual(left);
+  });
+
+  test.each([
+    ["RENAME TABLE c TO e", ""],
+    ["RENAME TABLE c TO e", "ON DELETE CASCADE"],
+    ["ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE e (id INT, CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id))", ""],
+  ])("gives up the names of its constraints: %s %s", async (during, action) => {
+    const [source, target] = pair();
+    const child = `CREATE TABLE c (id INT PRIMARY KEY, CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id) ${action}, CONSTRAINT ck CHECK (id > 0))`;
+    const { replicate } = await copyWith(pair(), during, {}, "DO 0", `${child}; INSERT c VALUES (1)`);
+    await replicate();
+    await expectEqual(source, target, "d");
+    const constraints = `SELECT TABLE_NAME t, CONSTRAINT_NAME c FROM information_schema.TABLE_CONSTRAINTS WHERE TABLE_SCHEMA = 'd' ORDER BY 1, 2`;
+    expect(await target.sql(constraints)).toEqual(await source.sql(constraints));
+  });
+
+  const keysOf = (server: DatabaseServer) =>
+    server.sql(`SELECT TABLE_NAME t, CONSTRAINT_NAME c, REFERENCED_TABLE_NAME p
+      FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = 'd' ORDER BY 1, 2`);
+  const key = "CONSTRAINT fk FOREIGN KEY (id) REFERENCES u (id)";
+
+  test.each([
+    `ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE c ADD ${key}; RENAME TABLE c TO e`,
+    "ALTER TABLE c ADD w INT, ADD CONSTRAINT fw FOREIGN KEY (w) REFERENCES u (id), ADD CONSTRAINT ck CHECK (id > 0); RENAME TABLE c TO e",
+    `ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE c ADD ${key}; ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE e (id INT, ${key})`,
+    "RENAME TABLE u TO v",
+    "RENAME TABLE u TO v; RENAME TABLE v TO w",
+    "RENAME TABLE u TO v; CREATE TABLE u LIKE v",
+    "CREATE TABLE n LIKE u; RENAME TABLE u TO v, n TO u",
+  ])("leaves the foreign keys as in the source: %s", async (during) => {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(pair(), during, {}, "DO 0", `CREATE TABLE c (id INT PRIMARY KEY, ${key}); INSERT c VALUES (1)`);
+    await replicate();
+    await expectEqual(source, target, "d");
+    expect(await keysOf(target)).toEqual(await keysOf(source));
+  });
+
+  test("is not dropped if its new name has the same route", async () => {
+    const routes = [
+      {
+        schemaPattern: "d",
+        tablePattern: "u*",
+        targetSchema: "d",
+        targetTable: "t",
+        extractTable: null,
+        extractSchema: null,
+        extractSource: null,
+      },
+    ];
+    const { replicate } = await copyWith(pair(), "RENAME TABLE u TO u2", { routes });
+    await expect(replicate()).rejects.toMatchObject({ code: 36061 });
+    expect(await pair()[1].sql("SELECT id FROM d.t")).toEqual([{ id: "1" }]);
+  });
+
+  const ghost = [
+    "CREATE /* gh-ost */ TABLE _u_ghc (id INT PRIMARY KEY); CREATE /* gh-ost */ TABLE _u_gho LIKE u; ALTER TABLE _u_gho ADD c INT",
+    "INSERT _u_gho (id) SELECT id FROM u; RENAME TABLE u TO _u_del, _u_gho TO u",
+    "DROP TABLE _u_ghc; DROP TABLE _u_del",
+  ];
+  const percona = [
+    `CREATE TABLE _u_new LIKE u; ALTER TABLE _u_new ADD c INT;
+      CREATE TRIGGER pt_osc_d_u_ins AFTER INSERT ON u FOR EACH ROW REPLACE INTO _u_new (id) VALUES (NEW.id)`,
+    "INSERT _u_new (id) SELECT id FROM u; RENAME TABLE u TO _u_old, _u_new TO u",
+    "DROP TABLE _u_old",
+  ];
+  test.each([
+    ["gh-ost", 1, ghost],
+    ["gh-ost", 2, ghost],
+    ["pt-online-schema-change", 1, percona],
+    ["pt-online-schema-change", 2, percona],
+  ])("has no tables of %s beside it if the copy ends after step %d", async (_tool, count, steps) => {
+    expect(await migrate(steps.slice(0, count).join(";"), steps.slice(count).join(";"))).toEqual(["u"]);
+  });
+});
+
+describe.each([
+  ["MariaDB", () => [mariadb10, mariadb11] as const],
+  ["MySQL", () => [mysql8, mysql9] as const],
+  ["MariaDB to MySQL", () => [mariadb11, mysql8] as const],
+  ["MySQL to MariaDB", () => [mysql9, mariadb10] as const],
+])("%s: a foreign key between a table that was copied before a change and one that is copied after it", (_name, pair) => {
+  const child = (column: string, parent: string, action = "") =>
+    `CREATE TABLE c (id INT PRIMARY KEY, p ${column}, CONSTRAINT fk FOREIGN KEY (p) REFERENCES ${parent} ${action}); INSERT c VALUES (1, 1)`;
+  const keysOf = (server: DatabaseServer) =>
+    server.sql(`SELECT TABLE_NAME t, COLUMN_NAME c, REFERENCED_TABLE_NAME p, REFERENCED_COLUMN_NAME k
+      FROM information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = 'd' AND REFERENCED_TABLE_NAME IS NOT NULL ORDER BY 1, 2`);
+
+  test.each([
+    ["a wider key", "DO 0", `ALTER TABLE u MODIFY id BIGINT; ${child("BIGINT", "u (id)")}`],
+    ["a wider key that cascades", "DO 0", `ALTER TABLE u MODIFY id BIGINT; ${child("BIGINT", "u (id)", "ON DELETE CASCADE")}`],
+    ["a new column", "DO 0", `ALTER TABLE u ADD n INT DEFAULT 1 UNIQUE; ${child("INT", "u (n)")}`],
+    ["a new unique key", "ALTER TABLE u ADD n INT DEFAULT 1", `ALTER TABLE u ADD UNIQUE (n); ${child("INT", "u (n)")}`],
+    ["a renamed column", "DO 0", `ALTER TABLE u RENAME COLUMN id TO n; ${child("INT", "u (n)")}`],
+    [
+      "another charset",
+      "ALTER TABLE u ADD n CHAR(1) CHARSET latin1 DEFAULT '1' UNIQUE",
+      `ALTER TABLE u MODIFY n CHAR(1) COLLATE utf8mb4_bin; ${child("CHAR(1) COLLATE utf8mb4_bin", "u (n)")}`,
+    ],
+    ["a parent that was emptied", "DO 0", `TRUNCATE u; INSERT u VALUES (1); ${child("INT", "u (id)")}`],
+    [
+      "a longer text",
+      "ALTER TABLE u ADD n VARCHAR(5) DEFAULT '1' UNIQUE",
+      `ALTER TABLE u MODIFY n VARCHAR(300); ${child("VARCHAR(300)", "u (n)")}`,
+    ],
+    [
+      "a key that became unique",
+      "ALTER TABLE u ADD n INT DEFAULT 1, ADD KEY k (n)",
+      `ALTER TABLE u DROP KEY k; ALTER TABLE u ADD UNIQUE (n); ${child("INT", "u (n)")}`,
+    ],
+    [
+      "a parent that was dropped",
+      "DO 0",
+      `DROP TABLE u; CREATE TABLE u (id INT PRIMARY KEY); INSERT u VALUES (1); ${child("INT", "u (id)")}`,
+    ],
+    [
+      "a column that was dropped",
+      "ALTER TABLE u ADD n INT UNIQUE",
+      `ALTER TABLE u DROP n; ALTER TABLE u ADD n INT DEFAULT 1 UNIQUE; ${child("INT", "u (n)")}`,
+    ],
+    ["a key that began to count", "DO 0", `ALTER TABLE u MODIFY id INT AUTO_INCREMENT; ${child("INT", "u (id)")}`],
+    ["a change that is undone", "DO 0", `ALTER TABLE u MODIFY id BIGINT; ALTER TABLE u MODIFY id INT; ${child("INT", "u (id)")}`],
+    [
+      "a parent that is made anew",
+      child("INT", "u (id)"),
+      `ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE n (id BIGINT PRIMARY KEY); INSERT n VALUES (1); RENAME TABLE u TO o, n TO u;
+        ALTER TABLE c MODIFY p BIGINT; ALTER TABLE c ADD CONSTRAINT fk FOREIGN KEY (p) REFERENCES u (id)`,
+    ],
+    [
+      "a parent that is made anew with another key",
+      child("INT", "u (id)"),
+      "ALTER TABLE c DROP FOREIGN KEY fk; CREATE TABLE n (k INT PRIMARY KEY); INSERT n VALUES (1); RENAME TABLE u TO o, n TO u",
+    ],
+    [
+      "both are widened, and the child is renamed",
+      child("INT", "u (id)"),
+      `ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE u MODIFY id BIGINT; ALTER TABLE c MODIFY p BIGINT;
+        ALTER TABLE c ADD CONSTRAINT fk FOREIGN KEY (p) REFERENCES u (id); RENAME TABLE c TO e`,
+    ],
+  ])("%s", async (_change, before, during) => {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(pair(), during, {}, "DO 0", before);
+    await replicate();
+    await expectEqual(source, target, "d");
+    expect(await keysOf(target)).toEqual(await keysOf(source));
+  });
+
+  test("stops the copy if the outdated table is the user's", async () => {
+    const during = `ALTER TABLE u MODIFY id BIGINT; ${child("BIGINT", "u (id)")}`;
+    await expect(copyWith(pair(), during, {}, "CREATE TABLE u (id INT PRIMARY KEY)")).rejects.toMatchObject({ code: 10006 });
+    expect(await pair()[1].sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
+  });
+});
