@@ -118,6 +118,7 @@ test("a cascade over a key that loses its padding is reported", async () => {
 });
 
 const fromMariadb: Record<string, History> = {
+  "a default with a function of MariaDB": { copied: "CREATE TABLE t (a CHAR(32) DEFAULT SYS_GUID())", logged: "DO 0", stopsWith: 44020 },
   "a schema gets only a comment": { copied: oneRow, logged: "ALTER DATABASE d COMMENT 'x'" },
   "rows are numbered in the order of a UUID key": {
     copied: `CREATE TABLE t (u UUID PRIMARY KEY);
@@ -184,6 +185,15 @@ const fromMariadb: Record<string, History> = {
 };
 
 const fromMysql: Record<string, History> = {
+  "checks with regular expressions": {
+    copied: "CREATE TABLE t (a CHAR(5) CHECK (a REGEXP '^[a-z,]+$'), b CHAR(5) CHECK (b NOT RLIKE '[(]')); INSERT t VALUES ('a', 'b')",
+    logged: "ALTER TABLE t ADD CHECK (REGEXP_LIKE(b, '^b')); INSERT t VALUES ('c', 'bb')",
+  },
+  "a default with a function of MySQL": {
+    copied: oneRow,
+    logged: "CREATE TABLE u (a BINARY(16) DEFAULT (UUID_TO_BIN(UUID())))",
+    stopsWith: 44020,
+  },
   "CONVERT TO leaves JSON documents alone": {
     copied: `CREATE TABLE t (j JSON, a TEXT, b CHAR(2), c CHAR(2)) CHARSET latin1; INSERT INTO t VALUES ('["😀"]', 'é', 'é', 'é')`,
     logged: "SET sql_mode = ''; ALTER TABLE t CONVERT TO CHARACTER SET utf8mb3, RENAME COLUMN b TO d, MODIFY c CHAR(3)",

@@ -23,6 +23,7 @@ import type {
 import { type DdlDialect, mapCharset, mapCollation } from "./collations.ts";
 import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
+import { missingFunction, withRegexpOperator } from "./family-functions.ts";
 import { stringSql } from "./lexer.ts";
 
 export interface PrintOptions {
@@ -307,18 +308,27 @@ class Printer {
    * and refuses to mix two charsets. It also lacks the operators `->` and `->>`.
    */
   #expression(sql: string): string {
-    if (this.#dialect !== "mariadb") return sql;
-    return sql.replaceAll(stringOrName, (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
-      if (literal === undefined) return whole;
-      if (arrow === undefined && binary !== undefined) return /[^ -~]|\\/.test(literal) ? hexSql(unquote(literal)) : whole;
-      if (arrow === undefined) return literal;
-      const extracted = `json_extract(${column},${literal})`;
-      return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
-    });
+    if (this.#dialect !== "mariadb") return this.#withKnownFunctions(sql);
+    return this.#withKnownFunctions(withRegexpOperator(sql)).replaceAll(
+      stringOrName,
+      (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
+        if (literal === undefined) return whole;
+        if (arrow === undefined && binary !== undefined) return /[^ -~]|\\/.test(literal) ? hexSql(unquote(literal)) : whole;
+        if (arrow === undefined) return literal;
+        const extracted = `json_extract(${column},${literal})`;
+        return arrow === "->>" ? `json_unquote(${extracted})` : extracted;
+      },
+    );
   }
 
-  #default(sql: string, type: TypeSpec): string {
-    if (this.#dialect === "mariadb") return sql.startsWith("(") ? this.#expression(sql) : sql;
+  #withKnownFunctions(sql: string): string {
+    const name = missingFunction(sql, this.#dialect);
+    return name === undefined ? sql : this.#refuse(`the function ${name.toUpperCase()}() in ${sql}`);
+  }
+
+  #default(given: string, type: TypeSpec): string {
+    if (this.#dialect === "mariadb") return given.startsWith("(") ? this.#expression(given) : given;
+    const sql = this.#expression(given);
     if (!plainDefault.test(sql)) return `(${sql})`;
     // MySQL 8.0 stores an empty hex string in an expression as `0x`, and then takes that for a column.
     if (/^\(?x''\)?$/i.test(sql)) return this.#default("_binary''", type);
