@@ -41,7 +41,7 @@ import { noteAlteredTables } from "./note-altered.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
-import { refuseConditionalDrop, refuseDropOfTwin } from "./refused-drops.ts";
+import { refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { withRoomInRows } from "./row-room.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
@@ -270,8 +270,8 @@ export class DdlHandler {
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
-    if (outline.what === "drop table" && outline.ifExists)
-      await refuseConditionalDrop(this.#options, logged.unfiltered(names).filter(isDue), event, signal);
+    if ((outline.orReplace || (outline.ifExists && !outline.what.startsWith("create "))) && !this.#steps.isRepeat)
+      await refuseConditionalChange(this.#options, logged.unfiltered(existing(outline, event.schema)).filter(isDue), event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });
       return await this.#rebuilt.run([{ kind: "dropTables", tables: names, ifExists: true }], event, signal);

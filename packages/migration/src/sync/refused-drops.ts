@@ -62,14 +62,14 @@ export async function refuseDropOfStrangers(
   for (const there of dropped) {
     if (own.has(foldName(tableName(there))) || !(await hasRows(target, sourceTable(there.schema, there.table), signal))) continue;
     await beforeExecute();
-    const problem = `it would drop ${tableName(there)}, which has rows that the task did not write there`;
-    const advice = "drop the tables that you do not need there by hand, and use `binlog skip`";
+    const problem = `it would drop or change ${tableName(there)}, which has rows that the task did not write there`;
+    const advice = "rename that table there and use `resume-task`, or do by hand what you need of the statement and use `binlog skip`";
     throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`in the target, ${problem}; ${advice}`));
   }
 }
 
-/** A source logs a conditional drop even of a table that it never had. Only after a copy does the task know that. */
-export async function refuseConditionalDrop(
+/** A source logs `IF EXISTS` and `OR REPLACE` even for a table that it never had. Only after a copy does the task know that. */
+export async function refuseConditionalChange(
   options: DdlHandlerOptions,
   names: readonly PlaceName[],
   event: QueryEvent,

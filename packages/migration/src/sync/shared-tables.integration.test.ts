@@ -303,14 +303,24 @@ test("DROP DATABASE stops the task if the target's schema holds the checkpoints"
 test("DROP DATABASE stops the task if the schema that it is routed to has a table of the user's own", async () => {
   await target.sql("CREATE OR REPLACE DATABASE f; CREATE TABLE f.mine (id INT); INSERT f.mine VALUES (1)");
   const dropping = replicate("DROP DATABASE e", { routes: [{ ...intoD, targetSchema: "f" }] });
-  await expect(dropping).rejects.toThrow(/code=36061.*would drop `f`.`mine`/s);
+  await expect(dropping).rejects.toThrow(/code=36061.*would drop or change `f`.`mine`/s);
   await target.sql("DROP DATABASE f");
 });
 
 test.each([
   ["DROP DATABASE d", "INSERT mine VALUES (1)", 36061],
   ["DROP TABLE IF EXISTS mine, t", "INSERT mine VALUES (1)", 36061],
+  ["CREATE OR REPLACE TABLE mine (id INT)", "INSERT mine VALUES (1)", 36061],
+  ["CREATE OR REPLACE SEQUENCE mine", "INSERT mine VALUES (1)", 36061],
+  ["RENAME TABLE IF EXISTS mine TO mysql.other", "INSERT mine VALUES (1)", 36061],
+  ["RENAME TABLE IF EXISTS mine TO other", "INSERT mine VALUES (1)", 36061],
   ["DROP TABLE IF EXISTS mine, t, never", "DO 0", null],
+  [
+    "CREATE SEQUENCE q; CREATE OR REPLACE SEQUENCE q; RENAME TABLE IF EXISTS q TO r; DROP SEQUENCE IF EXISTS r; DROP DATABASE d",
+    "DO 0",
+    null,
+  ],
+  ["CREATE OR REPLACE TABLE t SELECT 1 a; RENAME TABLE IF EXISTS t TO u; ALTER TABLE IF EXISTS u ADD b INT; DROP DATABASE d", "DO 0", null],
   ["RENAME TABLE t TO u; CREATE TABLE v SELECT 1 a; DROP TABLE IF EXISTS v; DROP DATABASE d", "DO 0", null],
 ])("after a copy, %s beside the user's own table (%s) gives the error %s", async (logged, rows, code) => {
   const copied = "CREATE TABLE t (id INT); INSERT t VALUES (1)";
