@@ -71,6 +71,8 @@ const loadMayHealTexts = ["doesn't exist", "is in mode import"] as const;
 export function isResumable(error: CodedError): boolean {
   const text = error.rawCause;
   if (hopelessTexts.some((each) => text.toLowerCase().includes(each.toLowerCase()))) return false;
+  // A schema change in the source can deadlock with the copy's reads, and the server may end either.
+  if ((error.code === 32001 || error.code === 32004) && text.includes("Error 1213")) return true;
   if (!handlingOf(error.code).mayHeal) return false;
   if (error.code === 11038) return !relayParseTexts.some((each) => error.message.includes(each));
   if (error.code === 34019) return loadMayHealTexts.some((each) => error.message.includes(each));

@@ -99,6 +99,13 @@ describe("auto-resume", () => {
     expect(decideResume(config, state, running, 40_000 + 300_000, 0).state.waitMs).toBe(waited / 2);
   });
 
+  test("resumes a copy that lost a deadlock in the source, but not one that was refused", () => {
+    const deadlock = new Error("Error 1213 (40001): Deadlock found when trying to get lock");
+    expect(isResumable(dmErrors.dumpRun([deadlock.message], deadlock))).toBe(true);
+    expect(isResumable(dmErrors.dumpGlobalLock([], deadlock))).toBe(true);
+    expect(isResumable(dmErrors.dumpGlobalLock([], new Error("Error 1227 (42000): Access denied")))).toBe(false);
+  });
+
   test("leaves a pause that was asked for, a switched-off checker, and hopeless errors alone", () => {
     const state = initialResumeState(config, 0);
     const paused: SubtaskState = { stage: "Paused", result: { isCanceled: true, errors: [error] } };
