@@ -28,8 +28,15 @@ beforeAll(async () => {
 });
 afterAll(() => servers.disposeAsync());
 
-/** Runs `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
-async function copyWith([source, target]: Pair, during: string, settings: Partial<SubtaskConfig> = {}, prepared = "DO 0", others = "DO 0") {
+/** Runs `early` once the tables are listed, and `during` before the whole copy ends. Returns the task, and a function that replicates from there. */
+async function copyWith(
+  [source, target]: Pair,
+  during: string,
+  settings: Partial<SubtaskConfig> = {},
+  prepared = "DO 0",
+  others = "DO 0",
+  early = "DO 0",
+) {
   await prepare(source, target, {
     prepared,
     copied: "DO 0",
@@ -37,8 +44,10 @@ async function copyWith([source, target]: Pair, during: string, settings: Partia
   });
   const config = testSubtask(source, target, { mode: "all", name: "rotated", ...settings });
   let swapped: Promise<unknown> | undefined;
+  let listed: Promise<unknown> | undefined;
   const pace = async () => {
     const status = copy.status();
+    if (status.kind === "Load") await (listed ??= source.sql(`USE d; ${early}`));
     if (status.kind === "Load" && status.load.tables.every(({ state }) => state === "finished"))
       await (swapped ??= source.sql(`USE d; ${during}`));
   };
@@ -138,6 +147,16 @@ describe.each([
     await replicate();
     await expectEqual(source, target, "d");
     expect(await keysOf(target)).toEqual(await keysOf(source));
+  });
+
+  test.each([
+    ["is renamed", "CREATE TABLE w (id INT); INSERT w VALUES (2); RENAME TABLE w TO x"],
+    ["comes back by two renames", "RENAME TABLE u TO x; RENAME TABLE x TO w"],
+  ])("a table that was gone when its turn came %s", async (_what, during) => {
+    const [source, target] = pair();
+    const { replicate } = await copyWith(pair(), during, {}, "DO 0", "CREATE TABLE w (id INT)", "DROP TABLE w");
+    await replicate();
+    expect(await expectEqual(source, target, "d")).toBeGreaterThan(0);
   });
 
   test("is not dropped if its new name has the same route", async () => {

@@ -35,7 +35,7 @@ export async function parkReplacedTables(
       if (eventFilter.decide({ schema: to.schema, table: to.name, eventType: "rename table", sql }) !== "do") continue;
       const wasCopied = (table?: CopyTable) => table?.row.low != null && comparePositions(table.row.low, end) < 0;
       const table = find(run, to);
-      if (table?.row.state === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
+      if (table?.state.kind === "finished" && wasCopied(table) && !wasCopied(find(run, from))) replaced.add(table);
     }
   } catch (error) {
     signal.throwIfAborted();

@@ -157,6 +157,7 @@ function isFilled({ target }: CopyRun, { route }: CopyTable, signal: AbortSignal
 /** Parks a finished table, so that the next round copies it from the start. */
 export async function copyAgain(run: CopyRun, table: CopyTable, signal: AbortSignal): Promise<void> {
   table.restarts++;
+  if (table.row.state === "gone") return await forgetTable(run, table, true);
   // Its old rows go without a statement that a filter could judge.
   if (createEventFilter(run.config.filters, run.config).hasRulesFor(table.schema, table.table)) {
     const name = quoteTable(table.schema, table.table);

@@ -192,9 +192,10 @@ export class Tables {
       .flatMap(({ foreignKeys, checks }) => [...foreignKeys, ...checks].map(({ name }) => name.toLowerCase()));
   }
 
-  /** How the copy found the target's table. One that it does not know was made by replication. */
+  /** How the copy found the target's table. One that it has not copied was made by replication. */
   originOf(schema: string, table: string): { readonly isTargetOurs: boolean; readonly hadRows: boolean } {
-    const { isTargetOurs = true, hadRows = false } = this.#options.copy?.table(schema, table) ?? {};
+    const copied = this.#options.copy?.table(schema, table);
+    const { isTargetOurs = true, hadRows = false } = copied?.definition == null ? {} : copied;
     return { isTargetOurs, hadRows };
   }
 
