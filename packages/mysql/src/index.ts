@@ -82,7 +82,7 @@ export type {
 export { ignoresForeignKeys } from "./core/table.ts";
 export { type TypeFacts, type TypeFamily, type TypeName, typeFacts } from "./core/type-facts.ts";
 export type { ByteString, Row, Value } from "./core/value.ts";
-export { alterTable, renamedTable } from "./ddl/core/alter-table.ts";
+export { alterTable, renameColumnsIn, renamedTable } from "./ddl/core/alter-table.ts";
 export type {
   AlterChange,
   AlterTable,

@@ -185,6 +185,10 @@ const fromMariadb: Record<string, History> = {
 };
 
 const fromMysql: Record<string, History> = {
+  "a time that has ON UPDATE and no default": {
+    copied: "CREATE TABLE t (at DATETIME NOT NULL ON UPDATE NOW()); INSERT t VALUES ('2020-01-01')",
+    logged: "SET sql_mode = 'TRADITIONAL'; ALTER TABLE t ADD x INT; CREATE TABLE u (at DATETIME NOT NULL ON UPDATE NOW())",
+  },
   "checks with regular expressions": {
     copied: "CREATE TABLE t (a CHAR(5) CHECK (a REGEXP '^[a-z,]+$'), b CHAR(5) CHECK (b NOT RLIKE '[(]')); INSERT t VALUES ('a', 'b')",
     logged: "ALTER TABLE t ADD CHECK (REGEXP_LIKE(b, '^b')); INSERT t VALUES ('c', 'bb')",
@@ -249,6 +253,25 @@ test.each([
     (PARTITION p VALUES LESS THAN (10), PARTITION q VALUES LESS THAN MAXVALUE); INSERT t VALUES (1), (11)`;
   expect(await doubtsOf(await prepare(mysql8, mariadb10, { copied, logged }))).toMatchObject([{ code: 36173 }]);
 });
+
+test.each(["DROP PARTITION p", "TRUNCATE PARTITION p"])("MariaDB does not issue ids again after MySQL's %s", async (change) => {
+  const copied = `CREATE TABLE t (id INT AUTO_INCREMENT, d INT, PRIMARY KEY (id, d))
+    PARTITION BY RANGE (d) (PARTITION p VALUES LESS THAN (10), PARTITION q VALUES LESS THAN MAXVALUE); INSERT t (d) VALUES (20), (1), (1)`;
+  for (const target of [mariadb10, mariadb11]) {
+    await check(mysql9, target, { copied, logged: `INSERT t (d) VALUES (1); ALTER TABLE t ${change}` });
+    expect(await target.sql("INSERT d.t (d) VALUES (30) RETURNING id")).toEqual([{ id: "5" }]);
+  }
+});
+
+test.each(["RENAME COLUMN a TO n, RENAME COLUMN s TO z", "RENAME COLUMN a TO n, CHANGE s z TEXT"])(
+  "MySQL's expressions follow the columns of MariaDB's %s",
+  async (change) => {
+    const copied = `CREATE TABLE t (id INT PRIMARY KEY, a INT CHECK (a < 9), s TEXT, g INT AS (a + 1) STORED, e INT DEFAULT (a * 2),
+      UNIQUE (s), CONSTRAINT ck CHECK (a >= 0 AND s <> 'a')); INSERT t (id, a, s) VALUES (1, 1, 'x')`;
+    const logged = `ALTER TABLE t ${change}; INSERT t (id, n, z) VALUES (2, 2, 'y')`;
+    for (const target of [mysql8, mysql9]) expect(await reportedDifferences(mariadb11, target, { copied, logged })).toEqual([]);
+  },
+);
 
 test("a translated foreign key follows its parent's route", async () => {
   const logged = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT ${cascade});

@@ -48,6 +48,7 @@ import { printRebuilt, setsCharset } from "./print-rebuilt.ts";
 import { refuseDifferentValues, refuseKeyPartitions, refuseShiftedTimes } from "./refused-alters.ts";
 import { refuseLossByRename } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
+import { runInMariadb } from "./run-in-mariadb.ts";
 import type { SchemaCharsets } from "./schema-charsets.ts";
 import { commentVersion } from "./server-defaults.ts";
 import { checkSkipped } from "./skipped-ddl.ts";
@@ -311,8 +312,12 @@ export class RebuiltDdl {
         tables,
         ...(exchanged === undefined ? {} : { exchanged: { schema: exchanged.schema ?? event.schema, name: exchanged.name } }),
         isRepeatable: tables.length === 0 || routed.kind === "dropTables" || routed.kind === "truncateTable",
-        execute: (hasRun) =>
-          withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { signal, schema, assignments, hasRun, expects: wasThereErrors })),
+        execute: (hasRun) => {
+          const options = { signal, schema, hasRun, expects: wasThereErrors };
+          const run = (session: readonly string[]) =>
+            withFreeCheckNames(sql, (text) => target.ddl(bytesOf(text), { ...options, assignments: session }));
+          return flavor === "mysql" && dialect === "mariadb" ? runInMariadb(target, routed, assignments, run, signal) : run(assignments);
+        },
       },
       signal,
     );

@@ -10,17 +10,16 @@ import {
   withHashedParts,
 } from "@skein/mysql";
 import { type AlteredTable, bare } from "./explicit-alter.ts";
+import { withRenamedDependents } from "./renamed-dependents.ts";
 
 type Change = AlterTable["changes"][number];
 
 export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
-  return {
-    ...statement,
-    changes: statement.changes.flatMap((change) => [
-      ...checkChanges(change, table),
-      ...withHashedKey(withLongDefault(withNullDefault(change, table.after), table.target), table.after),
-    ]),
-  };
+  const changes = statement.changes.flatMap((change) => [
+    ...checkChanges(change, table),
+    ...withHashedKey(withLongDefault(withNullDefault(change, table.after), table.target), table.after),
+  ]);
+  return withRenamedDependents({ ...statement, changes }, table.target);
 }
 
 /** After DROP DEFAULT, MariaDB fills a nullable column with NULL, but MySQL would refuse an insert that omits it. */
@@ -54,17 +53,13 @@ function withHashedKey(change: Change, table: TableDefinition): Change[] {
 }
 
 /** In MariaDB a column's CHECK ends with the column's definition. MySQL keeps it as a table constraint, under a name of its own. */
-function checkChanges(change: Change, { before, after, target }: AlteredTable): Change[] {
-  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn" && change.kind !== "renameColumn") return [];
+function checkChanges(change: Change, { before, target }: AlteredTable): Change[] {
+  if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") return [];
   const name = change.kind === "modifyColumn" ? change.column.name : change.from;
   const column = findColumn(before.columns, name);
   if (column?.check === undefined) return [];
   const wanted = bare(column.check);
   const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
   const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => bare(expression) === wanted);
-  if (check === undefined) return [];
-  const drop: Change = { kind: "dropCheck", name: check.name };
-  // MySQL cannot rename a column that a check uses, so the check is recreated.
-  const expression = change.kind === "renameColumn" ? after.columns.find((one) => one.name === change.to)?.check : undefined;
-  return expression === undefined ? [drop] : [drop, { kind: "addCheck", check: { expression } }];
+  return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
 }

@@ -306,7 +306,7 @@ function renameIndex(draft: Draft, change: { from: string; to: string; ifExists?
 
 /** Generated columns, checks, defaults and keys on expressions name columns. */
 function renameInExpressions(draft: Draft, renames: ReadonlyMap<string, string>, flavor: ServerFlavor): void {
-  const rename = (text: string) => renameInText(text, renames, flavor);
+  const rename = (text: string) => renameColumnsIn(text, renames, flavor);
   draft.columns = draft.columns.map((column) => {
     const changed: Mutable<ColumnDefinition> = { ...column };
     if (column.generated !== undefined) changed.generated = { ...column.generated, expression: rename(column.generated.expression) };
@@ -333,7 +333,7 @@ function columnsIn(text: string, columns: readonly ColumnDefinition[], flavor: S
   return found;
 }
 
-function renameInText(text: string, renames: ReadonlyMap<string, string>, flavor: ServerFlavor): string {
+export function renameColumnsIn(text: string, renames: ReadonlyMap<string, string>, flavor: ServerFlavor): string {
   const lexer = createLexer(text, { flavor });
   const tokens: Token[] = [];
   for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
