@@ -10,8 +10,10 @@ const never = new AbortController().signal;
 
 interface Loss {
   readonly statement: string;
-  /** Whether the server is still running the statement or has already answered. */
-  readonly when: "under way" | "answered";
+  /** Whether the server has yet to get the statement, is still running it, or has already answered. */
+  readonly when: "held back" | "under way" | "answered";
+  /** Set for one that is held back: lets it through, and waits until its session has ended. */
+  deliver?: () => Promise<void>;
   /** Connections that are refused afterwards. */
   refusals: number;
 }
@@ -34,6 +36,18 @@ function lossyWorld(): World & { next: Loss | null } {
           own.next = null;
           if (past.when === "under way") return write(chunk, () => socket.destroy());
           socket.removeAllListeners("data");
+          if (past.when === "held back") {
+            const destroy = socket.destroy.bind(socket);
+            socket.destroy = () => socket;
+            socket.emit("error", Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" }));
+            const ended = new Promise((resolve) => socket.once("data", resolve).once("end", resolve).on("error", resolve).resume());
+            past.deliver = async () => {
+              write(chunk);
+              await ended;
+              destroy();
+            };
+            return true;
+          }
           socket.once("data", () => socket.destroy());
           return write(chunk);
         }) as typeof socket.write;
@@ -82,6 +96,21 @@ describe.each([
     await target.transaction(["INSERT INTO d.log VALUES (1)"], { wasApplied });
     expect(asked).toBe(2);
     expect(await server.sql("SELECT * FROM d.log WHERE n = 1")).toHaveLength(1);
+  });
+
+  test("a COMMIT that is still on its way cannot take effect after the question", async () => {
+    const own = lossyWorld();
+    await using target = await open(own);
+    await target.transaction(["INSERT INTO d.log VALUES (0)"]); // a new connection's first statement is about COMMITTED reads
+    const loss: Loss = { statement: "COMMIT", when: "held back", refusals: 0 };
+    own.next = loss;
+    const wasApplied = async (connection: Connection) => {
+      const answer = await logged(3)(connection);
+      await loss.deliver?.();
+      return answer;
+    };
+    await target.transaction(["INSERT INTO d.log VALUES (3)"], { wasApplied });
+    expect(await server.sql("SELECT * FROM d.log WHERE n = 3")).toHaveLength(1);
   });
 
   test("if the server stays down, the error reports an unknown outcome", async () => {

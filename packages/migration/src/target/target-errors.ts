@@ -3,8 +3,12 @@ import { MysqlServerError } from "@skein/mysql";
 
 /** The outcome of a COMMIT is not known. */
 export class UnknownOutcome extends Error {
-  constructor(cause: unknown) {
+  /** The server's number for the connection. */
+  readonly session: number;
+
+  constructor(session: number, cause: unknown) {
     super("the connection was lost during COMMIT", { cause });
+    this.session = session;
     this.name = "UnknownOutcome";
   }
 }

@@ -418,13 +418,14 @@ class FencedTarget implements Target {
   }
 
   /**
-   * Retries until the server answers, since it may have crashed during COMMIT. Uses a new connection: the old transaction has either
-   * ended or blocks this read at the fence.
+   * Retries until the server answers, since it may have crashed during COMMIT. The old session is ended first: its COMMIT may be slow, or
+   * still on its way, and would take effect after the answer.
    */
   async #isApplied(wasApplied: (connection: Connection) => Promise<boolean>, lost: UnknownOutcome, signal: AbortSignal): Promise<boolean> {
     const backoff = this.#newBackoff();
     for (let tries = 1; ; tries++) {
       try {
+        await this.#control.endSessions([lost.session], signal);
         return await this.#control.run(wasApplied, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -470,7 +471,7 @@ class FencedTarget implements Target {
       // A session that is ended in the middle of it may have committed.
       if (error instanceof MysqlServerError && classifyTargetErrno(error.errno) !== "lost") throw new StatementFailure("COMMIT", error);
       signal.throwIfAborted();
-      throw new UnknownOutcome(error);
+      throw new UnknownOutcome(connection.id, error);
     }
     await this.#world.faults.at("target:committed");
   }
