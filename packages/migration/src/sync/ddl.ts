@@ -41,7 +41,7 @@ import { noteAlteredTables } from "./note-altered.ts";
 import { hasOtherNames, ReadBack } from "./read-back.ts";
 import { RebuiltDdl } from "./rebuilt-ddl.ts";
 import { differInTimestamps, refuseDifferentValues, refuseOwnValues, refuseShiftedTimes } from "./refused-alters.ts";
-import { refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
+import { isConditional, refuseConditionalChange, refuseDropOfTwin } from "./refused-drops.ts";
 import { checkNumbers, numbersRows } from "./row-numbers.ts";
 import { withRoomInRows } from "./row-room.ts";
 import { SchemaCharsets } from "./schema-charsets.ts";
@@ -254,7 +254,7 @@ export class DdlHandler {
     const names = concernedNames(outline, event.schema);
     const database = names.length === 0 ? (outline.names[0]?.schema ?? event.schema) : null;
     if (database !== null && (isSystemSchema(database) || !filter.schemaAllowed(database))) return nothingDone;
-    await refuseDropOfTwin(this.#options, logged, names, signal);
+    await refuseDropOfTwin(this.#options, logged, existing(outline, event.schema), signal);
     if (database !== null) {
       const isDropped = outline.what === "drop database" || outline.orReplace;
       const partly = isDropped && logged.isLetPass() ? await this.#dropPartly(database, event, signal) : null;
@@ -270,7 +270,7 @@ export class DdlHandler {
     if (await isDroppedForSwap(this.#options, outline, event, signal)) return nothingDone;
     const removal = removalOf(outline, event.sql);
     if (removal !== null) await refuseSharedRemoval(this.#options, removal, logged.unfiltered(names), event, signal);
-    if ((outline.orReplace || (outline.ifExists && !outline.what.startsWith("create "))) && !this.#steps.isRepeat)
+    if (isConditional(outline) && !this.#steps.isRepeat)
       await refuseConditionalChange(this.#options, logged.unfiltered(existing(outline, event.schema)).filter(isDue), event, signal);
     if (event.errorCode !== 0 && outline.orReplace) {
       log.info("the source dropped a table and failed to recreate it", { sql, errorCode: event.errorCode });

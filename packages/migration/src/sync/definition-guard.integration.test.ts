@@ -164,6 +164,7 @@ test("a target that ignores letter case repeats cascades, reports names that it 
     "DROP TABLE IF EXISTS user",
     "DROP TABLE IF EXISTS user; RENAME TABLE User TO other",
     "CREATE OR REPLACE TABLE user (id INT)",
+    "RENAME TABLE IF EXISTS user TO other",
     "DROP DATABASE IF EXISTS D",
   ]) {
     await check(source, folding, { copied: users, logged, stopsWith: 36061 });

@@ -1,5 +1,5 @@
 /** A table that is dropped in the target may hold more than the source has lost. */
-import { type QueryEvent, quoteTable, statementTables } from "@skein/mysql";
+import { type QueryEvent, quoteTable, type StatementOutline, statementTables } from "@skein/mysql";
 import { listTables, sourceTable } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
 import { hasRows } from "../live/servers.ts";
@@ -68,7 +68,12 @@ export async function refuseDropOfStrangers(
   }
 }
 
-/** A source logs `IF EXISTS` and `OR REPLACE` even for a table that it never had. Only after a copy does the task know that. */
+/** A source logs such a statement even if it has nothing of that name. */
+export function isConditional({ what, ifExists, orReplace }: StatementOutline): boolean {
+  return orReplace || (ifExists && !what.startsWith("create "));
+}
+
+/** Only after a copy does the task know that the source never had these tables. */
 export async function refuseConditionalChange(
   options: DdlHandlerOptions,
   names: readonly PlaceName[],
@@ -85,8 +90,8 @@ export async function refuseConditionalChange(
 }
 
 /**
- * A source logs a conditional drop even if it has nothing of that name. Throws 36061 if a target that ignores letter case may drop a table
- * with another spelling instead. `names` is empty for a schema.
+ * Throws 36061 if a target that ignores letter case may drop or rename a table with another spelling than a conditional statement has.
+ * `names` is empty for a schema.
  */
 export async function refuseDropOfTwin(
   options: DdlHandlerOptions,
@@ -97,7 +102,7 @@ export async function refuseDropOfTwin(
   const { tables, tracker, router, foldName, lowerCaseTableNames, pending, source, beforeExecute } = options;
   const { outline, event } = logged;
   if (outline === null || lowerCaseTableNames !== 0 || foldName("A") === "A") return;
-  if (!outline.orReplace && !(outline.ifExists && outline.what.startsWith("drop "))) return;
+  if (!isConditional(outline)) return;
   const database = names.length === 0 && logged.isLetPass() ? (outline.names[0]?.schema ?? event.schema) : null;
   const unknown = logged
     .unfiltered(names)
@@ -115,8 +120,8 @@ export async function refuseDropOfTwin(
     if (dropped.includes(own) || !dropped.some((each) => foldName(each) === foldName(own)) || !tables.isWanted(schema, name)) continue;
     if ((await tables.presentTargetDefinition(route.schema, route.table, signal)) === null) continue;
     await beforeExecute();
-    const problem = `the target ignores letter case, and would drop ${tableName(route)}`;
-    const advice = "if the source dropped nothing, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
+    const problem = `the target ignores letter case, and would drop or change ${tableName(route)}`;
+    const advice = "if it did nothing in the source, use `binlog skip`; otherwise run the statement in the target, and use `resume-task`";
     throw dmErrors.ddlJob([event.sql.slice(0, 500)], new Error(`${problem}; ${advice}`));
   }
 }
