@@ -185,6 +185,13 @@ const fromMariadb: Record<string, History> = {
 };
 
 const fromMysql: Record<string, History> = {
+  "text goes into a UUID and an INET6, also if it has the length of their stored form": {
+    prepared: "CREATE TABLE t (u UUID PRIMARY KEY, ip INET6); CREATE TABLE k (u UUID, ip INET6)",
+    copied: "CREATE TABLE t (u CHAR(36) PRIMARY KEY, ip VARCHAR(39)); CREATE TABLE k (u CHAR(36), ip VARCHAR(39))",
+    logged: `INSERT t VALUES ('123e4567-e89b-42d3-a456-426614174000', '::1'), ('123e4567-e89b-42d3-a456-426614174001', '::2');
+      INSERT k SELECT * FROM t; CREATE TABLE w (a INT); UPDATE t SET ip = '2001:db8::ff00:1' WHERE ip = '::1'; DELETE FROM t WHERE ip = '::2';
+      UPDATE k SET ip = '2001:db8::ff00:1' WHERE ip = '::1'; DELETE FROM k WHERE ip = '::2'`,
+  },
   "a time that has ON UPDATE and no default": {
     copied: "CREATE TABLE t (at DATETIME NOT NULL ON UPDATE NOW()); INSERT t VALUES ('2020-01-01')",
     logged: "SET sql_mode = 'TRADITIONAL'; ALTER TABLE t ADD x INT; CREATE TABLE u (at DATETIME NOT NULL ON UPDATE NOW())",
@@ -272,6 +279,14 @@ test.each(["RENAME COLUMN a TO n, RENAME COLUMN s TO z", "RENAME COLUMN a TO n, 
     for (const target of [mysql8, mysql9]) expect(await reportedDifferences(mariadb11, target, { copied, logged })).toEqual([]);
   },
 );
+
+test("a JSON column is known as such to a task that has not copied it", async () => {
+  const copied = "CREATE TABLE t (j JSON); INSERT t VALUES ('[]')";
+  await check(mariadb11, mysql8, { copied, logged: "ALTER TABLE t MODIFY j LONGTEXT; INSERT t VALUES ('no')" });
+  const logged = "ALTER TABLE t CONVERT TO CHARSET utf8mb4 COLLATE utf8mb4_unicode_ci; ALTER TABLE t RENAME COLUMN j TO k";
+  await check(mysql9, mariadb10, { copied, logged });
+  expect(await mariadb10.sql("SELECT COLLATION(k) c FROM d.t")).toEqual([{ c: "utf8mb4_bin" }]);
+});
 
 test("a translated foreign key follows its parent's route", async () => {
   const logged = `CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT ${cascade});

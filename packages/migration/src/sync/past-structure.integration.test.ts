@@ -56,3 +56,33 @@ test("rows from before an ALTER are not misread by a table that was made by hand
   }
   await check(source, target, { ...signed, logged: `${insert.replace("10", "4000000000")}; ${add}`, stopsWith: 10006 });
 });
+
+test("columns that no statement redefines are read by the source's types, wherever the table has gone", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
+  await using target = await startMysql(world);
+  const copied = "CREATE TABLE t (id INT NOT NULL, ip INET4, e ENUM('new','paid'), f ENUM('a','b'), n INT)";
+  const prepared = "CREATE TABLE t (id INT NOT NULL, ip VARCHAR(15), f ENUM('b','a'), e VARCHAR(9), n INT)";
+  const insert = (table: string, columns = "id, ip, e, f, n") => `INSERT ${table} (${columns}) VALUES (1, '80.67.99.100', 'paid', 'a', -1)`;
+  const cases = [
+    [`${insert("t")}; ALTER TABLE t ADD x INT`, "ip, e, f, n FROM d.t"],
+    [`ALTER TABLE t ADD x INT; ${insert("t")}`, "ip, e, f, n FROM d.t"],
+    [`TRUNCATE t; ${insert("t")}`, "ip, e, f, n FROM d.t"],
+    [`${insert("t")}; ALTER TABLE t ADD PRIMARY KEY (id)`, "ip, e, f, n FROM d.t"],
+    [`${insert("t")}; RENAME TABLE t TO u; CREATE TABLE t (a INT, b INT, c INT, d INT, e INT)`, "ip, e, f, n FROM d.u"],
+    [`RENAME TABLE t TO u; ${insert("u")}; RENAME TABLE u TO v`, "ip, e, f, n FROM d.v"],
+    [`${insert("t")}; ALTER TABLE t RENAME COLUMN e TO f, RENAME COLUMN f TO e`, "ip, f e, e f, n FROM d.t"],
+    [`${insert("t")}; ALTER TABLE t RENAME COLUMN e TO g; ALTER TABLE t ADD e INT`, "ip, g e, f, n FROM d.t"],
+    [`${insert("t")}; SET sql_mode = ''; ALTER TABLE t CHANGE n m INT UNSIGNED`, "ip, e, f, CAST(m AS SIGNED) - 1 n FROM d.t"],
+  ] as const;
+  for (const [logged, selected] of cases) {
+    await catchUp(await prepare(source, target, { prepared, copied, logged }));
+    expect(await target.sql(`SELECT ${selected}`), logged).toEqual([{ ip: "80.67.99.100", e: "paid", f: "a", n: "-1" }]);
+  }
+  const redefined = `${insert("t")}; ALTER TABLE t MODIFY e ENUM('void','new','paid'), ADD x INT`;
+  await check(source, target, {
+    prepared: prepared.replace("f ENUM('b','a'), e VARCHAR(9)", "e TEXT, f TEXT"),
+    copied,
+    logged: redefined,
+    stopsWith: 44007,
+  });
+});

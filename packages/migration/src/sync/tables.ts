@@ -4,6 +4,7 @@ import {
   type Connection,
   columnType,
   createRowDecoder,
+  type DdlStatement,
   hasHiddenPeriod,
   isRowEnd,
   type Position,
@@ -33,14 +34,17 @@ import {
   firstStructure,
   isAlike,
   lacksCharset,
+  lacksMembers,
   withFoundCharsets,
+  withJsonChecks,
   withLoggedCharsets,
   withSourceCharsets,
   withSourceJson,
 } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-encodings.ts";
-import { touchedColumns, withLayoutOf } from "./core/past-layout.ts";
+import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core/past-layout.ts";
+import { fateOf } from "./core/table-fate.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
@@ -69,6 +73,13 @@ export interface CopyWatermarks {
     readonly isTargetOurs?: boolean;
     readonly hadRows?: boolean;
   } | null;
+}
+
+interface Candidates {
+  readonly present: TableDefinition | null;
+  readonly target: TableDefinition | null;
+  /** What has changed the table since, under its earlier names. Null if it was not traced. */
+  readonly alters: readonly DdlStatement[] | null;
 }
 
 export interface TableState {
@@ -222,13 +233,13 @@ export class Tables {
   async track(schema: string, table: string, signal: AbortSignal, renamed: PlaceName | null = null): Promise<TableDefinition | null> {
     const tracked = this.#options.tracker.table(schema, table);
     if (tracked !== undefined) return tracked;
-    const known = this.#known(schema, table);
-    const now = renamed ?? { schema, name: table };
-    const present = known === null ? await this.#fromSource(now.schema, now.name, signal) : null;
-    const target = known === null ? await this.#pastTarget(schema, table, renamed === null ? present : null, signal) : null;
-    const definition =
-      known ??
-      (target !== null ? withSourceCharsets(target, await this.#asItWas(present, target, signal)) : renamed === null ? present : null);
+    let definition = this.#known(schema, table);
+    if (definition === null) {
+      const place = { schema, name: table };
+      const found = await this.#candidates(place, renamed ?? place, true, signal);
+      if (found.target !== null) definition = withSourceCharsets(found.target, await this.#asItWas(found, signal));
+      else if (renamed === null) definition = found.present;
+    }
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
   }
@@ -270,8 +281,8 @@ export class Tables {
 
   /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
   async #guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const present = await this.#fromSource(schema, table, signal);
-    const there = await this.#pastTarget(schema, table, present, signal);
+    const place = { schema, name: table };
+    const { present, target: there } = await this.#candidates(place, place, false, signal);
     if (there === null || present === null) return null;
     const target = withSourceJson(there, present);
     if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
@@ -345,7 +356,8 @@ export class Tables {
     const route = router.route(schema, table);
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
     const definition = tracked === null ? null : await this.#withCharsets(withLoggedCharsets(tracked, map), loggedSeconds, signal);
-    if (definition === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
+    if (definition === null || lacksMembers(definition, map))
+      throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
     await this.#options.shards?.admit(definition);
     const target = await this.targetDefinition(route.schema, route.table, signal);
     if (target === null) throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
@@ -397,19 +409,20 @@ export class Tables {
       await this.#adopt(tracked, signal);
       return tracked;
     }
-    const present = await this.#fromSource(schema, table, signal);
-    const target = await this.#pastTarget(schema, table, present, signal);
+    const place = { schema, name: table };
+    const found = await this.#candidates(place, place, false, signal);
+    const { present, target } = found;
     const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
     const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
-    const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(present, target, signal);
+    const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(found, signal);
     const definition = firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
   }
 
-  async #asItWas(present: TableDefinition | null, target: TableDefinition | null, signal: AbortSignal): Promise<TableDefinition | null> {
+  async #asItWas({ present, target, alters }: Candidates, signal: AbortSignal): Promise<TableDefinition | null> {
     if (present === null || target === null || !encodeDifferently(present, target)) return present;
-    return withPastEncodings(present, target, await this.#options.pending.list(signal));
+    return withPastEncodings(present, target, alters ?? (await this.#options.pending.list(signal)));
   }
 
   #known(schema: string, table: string): TableDefinition | null {
@@ -433,13 +446,32 @@ export class Tables {
     this.#unsaved.set(keyOf(definition.schema, definition.name), definition);
   }
 
-  /** The target's table as a guess at the source's earlier one. */
-  async #pastTarget(schema: string, table: string, present: TableDefinition | null, signal: AbortSignal): Promise<TableDefinition | null> {
-    const target = await this.#likeTarget(schema, table, signal);
+  /**
+   * The two guesses at a table as it was here, both under its names of that time. `now` is the source's name for it, unless the binlog
+   * knows better. If no statement explains why they differ, the target's follows the source's only if that `isTrusted`.
+   */
+  async #candidates(past: PlaceName, now: PlaceName, isTrusted: boolean, signal: AbortSignal): Promise<Candidates> {
+    const { pending, sourceFlavor } = this.#options;
+    const isSame = (one: PlaceName, other: PlaceName) => one.schema === other.schema && one.name === other.name;
+    const target = await this.#likeTarget(past.schema, past.name, signal);
+    let present = await this.#fromSource(now.schema, now.name, signal);
+    const asFound = { present, target, alters: null };
     // Spares most tables the search of the binlog.
-    if (target === null || present === null || withLayoutOf(target, present, new Set()) === target) return target;
-    const touched = touchedColumns(target, await this.#options.pending.list(signal));
-    return touched === null ? target : withLayoutOf(target, present, touched);
+    if (target === null || (present !== null && isSameLayout(target, present))) return asFound;
+    let fate = fateOf(past, await pending.list(signal));
+    const { place } = fate ?? {};
+    if (place === undefined) return asFound;
+    if (!isSame(place, now)) {
+      present = await this.#fromSource(place.schema, place.name, signal);
+      fate = fateOf(past, await pending.list(signal));
+    }
+    if (present === null || fate === null || !isSame(fate.place, place)) return asFound;
+    if (!isTrusted && fate.alters.length === 0 && isSame(place, past)) return asFound;
+    const history = columnHistory(fate.alters);
+    const earlier = withPastNames(present, target, history, sourceFlavor);
+    if (earlier === null) return asFound;
+    const alters = [{ kind: "alterTable", table: past, changes: history.changes } as const];
+    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters };
   }
 
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
@@ -451,7 +483,8 @@ export class Tables {
     if (target === null) return null;
     const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
     const columns = target.columns.filter(({ name }) => !added.has(name.toLowerCase()));
-    return { ...target, schema, name: table, columns };
+    const own = { ...target, schema, name: table, columns };
+    return this.#options.sourceFlavor === "mariadb" && this.#options.target.flavor === "mysql" ? withJsonChecks(own) : own;
   }
 
   /**

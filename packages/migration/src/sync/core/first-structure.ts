@@ -10,10 +10,12 @@ import {
   findColumn,
   fitsLog,
   hiddenColumnCount,
+  quoteIdentifier,
   type TableDefinition,
   type TableMap,
   typeFacts,
 } from "@skein/mysql";
+import { bare } from "./explicit-alter.ts";
 
 export interface StructureCandidates {
   readonly map: TableMap;
@@ -70,6 +72,18 @@ export function withSourceJson(target: TableDefinition, present: TableDefinition
   return { ...target, columns };
 }
 
+/** MariaDB's JSON is text with a check of the column's own, which goes when the column is redefined. MySQL keeps it with the table. */
+export function withJsonChecks(target: TableDefinition): TableDefinition {
+  const checkOf = ({ name }: ColumnDefinition) =>
+    target.checks.find((check) => /_chk_\d+$/.test(check.name) && bare(check.expression) === bare(`json_valid(${quoteIdentifier(name)})`));
+  const moved = new Set(target.columns.map(checkOf));
+  const columns = target.columns.map((column) => {
+    const check = checkOf(column)?.expression;
+    return check === undefined ? column : { ...column, check };
+  });
+  return { ...target, columns, checks: target.checks.filter((check) => !moved.has(check)) };
+}
+
 /** Uses the target's column wherever the binlog shows that the source's had another type at the time. */
 function withLoggedTypes(present: TableDefinition, target: TableDefinition, map: TableMap): TableDefinition {
   const columns = present.columns.map((column, at) => {
@@ -92,6 +106,15 @@ function canBeLoggedAs({ type }: ColumnDefinition, logged: TableMap["columns"][n
   return isString
     ? family === "text" || family === "bytes" || family === "vector" || family === "xml"
     : family !== "json" && family !== "members";
+}
+
+/** The rows have the numbers of an ENUM or SET, and neither the binlog nor the definition says what they stand for. */
+export function lacksMembers({ columns }: TableDefinition, map: TableMap): boolean {
+  return columns.some(({ type }, at) => {
+    const logged = map.columns[at];
+    const isNumbered = logged?.type === columnType.enum || logged?.type === columnType.set;
+    return isNumbered && logged.members === null && type.members === undefined;
+  });
 }
 
 function withoutCharset(column: ColumnDefinition): ColumnDefinition {

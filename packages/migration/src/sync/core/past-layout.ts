@@ -1,42 +1,125 @@
 /**
- * A table that was made by hand in the target may order or sign its columns in its own way, and the binlog may not show that. The
- * source's present table shows how the columns were that no statement has touched since.
+ * The target's table may order, sign or type its columns in its own way, because it was made by hand or in the other family, and the
+ * binlog may not show that. The source's present table shows how the columns were that no statement has redefined since.
  */
-import { type ColumnDefinition, type DdlStatement, statementTables, type TableDefinition } from "@skein/mysql";
+import { isCodedError } from "@skein/base";
+import {
+  type AlterChange,
+  alterTable,
+  type ColumnDefinition,
+  type ColumnType,
+  type DdlStatement,
+  findColumn,
+  type ServerFlavor,
+  type TableDefinition,
+  typeFacts,
+} from "@skein/mysql";
+
+/** What statements have done to a table. Names are in lower case. */
+export interface ColumnHistory {
+  /** By present name, the earlier one of each column that they name. Null for a new column. */
+  readonly origins: ReadonlyMap<string, string | null>;
+  /** The earlier names of those that were redefined or dropped. */
+  readonly touched: ReadonlySet<string>;
+  /** In order, with the earlier names in place of the redefined columns' new ones. */
+  readonly changes: readonly AlterChange[];
+  readonly changesKeys: boolean;
+}
 
 const nameOf = ({ name }: { readonly name: string }) => name.toLowerCase();
 
-/** The target's definition, with the order and the signs of the source's columns except `touched`. The same object if they agree. */
+export function columnHistory(alters: readonly DdlStatement[]): ColumnHistory {
+  const origins = new Map<string, string | null>();
+  const touched = new Set<string>();
+  const changes: AlterChange[] = [];
+  let changesKeys = alters.some(({ kind }) => kind === "createIndex" || kind === "dropIndex");
+  for (const statement of alters) {
+    // The clauses of one statement all refer to the names before it.
+    const before = new Map(origins);
+    const originOf = (name: string) => (before.has(name) ? (before.get(name) ?? null) : name);
+    const arrivals = new Map<string, string | null>();
+    for (const change of statement.kind === "alterTable" ? statement.changes : []) {
+      changesKeys ||= change.kind.endsWith("Index") || ("column" in change && change.column.keys !== undefined);
+      const { from, to } = namesOf(change);
+      const origin = from === null ? null : originOf(from);
+      if (from !== null) origins.set(from, null);
+      // With IF NOT EXISTS, the column may be an old one.
+      const isConditional = change.kind === "addColumn" && change.ifNotExists === true;
+      if (to !== null) arrivals.set(to, isConditional ? originOf(to) : origin);
+      if (origin !== null && change.kind !== "renameColumn") touched.add(origin);
+      changes.push("column" in change && origin !== null ? { ...change, column: { ...change.column, name: origin } } : change);
+    }
+    for (const [name, origin] of arrivals) origins.set(name, origin);
+  }
+  return { origins, touched, changes, changesKeys };
+}
+
+/** The name that a change takes from a column, and the one that it gives. */
+function namesOf(change: AlterChange): { readonly from: string | null; readonly to: string | null } {
+  if (change.kind === "addColumn") return { from: null, to: nameOf(change.column) };
+  if (change.kind === "dropColumn") return { from: nameOf(change), to: null };
+  if (change.kind === "modifyColumn") return { from: nameOf(change.column), to: nameOf(change.column) };
+  if (change.kind === "changeColumn") return { from: change.from.toLowerCase(), to: nameOf(change.column) };
+  if (change.kind === "renameColumn") return { from: change.from.toLowerCase(), to: change.to.toLowerCase() };
+  return { from: null, to: null };
+}
+
+/** The present table under its earlier names, and with the target's keys if those have changed. Null if the history does not fit it. */
+export function withPastNames(
+  present: TableDefinition,
+  target: TableDefinition,
+  { origins, changesKeys }: ColumnHistory,
+  flavor: ServerFlavor,
+): TableDefinition | null {
+  const earlier = new Set(origins.values());
+  const undoing = present.columns.flatMap((column): AlterChange[] => {
+    const origin = origins.get(nameOf(column));
+    if (origin === null) return earlier.has(nameOf(column)) ? [{ kind: "dropColumn", name: column.name }] : [];
+    if (origin === undefined || origin === nameOf(column)) return [];
+    return [{ kind: "renameColumn", from: column.name, to: findColumn(target.columns, origin)?.name ?? origin }];
+  });
+  const { charset, collation } = present;
+  const context = { flavor, version: 0, charset, collation, collations: {}, explicitDefaultsForTimestamp: true, fromServer: true };
+  try {
+    const past = undoing.length === 0 ? present : alterTable(present, undoing, context);
+    const indexes = target.indexes.filter(({ parts }) => parts.every(({ column }) => column === null || findColumn(past.columns, column)));
+    return { ...past, schema: target.schema, name: target.name, ...(changesKeys ? { indexes } : {}) };
+  } catch (error) {
+    if (isCodedError(error)) return null;
+    throw error;
+  }
+}
+
+/** The target's definition, with the order and the types of the source's columns except `touched`. The same object if they agree. */
 export function withLayoutOf(target: TableDefinition, present: TableDefinition, touched: ReadonlySet<string>): TableDefinition {
   const own = new Map(target.columns.map((column) => [nameOf(column), column]));
   const kept = present.columns.flatMap((column): ColumnDefinition[] => {
     const there = touched.has(nameOf(column)) ? undefined : own.get(nameOf(column));
     if (there === undefined) return [];
-    return [(there.type.unsigned ?? false) === (column.type.unsigned ?? false) ? there : { ...there, type: column.type }];
+    return [shapeOf(there.type) === shapeOf(column.type) ? there : { ...there, type: withCharsetOf(column.type, there.type) }];
   });
   const names = new Set(kept.map(nameOf));
   const columns = target.columns.map((column) => (names.has(nameOf(column)) ? kept.shift() : undefined) ?? column);
   return columns.every((column, at) => column === target.columns[at]) ? target : { ...target, columns };
 }
 
-/** The columns that the statements name. Null if they replace the table, or do not explain that it has changed. */
-export function touchedColumns({ schema, name }: TableDefinition, pending: readonly DdlStatement[]): Set<string> | null {
-  const own = pending.filter((statement) =>
-    statement.kind === "dropDatabase"
-      ? statement.name === schema
-      : statementTables(statement).some((table) => table.schema === schema && table.name === name),
+/** Whether both tables tell the same about the rows, so that the binlog need not be searched for the reason. */
+export function isSameLayout(target: TableDefinition, present: TableDefinition): boolean {
+  const hasKey = ({ indexes }: TableDefinition) => indexes.some(({ kind }) => kind === "primary");
+  return (
+    withLayoutOf(target, present, new Set()) === target &&
+    hasKey(target) === hasKey(present) &&
+    target.columns.every(({ name }) => findColumn(present.columns, name) !== undefined)
   );
-  const touched = new Set<string>();
-  for (const statement of own) {
-    if (statement.kind === "createIndex" || statement.kind === "dropIndex") continue;
-    if (statement.kind !== "alterTable") return null;
-    for (const change of statement.changes) {
-      if (change.kind === "renameTable") return null;
-      if ("column" in change) touched.add(nameOf(change.column));
-      if (change.kind === "dropColumn") touched.add(nameOf(change));
-      if (change.kind === "changeColumn" || change.kind === "renameColumn") touched.add(change.from.toLowerCase());
-      if (change.kind === "renameColumn") touched.add(change.to.toLowerCase());
-    }
-  }
-  return own.length === 0 ? null : touched;
+}
+
+/** Without charsets and the display widths of integers. */
+function shapeOf({ name, length, decimals = 0, unsigned = false, members }: ColumnType): string {
+  return JSON.stringify([name, typeFacts[name].family === "integer" ? 0 : length, decimals, unsigned, members]);
+}
+
+/** CONVERT TO changes the charset of text without naming its column, so that difference is left to be explained. */
+function withCharsetOf(type: ColumnType, other: ColumnType): ColumnType {
+  const areText = [type, other].every(({ name }) => typeFacts[name].family === "text");
+  return areText ? { ...type, charset: other.charset ?? null, collation: other.collation ?? null } : type;
 }

@@ -218,6 +218,8 @@ function introducerOf(source: ColumnDefinition, target: ColumnDefinition | undef
   if (source.type.name === "json" || typeFacts[source.type.name].family === "members" || target?.type.name === "json") return "_utf8mb4";
   if (typeFacts[source.type.name].family !== "text") return "";
   const from = source.type.charset ?? null;
+  // A UUID or INET column takes a binary string for its stored form.
+  if (target !== undefined && typeFacts[target.type.name].textForm !== undefined) return charsetIntroducer(from ?? "utf8mb4");
   const to = target?.type.charset ?? null;
   if (from === null || from === "binary" || from === to || to === null) return "";
   return charsetIntroducer(from);
