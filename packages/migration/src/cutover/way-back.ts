@@ -10,7 +10,9 @@ import { nameOf } from "../compare/core/compared-table.ts";
 import { parseSource } from "../config/source-yaml.ts";
 import { sourceFromToml, sourceToToml, subtaskFromToml, subtaskToToml } from "../config/stored.ts";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
+import { listSchemas } from "../copy/source.ts";
 import { dmErrors } from "../errors.ts";
+import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { selectionOf } from "../filter/core/table-selection.ts";
 import { sourcesOfTask, workerOf } from "../master/core/scheduler.ts";
 import { probeSource } from "../master/source-setup.ts";
@@ -54,7 +56,7 @@ export async function checkWayBack(
   return true;
 }
 
-/** The way back covers only the databases that had migrated tables at the switch. */
+/** The way back covers only the databases that were migrated at the switch. */
 async function warnOfNewSchemas(run: RunContext, signal: AbortSignal): Promise<void> {
   const forward = storedForward(run);
   const [wanted, covered] = [selectionOf(forward).filter, selectionOf(run.task.subtasks[0]).filter];
@@ -104,12 +106,27 @@ export async function prepareWayBack(run: RunContext, pairings: readonly Pairing
         pairings,
         await listTables(servers.target, signal),
         await listTables(servers.at(0), signal, { withViews: true }),
+        await migratedDatabases(run, forward, signal),
       );
   const { file, offset, gtids } = await logEnd(servers.target, signal, true);
   const binlogGtid = sourcesOf(run.leader.state).get(config.sourceId)?.enableGtid === true ? gtids : "";
   const meta = { binlogName: file, binlogPos: offset, binlogGtid };
   // The position is exact, so nothing is replayed.
   return subtaskToToml({ ...config, mode: "incremental", until: undefined, meta, syncer: { ...config.syncer, safeMode: false } });
+}
+
+async function migratedDatabases({ servers }: RunContext, forward: SubtaskConfig, signal: AbortSignal): Promise<[string, string][]> {
+  const { filter, router } = selectionOf(forward);
+  const [old = [], now = []] = await Promise.all(
+    [servers.at(0), servers.target].map(async ({ pool }) => {
+      using lease = await pool.acquire(signal);
+      return await listSchemas(lease.connection, signal);
+    }),
+  );
+  return old
+    .filter((schema) => !isSystemSchema(schema) && filter.schemaAllowed(schema))
+    .map((schema): [string, string] => [router.routeSchema(schema), schema])
+    .filter((names) => now.includes(names[0]) && !names.includes(forward.metaSchema));
 }
 
 /** Safe to repeat: a subtask that has been started keeps its checkpoint. */

@@ -8,7 +8,13 @@ test("the way back leaves alone every table that is not migrated, on whichever s
   const old = (name: string) => ({ server: 0, schema: "shop", name });
   const now = (name: string) => ({ server: 1, schema: "store", name });
   const pairings = [{ id: "`store`.`orders`", sources: [old("ord")], target: now("orders") } as unknown as Pairing];
-  const back = reverseSubtask({ name: "t" } as SubtaskConfig, pairings, ["orders", "theirs"].map(now), ["ord", "history"].map(old));
+  const back = reverseSubtask({ name: "t" } as SubtaskConfig, pairings, ["orders", "theirs"].map(now), ["ord", "history"].map(old), []);
   const { filter } = selectionOf(back);
   expect(["orders", "theirs", "ord", "history", "later"].filter((name) => filter.tableAllowed("store", name))).toEqual(["orders", "later"]);
+});
+
+test("the way back covers a migrated database that has no tables yet", () => {
+  const { filter, router } = selectionOf(reverseSubtask({ name: "t" } as SubtaskConfig, [], [], [], [["store", "shop"]]));
+  expect([filter.tableAllowed("store", "later"), filter.tableAllowed("other", "later")]).toEqual([true, false]);
+  expect(router.route("store", "later")).toMatchObject({ schema: "shop", table: "later" });
 });

@@ -21,15 +21,21 @@ export function whyIrreversible(sourceCount: number, pairings: readonly Pairing[
   return wider === undefined ? null : `${wider.id} has columns that the source lacks`;
 }
 
-/** Covers the migrated tables, and those that will be created next to them under names that neither side has yet. */
+/**
+ * Covers the migrated tables, and those that will be created next to them under names that neither side has yet.
+ *
+ * @param databases the migrated ones that both sides have, by their names on the new side and on the old one
+ */
 export function reverseSubtask(
   forward: SubtaskConfig,
   pairings: readonly Pairing[],
   inTarget: readonly TablePlace[],
   inSource: readonly TablePlace[],
+  databases: readonly (readonly [now: string, old: string])[],
 ): SubtaskConfig {
   const pairs = pairings.flatMap(({ sources, target }) => sources.map((source) => ({ from: target, to: source })));
-  const schemas = new Map(pairs.map(({ from, to }) => [from.schema, to.schema]));
+  const withoutTables = databases.filter(([, old]) => !pairs.some(({ to }) => to.schema === old));
+  const schemas = new Map([...withoutTables, ...pairs.map(({ from, to }) => [from.schema, to.schema] as const)]);
   const migrated = new Set(pairings.map(({ id }) => id));
   // Creating such a table on the new side must not drop or change the old side's, which may be the only one with its rows.
   const taken = [...schemas].flatMap(([from, to]) =>

@@ -60,6 +60,10 @@ export const withinMariadb: Record<string, History> = {
   "a table of another charset takes the name": {
     copied: `${latin1}; ${convert}`,
     logged: `INSERT INTO t VALUES (1, 'é'); RENAME TABLE t TO old; ${latin1}`,
+  },
+  "a table of another charset takes the name of one that is gone": {
+    copied: `${latin1}; ${convert}`,
+    logged: `INSERT INTO t VALUES (1, 'é'); RENAME TABLE t TO old; ${latin1}; DROP TABLE old`,
     stopsWith: 36106,
   },
   "a table created before its schema changes charset": {
