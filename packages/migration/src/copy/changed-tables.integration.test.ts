@@ -1,14 +1,17 @@
 /** Tables that the source changes after their own copy, while the copy of others goes on. */
+import { seededRandom } from "@skein/base";
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { repeatCommand, seeds } from "@skein/sim";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { catchUp, prepare } from "../sync/testing/history.ts";
-import { expectEqual, never, world } from "../sync/testing/running-unit.ts";
+import { comparedWarnings, expectEqual, never, start, synced, world } from "../sync/testing/running-unit.ts";
 import { listWarnings } from "../target/row-warning-store.ts";
 import { testSubtask } from "../testing/subtask.ts";
 import { loadCopyState } from "./copy-store.ts";
 import { createCopyUnit } from "./copy-unit.ts";
 import { openSource } from "./source.ts";
+import { createTable, randomDeployment } from "./testing/random-deployments.ts";
 
 type Pair = readonly [source: DatabaseServer, target: DatabaseServer];
 
@@ -197,12 +200,14 @@ describe.each([
   });
 });
 
-describe.each([
-  ["MariaDB", () => [mariadb10, mariadb11] as const],
-  ["MySQL", () => [mysql8, mysql9] as const],
-  ["MariaDB to MySQL", () => [mariadb11, mysql8] as const],
-  ["MySQL to MariaDB", () => [mysql9, mariadb10] as const],
-])("%s: a foreign key between a table that was copied before a change and one that is copied after it", (_name, pair) => {
+const pairs: [string, () => Pair][] = [
+  ["MariaDB", () => [mariadb10, mariadb11]],
+  ["MySQL", () => [mysql8, mysql9]],
+  ["MariaDB to MySQL", () => [mariadb11, mysql8]],
+  ["MySQL to MariaDB", () => [mysql9, mariadb10]],
+];
+
+describe.each(pairs)("%s: a foreign key between a table that was copied before a change and one that is copied after it", (_name, pair) => {
   const child = (column: string, parent: string, action = "") =>
     `CREATE TABLE c (id INT PRIMARY KEY, p ${column}, CONSTRAINT fk FOREIGN KEY (p) REFERENCES ${parent} ${action}); INSERT c VALUES (1, 1)`;
   const keysOf = (server: DatabaseServer) =>
@@ -273,4 +278,43 @@ describe.each([
     await expect(copyWith(pair(), during, {}, "CREATE TABLE u (id INT PRIMARY KEY)")).rejects.toMatchObject({ code: 10006 });
     expect(await pair()[1].sql("SELECT id FROM d.u")).toEqual([{ id: "1" }]);
   });
+});
+
+describe.each(pairs)("%s: deployments between the steps of the copy", (name, pair) => {
+  test.each(seeds({ fixed: 4, fresh: 2 }))(
+    "end with equal rows, a warning about them or a stop at a schema change, seed %i",
+    async (seed) => {
+      const [source, target] = pair();
+      const random = seededRandom(seed, name);
+      const deploy = async () => {
+        // The copy may hold a lock, and waits for this.
+        const statements = [
+          `USE d; SET lock_wait_timeout = ${source.family === "mysql" ? 1 : 0}`,
+          ...(await randomDeployment(random, source)),
+        ];
+        await source.sql(statements.join(";")).catch(() => {});
+      };
+      await prepare(source, target, { copied: "DO 0", logged: ["t1", "t2", "t3", "t4"].flatMap(createTable).join(";") });
+      for (let count = 0; count < 8; count++) await deploy();
+      const usual = testSubtask(source, target, { mode: "all", name: "deployed" });
+      const config = { ...usual, dumper: { ...usual.dumper, threads: 1 } };
+      let left = random.between(1, 20);
+      let last = Promise.resolve();
+      const step = async () => {
+        if (copy.status().kind === "Load" && random.chance(0.3) && left-- > 0) await deploy();
+      };
+      await using copy = createCopyUnit(world, config, { worker: "w1", pace: () => (last = last.then(step)) });
+      await copy.run(never);
+      await deploy();
+      await using connection = await openSource(world, config.to, never);
+      const running = start(config, "w1", world, await loadCopyState(connection, config, source.family, never));
+      onTestFinished(running.kill);
+      const failure: unknown = await synced(running, config).catch((error: unknown) => error);
+      const hint = repeatCommand(seed, "packages/migration/src/copy/changed-tables.integration.test.ts");
+      if (failure !== undefined)
+        expect(failure, hint).toHaveProperty("message", expect.stringMatching(/origin SQL: \[(?:ALTER|CREATE|RENAME)/));
+      else if (!(await comparedWarnings(running)).some(({ code }) => code === 36173 || code === 26133))
+        await expectEqual(source, target, "d");
+    },
+  );
 });
