@@ -4,11 +4,9 @@ import {
   type Connection,
   columnType,
   createRowDecoder,
-  type DdlStatement,
   hasHiddenPeriod,
   isRowEnd,
   type Position,
-  parseCreateTable,
   quoteTable,
   quoteText,
   type RowDecoder,
@@ -26,31 +24,17 @@ import type { OnlineDdl } from "../filter/core/online-ddl.ts";
 import type { Router } from "../filter/core/router.ts";
 import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
-import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
 import type { Target } from "../target/target.ts";
-import { isMissingTable } from "../target/target-errors.ts";
-import {
-  firstStructure,
-  isAlike,
-  lacksCharset,
-  lacksMembers,
-  withFoundCharsets,
-  withJsonChecks,
-  withLoggedCharsets,
-  withSourceCharsets,
-  withSourceJson,
-} from "./core/first-structure.ts";
+import { lacksMembers, withLoggedCharsets } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
-import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-encodings.ts";
-import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core/past-layout.ts";
-import { fateOf } from "./core/table-fate.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
+import { PastStructures } from "./past-structures.ts";
 import type { PendingAlters } from "./pending-alters.ts";
 import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
-import { type TargetDefinitions, tableText } from "./target-definitions.ts";
+import type { TargetDefinitions } from "./target-definitions.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -73,13 +57,6 @@ export interface CopyWatermarks {
     readonly isTargetOurs?: boolean;
     readonly hadRows?: boolean;
   } | null;
-}
-
-interface Candidates {
-  readonly present: TableDefinition | null;
-  readonly target: TableDefinition | null;
-  /** What has changed the table since, under its earlier names. Null if it was not traced. */
-  readonly alters: readonly DdlStatement[] | null;
 }
 
 export interface TableState {
@@ -130,6 +107,7 @@ export interface TablesOptions {
 
 export class Tables {
   readonly #options: TablesOptions;
+  readonly #past: PastStructures;
   readonly #states = new Map<string, TableState>();
   /** Structures that were read and are not in the checkpoint yet. */
   readonly #unsaved = new Map<string, TableDefinition>();
@@ -139,6 +117,7 @@ export class Tables {
 
   constructor(options: TablesOptions) {
     this.#options = options;
+    this.#past = new PastStructures(options);
   }
 
   /** The cached resolution, if the table map is unchanged and the full copy does not include this change. */
@@ -226,20 +205,11 @@ export class Tables {
     return copy !== null && order.isCovered({ start: end, end, gtid: null }, copy.table(schema, table)?.high ?? copy.end);
   }
 
-  /**
-   * A structure in the tracker as it is before the statement at hand; the target's own is closest when nothing was saved.
-   * `renamed`: what the statement calls the table. The source has it by that name, and perhaps another one by the old name.
-   */
+  /** A structure in the tracker as it is before the statement at hand. `renamed` is what that statement calls the table. */
   async track(schema: string, table: string, signal: AbortSignal, renamed: PlaceName | null = null): Promise<TableDefinition | null> {
     const tracked = this.#options.tracker.table(schema, table);
     if (tracked !== undefined) return tracked;
-    let definition = this.#known(schema, table);
-    if (definition === null) {
-      const place = { schema, name: table };
-      const found = await this.#candidates(place, renamed ?? place, true, signal);
-      if (found.target !== null) definition = withSourceCharsets(found.target, await this.#asItWas(found, signal));
-      else if (renamed === null) definition = found.present;
-    }
+    const definition = this.#known(schema, table) ?? (await this.#past.beforeStatement({ schema, name: table }, renamed, signal));
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
   }
@@ -251,7 +221,7 @@ export class Tables {
   async borrow(schema: string, table: string, signal: AbortSignal): Promise<Disposable | null> {
     const { tracker, pending } = this.#options;
     if (this.isWanted(schema, table)) return null;
-    const present = await this.#fromSource(schema, table, signal);
+    const present = await this.#past.present(schema, table, signal);
     const changed = (await pending.list(signal)).flatMap((statement) =>
       statement.kind === "dropDatabase" ? [{ schema: statement.name, name: table }] : statementTables(statement),
     );
@@ -273,22 +243,10 @@ export class Tables {
       (await listTables(await this.#options.source(), signal)).filter(({ kind }) => kind !== "sequence")) {
       if (!this.isWanted(schema, table)) continue;
       const known = this.#known(schema, table);
-      const definition = known ?? (await this.#guess(schema, table, signal));
+      const definition = known ?? (await this.#past.guess(schema, table, signal));
       if (definition !== null) found.push({ definition, isGuess: known === null });
     }
     return found;
-  }
-
-  /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
-  async #guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    const place = { schema, name: table };
-    const { present, target: there } = await this.#candidates(place, place, false, signal);
-    if (there === null || present === null) return null;
-    const target = withSourceJson(there, present);
-    if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
-      return target;
-    const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);
-    return changed.some((name) => name.schema === schema && name.name === table) ? target : present;
   }
 
   /** The structures that a checkpoint has to keep from now on. */
@@ -346,7 +304,7 @@ export class Tables {
     const route = router.route(schema, table);
     if ((await this.targetDefinition(route.schema, route.table, signal)) !== null) return false;
     // The source may have dropped or renamed it since.
-    const present = await this.#fromSource(schema, table, signal);
+    const present = await this.#past.present(schema, table, signal);
     return present?.columns.length !== columns.length || present.options?.includes("SEQUENCE=1") === true;
   }
 
@@ -355,7 +313,7 @@ export class Tables {
     const { schema, table } = map;
     const route = router.route(schema, table);
     const tracked = await this.#definitionFor(map, loggedSeconds, signal);
-    const definition = tracked === null ? null : await this.#withCharsets(withLoggedCharsets(tracked, map), loggedSeconds, signal);
+    const definition = tracked === null ? null : await this.#past.withCharsets(withLoggedCharsets(tracked, map), loggedSeconds, signal);
     if (definition === null || lacksMembers(definition, map))
       throw dmErrors.trackerTarget([quoteTable(route.schema, route.table), quoteTable(schema, table)]);
     await this.#options.shards?.admit(definition);
@@ -393,15 +351,6 @@ export class Tables {
     };
   }
 
-  /** A table that was renamed may be found by its new name only now. */
-  async #withCharsets(definition: TableDefinition, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition> {
-    const { schema, name } = definition;
-    if (!definition.columns.some(lacksCharset)) return definition;
-    const present = await this.#fromSource(schema, name, signal);
-    if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, true, signal)) > loggedSeconds) return definition;
-    return withFoundCharsets(definition, present);
-  }
-
   async #definitionFor(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {
     const { schema, table } = map;
     const tracked = this.#options.tracker.table(schema, table) ?? this.#known(schema, table);
@@ -409,20 +358,9 @@ export class Tables {
       await this.#adopt(tracked, signal);
       return tracked;
     }
-    const place = { schema, name: table };
-    const found = await this.#candidates(place, place, false, signal);
-    const { present, target } = found;
-    const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
-    const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
-    const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(found, signal);
-    const definition = firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
+    const definition = await this.#past.ofRows(map, loggedSeconds, signal);
     if (definition !== null) await this.#adopt(definition, signal);
     return definition;
-  }
-
-  async #asItWas({ present, target, alters }: Candidates, signal: AbortSignal): Promise<TableDefinition | null> {
-    if (present === null || target === null || !encodeDifferently(present, target)) return present;
-    return withPastEncodings(present, target, alters ?? (await this.#options.pending.list(signal)));
   }
 
   #known(schema: string, table: string): TableDefinition | null {
@@ -445,73 +383,6 @@ export class Tables {
     tracker.setTable(definition);
     this.#unsaved.set(keyOf(definition.schema, definition.name), definition);
   }
-
-  /**
-   * The two guesses at a table as it was here, both under its names of that time. `now` is the source's name for it, unless the binlog
-   * knows better. If no statement explains why they differ, the target's follows the source's only if that `isTrusted`.
-   */
-  async #candidates(past: PlaceName, now: PlaceName, isTrusted: boolean, signal: AbortSignal): Promise<Candidates> {
-    const { pending, sourceFlavor } = this.#options;
-    const isSame = (one: PlaceName, other: PlaceName) => one.schema === other.schema && one.name === other.name;
-    const target = await this.#likeTarget(past.schema, past.name, signal);
-    let present = await this.#fromSource(now.schema, now.name, signal);
-    const asFound = { present, target, alters: null };
-    // Spares most tables the search of the binlog.
-    if (target === null || (present !== null && isSameLayout(target, present))) return asFound;
-    let fate = fateOf(past, await pending.list(signal));
-    const { place } = fate ?? {};
-    if (place === undefined) return asFound;
-    if (!isSame(place, now)) {
-      present = await this.#fromSource(place.schema, place.name, signal);
-      fate = fateOf(past, await pending.list(signal));
-    }
-    if (present === null || fate === null || !isSame(fate.place, place)) return asFound;
-    if (!isTrusted && fate.alters.length === 0 && isSame(place, past)) return asFound;
-    const history = columnHistory(fate.alters);
-    const earlier = withPastNames(present, target, history, sourceFlavor);
-    if (earlier === null) return asFound;
-    const alters = [{ kind: "alterTable", table: past, changes: history.changes } as const];
-    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters };
-  }
-
-  async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    // Other shards may have changed the target since.
-    const shard = this.#options.shards?.member({ schema, table });
-    if (shard !== undefined) return { ...shard.structure, schema, name: table };
-    const route = this.#options.router.route(schema, table);
-    const target = await this.targetDefinition(route.schema, route.table, signal);
-    if (target === null) return null;
-    const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-    const columns = target.columns.filter(({ name }) => !added.has(name.toLowerCase()));
-    const own = { ...target, schema, name: table, columns };
-    return this.#options.sourceFlavor === "mariadb" && this.#options.target.flavor === "mysql" ? withJsonChecks(own) : own;
-  }
-
-  /**
-   * When the source's table got its present structure. The server's answer can be too early: MariaDB reads it from a file, whose clock
-   * lags, and a session can set the time of its rows. So the binlog decides if the times are close or the structure `isDoubted`.
-   */
-  async #changedSeconds(schema: string, table: string, loggedSeconds: number, isDoubted: boolean, signal: AbortSignal): Promise<number> {
-    const source = await this.#options.source();
-    const { rows } = await source.query(
-      `SELECT UNIX_TIMESTAMP(CREATE_TIME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(table)}`,
-      signal,
-    );
-    const seconds = Number(rows[0]?.[0] ?? Number.POSITIVE_INFINITY);
-    if (seconds > loggedSeconds || (seconds < loggedSeconds - 1 && !isDoubted)) return seconds;
-    return isRedefined(schema, table, await this.#options.pending.list(signal)) ? loggedSeconds + 1 : seconds;
-  }
-
-  async #fromSource(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
-    try {
-      const source = await this.#options.source();
-      const text = tableText(await source.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal));
-      return text === null ? null : parseCreateTable(text, { flavor: this.#options.sourceFlavor, schema });
-    } catch (error) {
-      if (isMissingTable(error)) return null;
-      throw error;
-    }
-  }
 }
 
 /** Four values of the sequence's own type, then its step, its cache, whether it cycles, and its round. */
@@ -521,8 +392,6 @@ function fitsSequence(columns: TableMap["columns"]): boolean {
   const types = [own, own, own, own, longlong, longlong, tiny, longlong];
   return columns.length === types.length && columns.every(({ type, nullable }, at) => type === types[at] && !nullable);
 }
-
-const columnNames = ({ columns }: TableDefinition): string => JSON.stringify(columns.map(({ name }) => name.toLowerCase()));
 
 function periodEndOf(definition: TableDefinition): number | null {
   if (hasHiddenPeriod(definition)) return definition.columns.length + 1; // row_start, row_end

@@ -1,0 +1,158 @@
+/** Works out how a table was at replication's position when neither a copy nor a checkpoint tells: from both servers and the binlog. */
+import {
+  type DdlStatement,
+  parseCreateTable,
+  quoteTable,
+  quoteText,
+  statementTables,
+  type TableDefinition,
+  type TableMap,
+} from "@skein/mysql";
+import { signatureOf, structureOf } from "../shard/core/structure.ts";
+import { isMissingTable } from "../target/target-errors.ts";
+import {
+  firstStructure,
+  isAlike,
+  lacksCharset,
+  withFoundCharsets,
+  withJsonChecks,
+  withSourceCharsets,
+  withSourceJson,
+} from "./core/first-structure.ts";
+import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-encodings.ts";
+import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core/past-layout.ts";
+import { fateOf } from "./core/table-fate.ts";
+import type { PlaceName } from "./core/written-statement.ts";
+import type { TablesOptions } from "./tables.ts";
+import { tableText } from "./target-definitions.ts";
+
+type Options = Pick<TablesOptions, "source" | "sourceFlavor" | "target" | "targets" | "pending" | "router" | "shards">;
+
+interface Candidates {
+  readonly present: TableDefinition | null;
+  readonly target: TableDefinition | null;
+  /** What has changed the table since, under its earlier names. Null if it was not traced. */
+  readonly alters: readonly DdlStatement[] | null;
+}
+
+export class PastStructures {
+  readonly #options: Options;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** For rows that were logged at this time. Null if that is ambiguous. */
+  async ofRows(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {
+    const { schema, table } = map;
+    const place = { schema, name: table };
+    const found = await this.#candidates(place, place, false, signal);
+    const { present, target } = found;
+    const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
+    const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
+    const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(found, signal);
+    return firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
+  }
+
+  /** `renamed`: what the statement at hand calls the table. The source has it by that name, and perhaps another one by the old name. */
+  async beforeStatement(place: PlaceName, renamed: PlaceName | null, signal: AbortSignal): Promise<TableDefinition | null> {
+    const found = await this.#candidates(place, renamed ?? place, true, signal);
+    if (found.target !== null) return withSourceCharsets(found.target, await this.#asItWas(found, signal));
+    return renamed === null ? found.present : null;
+  }
+
+  /** A merged table may have more columns than a shard, or another order, so the source's is better if it has not changed since. */
+  async guess(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    const place = { schema, name: table };
+    const { present, target: there } = await this.#candidates(place, place, false, signal);
+    if (there === null || present === null) return null;
+    const target = withSourceJson(there, present);
+    if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
+      return target;
+    const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);
+    return changed.some((name) => name.schema === schema && name.name === table) ? target : present;
+  }
+
+  /** A table that was renamed may be found by its new name only now. */
+  async withCharsets(definition: TableDefinition, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition> {
+    const { schema, name } = definition;
+    if (!definition.columns.some(lacksCharset)) return definition;
+    const present = await this.present(schema, name, signal);
+    if (present === null || (await this.#changedSeconds(schema, name, loggedSeconds, true, signal)) > loggedSeconds) return definition;
+    return withFoundCharsets(definition, present);
+  }
+
+  async present(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    try {
+      const source = await this.#options.source();
+      const text = tableText(await source.query(`SHOW CREATE TABLE ${quoteTable(schema, table)}`, signal));
+      return text === null ? null : parseCreateTable(text, { flavor: this.#options.sourceFlavor, schema });
+    } catch (error) {
+      if (isMissingTable(error)) return null;
+      throw error;
+    }
+  }
+
+  async #asItWas({ present, target, alters }: Candidates, signal: AbortSignal): Promise<TableDefinition | null> {
+    if (present === null || target === null || !encodeDifferently(present, target)) return present;
+    return withPastEncodings(present, target, alters ?? (await this.#options.pending.list(signal)));
+  }
+
+  /**
+   * The two guesses at a table as it was here, both under its names of that time. `now` is the source's name for it, unless the binlog
+   * knows better. If no statement explains why they differ, the target's follows the source's only if that `isTrusted`.
+   */
+  async #candidates(past: PlaceName, now: PlaceName, isTrusted: boolean, signal: AbortSignal): Promise<Candidates> {
+    const { pending, sourceFlavor } = this.#options;
+    const isSame = (one: PlaceName, other: PlaceName) => one.schema === other.schema && one.name === other.name;
+    const target = await this.#likeTarget(past.schema, past.name, signal);
+    let present = await this.present(now.schema, now.name, signal);
+    const asFound = { present, target, alters: null };
+    // Spares most tables the search of the binlog.
+    if (target === null || (present !== null && isSameLayout(target, present))) return asFound;
+    let fate = fateOf(past, await pending.list(signal));
+    const { place } = fate ?? {};
+    if (place === undefined) return asFound;
+    if (!isSame(place, now)) {
+      present = await this.present(place.schema, place.name, signal);
+      fate = fateOf(past, await pending.list(signal));
+    }
+    if (present === null || fate === null || !isSame(fate.place, place)) return asFound;
+    if (!isTrusted && fate.alters.length === 0 && isSame(place, past)) return asFound;
+    const history = columnHistory(fate.alters);
+    const earlier = withPastNames(present, target, history, sourceFlavor);
+    if (earlier === null) return asFound;
+    const alters = [{ kind: "alterTable", table: past, changes: history.changes } as const];
+    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters };
+  }
+
+  async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
+    // Other shards may have changed the target since.
+    const shard = this.#options.shards?.member({ schema, table });
+    if (shard !== undefined) return { ...shard.structure, schema, name: table };
+    const route = this.#options.router.route(schema, table);
+    const target = await this.#options.targets.get(route.schema, route.table, signal);
+    if (target === null) return null;
+    const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
+    const columns = target.columns.filter(({ name }) => !added.has(name.toLowerCase()));
+    const own = { ...target, schema, name: table, columns };
+    return this.#options.sourceFlavor === "mariadb" && this.#options.target.flavor === "mysql" ? withJsonChecks(own) : own;
+  }
+
+  /**
+   * When the source's table got its present structure. The server's answer can be too early: MariaDB reads it from a file, whose clock
+   * lags, and a session can set the time of its rows. So the binlog decides if the times are close or the structure `isDoubted`.
+   */
+  async #changedSeconds(schema: string, table: string, loggedSeconds: number, isDoubted: boolean, signal: AbortSignal): Promise<number> {
+    const source = await this.#options.source();
+    const { rows } = await source.query(
+      `SELECT UNIX_TIMESTAMP(CREATE_TIME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = ${quoteText(schema)} AND TABLE_NAME = ${quoteText(table)}`,
+      signal,
+    );
+    const seconds = Number(rows[0]?.[0] ?? Number.POSITIVE_INFINITY);
+    if (seconds > loggedSeconds || (seconds < loggedSeconds - 1 && !isDoubted)) return seconds;
+    return isRedefined(schema, table, await this.#options.pending.list(signal)) ? loggedSeconds + 1 : seconds;
+  }
+}
+
+const columnNames = ({ columns }: TableDefinition): string => JSON.stringify(columns.map(({ name }) => name.toLowerCase()));
