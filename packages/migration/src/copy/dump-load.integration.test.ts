@@ -142,6 +142,12 @@ describe.each([
     expect(text.match(/\d+-\d+-\d+ [\d:.]+/g)).toEqual(["2024-12-31 19:00:00"]);
   });
 
+  test("are refused by the name of their setting if the folder cannot be made", async () => {
+    const usual = config({ mode: "dump" });
+    await using dump = createDumpUnit(world, { ...usual, loader: { ...usual.loader, dir: join(import.meta.filename, "x") } });
+    await expect(dump.run(never)).rejects.toMatchObject({ code: 20058, rawCause: expect.stringContaining("ENOTDIR") });
+  });
+
   test("have one owner at most if two sources claim a folder at once", async () => {
     const usual = config({});
     using shared = await openDumpFolder(world, { ...usual, loader: { ...usual.loader, dir: join(folder, "shared") } }, never);

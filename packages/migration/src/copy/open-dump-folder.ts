@@ -54,9 +54,13 @@ function diskFolder({ disk }: World, path: string): DumpFolder {
     },
     async claim(sourceId) {
       const own = ownerFile(sourceId);
-      await disk.makeFolder(path);
-      // Each marks before it looks, so of two that start at once, at least one sees the other.
-      await (await disk.open(`${path}/${own}`, { create: true })).close();
+      try {
+        await disk.makeFolder(path);
+        // Each marks before it looks, so of two that start at once, at least one sees the other.
+        await (await disk.open(`${path}/${own}`, { create: true })).close();
+      } catch (error) {
+        throw dmErrors.loaderDir([path], error);
+      }
       const names = (await disk.list(path)).filter((name) => name !== own);
       const other = names.find(isOwnerFile);
       if (other !== undefined) {

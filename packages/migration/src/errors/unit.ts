@@ -401,7 +401,8 @@ export const unitErrors = {
   ),
   leftoverRows: syncUnit(
     36156,
-    (table: string) => `${table} already had rows in the target when the source created it, and they stay there`,
+    (table: string) =>
+      `${table} already had rows in the target when the source created it, and they stay until the source drops or truncates it`,
     "Unless you want to keep them, please use `validation repair --all-rows` to find and remove such rows.",
     { level: "medium", scope: "downstream" },
   ),
