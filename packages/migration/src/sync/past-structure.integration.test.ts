@@ -86,3 +86,16 @@ test("columns that no statement redefines are read by the source's types, wherev
     stopsWith: 44007,
   });
 });
+
+test.each([
+  ["mariadb", "NO_LOG", startMariadb],
+  ["mysql", "MINIMAL", startMysql],
+] as const)("%s: a last BIGINT that is dropped later is not taken for a hidden column", async (_family, metadata, startSource) => {
+  await using source = await startSource(world, { settings: { "binlog-row-metadata": metadata } });
+  await using target = await startMariadb(world);
+  const copied = "CREATE TABLE t (id INT PRIMARY KEY, v CHAR(9) UNIQUE, old BIGINT); INSERT t VALUES (1, 'a', 77)";
+  await check(source, target, {
+    copied,
+    logged: "UPDATE t SET v = 'b'; CREATE TABLE u LIKE t; INSERT u SELECT * FROM t; ALTER TABLE t DROP old",
+  });
+});

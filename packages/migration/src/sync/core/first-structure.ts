@@ -9,6 +9,7 @@ import {
   columnType,
   findColumn,
   fitsLog,
+  hasHiddenPeriod,
   hiddenColumnCount,
   quoteIdentifier,
   type TableDefinition,
@@ -33,13 +34,19 @@ export function firstStructure({ map, loggedSeconds, present, target }: Structur
   const isChanged = present.sinceSeconds > loggedSeconds;
   const there = fitting === null ? null : withSourceCharsets(fitting, present.definition, isChanged);
   // If the column count differs, the decoder gives a better error.
-  if (hiddenColumnCount(map, present.definition) === null) return there ?? present.definition;
+  if (!hasAllColumns(present.definition, map)) return there ?? present.definition;
   if (!fitsLog(map, present.definition)) return there;
   const isOf = present.sinceSeconds < loggedSeconds;
   if (isOf || there === null) return present.definition;
   if (isAlike(present.definition, there))
     return withLoggedTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, map);
   return hasNames(map) ? there : null;
+}
+
+/** A last BIGINT that was dropped since looks like the hidden hash of a unique key, but a server prints which keys have one. */
+function hasAllColumns(printed: TableDefinition, map: TableMap): boolean {
+  const hashes = printed.indexes.filter(({ kind, using }) => kind === "unique" && using === "hash").length;
+  return (hiddenColumnCount(map, printed) ?? Number.POSITIVE_INFINITY) <= hashes + (hasHiddenPeriod(printed) ? 2 : 0);
 }
 
 /**
