@@ -99,3 +99,42 @@ test.each([
     logged: "UPDATE t SET v = 'b'; CREATE TABLE u LIKE t; INSERT u SELECT * FROM t; ALTER TABLE t DROP old",
   });
 });
+
+test("rows from before a column is redefined are read by the type that it had", async () => {
+  await using source = await startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } });
+  await using target = await startMysql(world);
+  const table = (columns: string) => `CREATE TABLE t (id INT NOT NULL, ${columns})`;
+  await check(source, target, {
+    copied: table("c BINARY(16)"),
+    logged: "INSERT t VALUES (1, 'ABCDEFGHABCDEFGH'); ALTER TABLE t MODIFY c UUID",
+    stopsWith: 36061,
+  });
+  const emptied = "INSERT t VALUES (1, NULL); SET sql_mode = ''; ALTER TABLE t MODIFY c UUID NOT NULL";
+  await check(source, target, { copied: table("c UUID"), logged: emptied, stopsWith: 36061 });
+  for (const later of ["ALTER c SET DEFAULT 'draft'", "MODIFY c CHAR(9) DEFAULT 'draft'", "ALTER c DROP DEFAULT"]) {
+    const logged = `SET binlog_row_image = MINIMAL; INSERT t (id) VALUES (1); ALTER TABLE t ${later}`;
+    await check(source, target, { copied: table("c CHAR(9) NOT NULL DEFAULT 'new', PRIMARY KEY (id)"), logged });
+  }
+  for (const [columns, values, later] of [
+    ["c UUID", "'123e4567-e89b-42d3-a456-426614174000'", "ALTER TABLE t MODIFY c CHAR(36)"],
+    ["c INET4", "'80.67.99.100'", "ALTER TABLE t MODIFY c VARCHAR(45)"],
+    ["c INET4", "'80.67.99.100'", "ALTER TABLE t MODIFY c INET4 NOT NULL"],
+    ["c UUID", "'123e4567-e89b-42d3-a456-426614174000'", "CREATE TABLE u SELECT * FROM t; DROP TABLE t"],
+    ["c FLOAT", "0.1", "ALTER TABLE t MODIFY c DOUBLE"],
+    ["c ENUM('a','b','c')", "'c'", "UPDATE t SET c = 'a'; ALTER TABLE t MODIFY c ENUM('a','b')"],
+    ["c INT, e INT", "2, 3", "ALTER TABLE t DROP c, ADD n INT"],
+    [
+      "c ENUM('a','b')",
+      "'b'",
+      "ALTER TABLE t ADD n ENUM('b','a'); UPDATE t SET n = CONCAT(c); ALTER TABLE t DROP c; ALTER TABLE t CHANGE n c ENUM('b','a')",
+    ],
+    [
+      "c INT",
+      "2",
+      "CREATE UNIQUE INDEX u ON t (id); ALTER TABLE t ADD CONSTRAINT k CHECK (c > 0), ADD CONSTRAINT f FOREIGN KEY (c) REFERENCES t (id)",
+    ],
+  ] as const) {
+    const logged = `SET foreign_key_checks = 0; INSERT t VALUES (1, ${values}); ${later}`;
+    await expect(check(source, target, { copied: table(columns), logged }), logged).resolves.toBeUndefined();
+  }
+});

@@ -1,5 +1,6 @@
 /** Works out how a table was at replication's position when neither a copy nor a checkpoint tells: from both servers and the binlog. */
 import {
+  type Connection,
   type DdlStatement,
   parseCreateTable,
   quoteTable,
@@ -8,7 +9,10 @@ import {
   type TableDefinition,
   type TableMap,
 } from "@skein/mysql";
+import type { Router } from "../filter/core/router.ts";
+import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
+import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import {
   firstStructure,
@@ -23,22 +27,33 @@ import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-e
 import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core/past-layout.ts";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
-import type { TablesOptions } from "./tables.ts";
-import { tableText } from "./target-definitions.ts";
+import type { PendingAlters } from "./pending-alters.ts";
+import { type TargetDefinitions, tableText } from "./target-definitions.ts";
 
-type Options = Pick<TablesOptions, "source" | "sourceFlavor" | "target" | "targets" | "pending" | "router" | "shards">;
+export interface PastStructuresOptions {
+  /** To the source, in text mode; opened again when it was lost. */
+  readonly source: () => Promise<Connection>;
+  readonly target: Target;
+  readonly targets: TargetDefinitions;
+  readonly pending: PendingAlters;
+  readonly sourceFlavor: "mysql" | "mariadb";
+  readonly router: Router;
+  /** Null without `shard-mode`. */
+  readonly shards: { member(table: TableRef): Member | undefined } | null;
+}
 
 interface Candidates {
   readonly present: TableDefinition | null;
   readonly target: TableDefinition | null;
   /** What has changed the table since, under its earlier names. Null if it was not traced. */
   readonly alters: readonly DdlStatement[] | null;
+  readonly redefined: ReadonlySet<string>;
 }
 
 export class PastStructures {
-  readonly #options: Options;
+  readonly #options: PastStructuresOptions;
 
-  constructor(options: Options) {
+  constructor(options: PastStructuresOptions) {
     this.#options = options;
   }
 
@@ -47,11 +62,11 @@ export class PastStructures {
     const { schema, table } = map;
     const place = { schema, name: table };
     const found = await this.#candidates(place, place, false, signal);
-    const { present, target } = found;
+    const { present, target, redefined } = found;
     const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
     const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
     const past = sinceSeconds < loggedSeconds ? present : await this.#asItWas(found, signal);
-    return firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target });
+    return firstStructure({ map, loggedSeconds, present: past === null ? null : { definition: past, sinceSeconds }, target, redefined });
   }
 
   /** `renamed`: what the statement at hand calls the table. The source has it by that name, and perhaps another one by the old name. */
@@ -107,7 +122,7 @@ export class PastStructures {
     const isSame = (one: PlaceName, other: PlaceName) => one.schema === other.schema && one.name === other.name;
     const target = await this.#likeTarget(past.schema, past.name, signal);
     let present = await this.present(now.schema, now.name, signal);
-    const asFound = { present, target, alters: null };
+    const asFound = { present, target, alters: null, redefined: new Set<string>() };
     // Spares most tables the search of the binlog.
     if (target === null || (present !== null && isSameLayout(target, present))) return asFound;
     let fate = fateOf(past, await pending.list(signal));
@@ -123,7 +138,7 @@ export class PastStructures {
     const earlier = withPastNames(present, target, history, sourceFlavor);
     if (earlier === null) return asFound;
     const alters = [{ kind: "alterTable", table: past, changes: history.changes } as const];
-    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters };
+    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters, redefined: history.touched };
   }
 
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {

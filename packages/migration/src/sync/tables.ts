@@ -1,7 +1,6 @@
 /** Resolves each table in the binlog: its current definition, target table, row decoder, write plan and filters. */
 
 import {
-  type Connection,
   columnType,
   createRowDecoder,
   hasHiddenPeriod,
@@ -21,20 +20,16 @@ import { dmErrors } from "../errors.ts";
 import type { ExpressionFilter, RowFilter } from "../expression/core/expression-filter.ts";
 import type { EventFilter, FilterDecision } from "../filter/core/event-filter.ts";
 import type { OnlineDdl } from "../filter/core/online-ddl.ts";
-import type { Router } from "../filter/core/router.ts";
 import { isSystemSchema, type TableFilter } from "../filter/core/table-filter.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import type { Landmark } from "../target/checkpoint-store.ts";
-import type { Target } from "../target/target.ts";
 import { lacksMembers, withLoggedCharsets } from "./core/first-structure.ts";
 import type { EventPlace, LogOrder } from "./core/log-order.ts";
 import { keyOf } from "./core/table-key.ts";
 import { planTable, type TablePlan, underFilters } from "./core/table-plan.ts";
 import type { PlaceName } from "./core/written-statement.ts";
-import { PastStructures } from "./past-structures.ts";
-import type { PendingAlters } from "./pending-alters.ts";
+import { PastStructures, type PastStructuresOptions } from "./past-structures.ts";
 import { hasJsonTable, hasLongTimestamps } from "./server-defaults.ts";
-import type { TargetDefinitions } from "./target-definitions.ts";
 
 /** The positions at which the full copy read each table. */
 export interface CopyWatermarks {
@@ -79,17 +74,10 @@ export interface TableState {
   readonly safeUntil: Position | null;
 }
 
-export interface TablesOptions {
-  /** To the source, in text mode; opened again when it was lost. */
-  readonly source: () => Promise<Connection>;
-  readonly target: Target;
-  readonly targets: TargetDefinitions;
+export interface TablesOptions extends PastStructuresOptions {
   readonly order: LogOrder;
-  readonly pending: PendingAlters;
   readonly tracker: SchemaTracker;
-  readonly sourceFlavor: "mysql" | "mariadb";
   readonly filter: TableFilter;
-  readonly router: Router;
   readonly eventFilter: EventFilter;
   readonly expressionFilter: ExpressionFilter;
   /** Null if `online-ddl` is off. */

@@ -17,6 +17,7 @@ import {
   typeFacts,
 } from "@skein/mysql";
 import { bare } from "./explicit-alter.ts";
+import { mayBeLoggedAs, originalOf } from "./logged-types.ts";
 
 export interface StructureCandidates {
   readonly map: TableMap;
@@ -25,21 +26,29 @@ export interface StructureCandidates {
   readonly present: { readonly definition: TableDefinition; readonly sinceSeconds: number } | null;
   /** Under the source's names. */
   readonly target: TableDefinition | null;
+  /** The columns that statements have redefined since, in lower case. */
+  readonly redefined?: ReadonlySet<string>;
 }
 
 /** Null if neither fits, or if both do and the choice is ambiguous. */
-export function firstStructure({ map, loggedSeconds, present, target }: StructureCandidates): TableDefinition | null {
-  const fitting = target !== null && fitsLog(map, target) ? target : null;
+export function firstStructure({
+  map,
+  loggedSeconds,
+  present,
+  target,
+  redefined = new Set(),
+}: StructureCandidates): TableDefinition | null {
+  const fitting = target !== null && fitsLog(map, target) ? withLoggedTypes(target, present?.definition, map) : null;
   if (present === null) return fitting === null ? null : withSourceCharsets(fitting, null);
   const isChanged = present.sinceSeconds > loggedSeconds;
   const there = fitting === null ? null : withSourceCharsets(fitting, present.definition, isChanged);
   // If the column count differs, the decoder gives a better error.
   if (!hasAllColumns(present.definition, map)) return there ?? present.definition;
   if (!fitsLog(map, present.definition)) return there;
-  const isOf = present.sinceSeconds < loggedSeconds;
+  const isOf = present.sinceSeconds < loggedSeconds && redefined.size === 0;
   if (isOf || there === null) return present.definition;
   if (isAlike(present.definition, there))
-    return withLoggedTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, map);
+    return withPastTypes(isChanged ? withDoubtsOf(present.definition, there) : present.definition, there, redefined, map);
   return hasNames(map) ? there : null;
 }
 
@@ -91,29 +100,37 @@ export function withJsonChecks(target: TableDefinition): TableDefinition {
   return { ...target, columns, checks: target.checks.filter((check) => !moved.has(check)) };
 }
 
-/** Uses the target's column wherever the binlog shows that the source's had another type at the time. */
-function withLoggedTypes(present: TableDefinition, target: TableDefinition, map: TableMap): TableDefinition {
-  const columns = present.columns.map((column, at) => {
-    const [logged, past] = [map.columns[at], target.columns[at]];
-    return logged !== undefined && past !== undefined && !canBeLoggedAs(column, logged) && canBeLoggedAs(past, logged) ? past : column;
+/** The target's types, except where the binlog rules one out and allows the one that it stands for, or the source's present one. */
+function withLoggedTypes(target: TableDefinition, present: TableDefinition | undefined, map: TableMap): TableDefinition {
+  const columns = target.columns.map((column, at) => {
+    const logged = map.columns[at];
+    if (logged === undefined || mayBeLoggedAs(column.type, logged)) return column;
+    const own = findColumn(present?.columns ?? [], column.name)?.type;
+    // The present members of an ENUM say nothing about the earlier ones.
+    const isUsable = own !== undefined && own.members === undefined && !areText(own, column.type) && mayBeLoggedAs(own, logged);
+    const type = originalOf(column.type, logged) ?? (isUsable ? own : undefined);
+    return type === undefined ? column : { ...column, type };
   });
-  return columns.every((column, at) => column === present.columns[at]) ? present : { ...present, columns };
+  return withColumns(target, columns);
 }
 
-/** Checks only the types whose values cannot be decoded and written without the right definition. */
-function canBeLoggedAs({ type }: ColumnDefinition, logged: TableMap["columns"][number]): boolean {
-  const { family } = typeFacts[type.name];
-  if (family === "fixedBytes") {
-    const bytes = type.name === "binary" ? (type.length ?? 1) : type.name === "inet4" ? 4 : 16;
-    return logged.type === columnType.string && logged.meta === bytes;
-  }
-  if (logged.type === columnType.enum || logged.type === columnType.set) return family === "members";
-  if (logged.type === columnType.json) return family === "json";
-  const isString = logged.type === columnType.string || logged.type === columnType.varchar || logged.type === columnType.blob;
-  return isString
-    ? family === "text" || family === "bytes" || family === "vector" || family === "xml"
-    : family !== "json" && family !== "members";
+/** Takes the target's type for a column that was redefined since, or whose present type the binlog rules out. Charsets have other rules. */
+function withPastTypes(present: TableDefinition, target: TableDefinition, redefined: ReadonlySet<string>, map: TableMap): TableDefinition {
+  const columns = present.columns.map((column, at) => {
+    const [logged, past] = [map.columns[at], target.columns[at]];
+    if (logged === undefined || past === undefined || areText(column.type, past.type) || !mayBeLoggedAs(past.type, logged)) return column;
+    if (!mayBeLoggedAs(column.type, logged)) return past;
+    return redefined.has(column.name.toLowerCase()) ? { ...column, type: past.type } : column;
+  });
+  return withColumns(present, columns);
 }
+
+/** The same object if nothing has changed. */
+function withColumns(table: TableDefinition, columns: readonly ColumnDefinition[]): TableDefinition {
+  return columns.every((column, at) => column === table.columns[at]) ? table : { ...table, columns };
+}
+
+const areText = (...types: ColumnType[]): boolean => types.every(({ name }) => typeFacts[name].family === "text");
 
 /** The rows have the numbers of an ENUM or SET, and neither the binlog nor the definition says what they stand for. */
 export function lacksMembers({ columns }: TableDefinition, map: TableMap): boolean {
@@ -156,7 +173,7 @@ export function withLoggedCharsets(definition: TableDefinition, map: TableMap): 
       charset !== null && typeFacts[column.type.name].family === "text" && sameName(charset) !== sameName(column.type.charset);
     return isOther ? { ...column, type: { ...column.type, charset } } : column;
   });
-  return columns.every((column, at) => column === definition.columns[at]) ? definition : { ...definition, columns };
+  return withColumns(definition, columns);
 }
 
 function sameName(charset: string | null | undefined): string {

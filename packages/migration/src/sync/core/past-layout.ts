@@ -21,6 +21,8 @@ export interface ColumnHistory {
   readonly origins: ReadonlyMap<string, string | null>;
   /** The earlier names of those that were redefined or dropped. */
   readonly touched: ReadonlySet<string>;
+  /** The earlier names of those that got another default and nothing else. */
+  readonly defaulted: ReadonlySet<string>;
   /** In order, with the earlier names in place of the redefined columns' new ones. */
   readonly changes: readonly AlterChange[];
   readonly changesKeys: boolean;
@@ -31,6 +33,7 @@ const nameOf = ({ name }: { readonly name: string }) => name.toLowerCase();
 export function columnHistory(alters: readonly DdlStatement[]): ColumnHistory {
   const origins = new Map<string, string | null>();
   const touched = new Set<string>();
+  const defaulted = new Set<string>();
   const changes: AlterChange[] = [];
   let changesKeys = alters.some(({ kind }) => kind === "createIndex" || kind === "dropIndex");
   for (const statement of alters) {
@@ -39,42 +42,46 @@ export function columnHistory(alters: readonly DdlStatement[]): ColumnHistory {
     const originOf = (name: string) => (before.has(name) ? (before.get(name) ?? null) : name);
     const arrivals = new Map<string, string | null>();
     for (const change of statement.kind === "alterTable" ? statement.changes : []) {
-      changesKeys ||= change.kind.endsWith("Index") || ("column" in change && change.column.keys !== undefined);
+      changesKeys ||=
+        /(?:Index|ForeignKey|Check|Constraint)$/.test(change.kind) || ("column" in change && change.column.keys !== undefined);
       const { from, to } = namesOf(change);
       const origin = from === null ? null : originOf(from);
       if (from !== null) origins.set(from, null);
       // With IF NOT EXISTS, the column may be an old one.
       const isConditional = change.kind === "addColumn" && change.ifNotExists === true;
       if (to !== null) arrivals.set(to, isConditional ? originOf(to) : origin);
-      if (origin !== null && change.kind !== "renameColumn") touched.add(origin);
+      if (origin !== null && change.kind !== "renameColumn") (change.kind === "alterColumnDefault" ? defaulted : touched).add(origin);
       changes.push("column" in change && origin !== null ? { ...change, column: { ...change.column, name: origin } } : change);
     }
     for (const [name, origin] of arrivals) origins.set(name, origin);
   }
-  return { origins, touched, changes, changesKeys };
+  return { origins, touched, defaulted, changes, changesKeys };
 }
 
 /** The name that a change takes from a column, and the one that it gives. */
 function namesOf(change: AlterChange): { readonly from: string | null; readonly to: string | null } {
   if (change.kind === "addColumn") return { from: null, to: nameOf(change.column) };
   if (change.kind === "dropColumn") return { from: nameOf(change), to: null };
+  if (change.kind === "alterColumnDefault") return { from: nameOf(change), to: nameOf(change) };
   if (change.kind === "modifyColumn") return { from: nameOf(change.column), to: nameOf(change.column) };
   if (change.kind === "changeColumn") return { from: change.from.toLowerCase(), to: nameOf(change.column) };
   if (change.kind === "renameColumn") return { from: change.from.toLowerCase(), to: change.to.toLowerCase() };
   return { from: null, to: null };
 }
 
-/** The present table under its earlier names, and with the target's keys if those have changed. Null if the history does not fit it. */
+/** The present table under its earlier names, and with the target's defaults, keys and constraints where those have changed. Null if the history does not fit it. */
 export function withPastNames(
   present: TableDefinition,
   target: TableDefinition,
-  { origins, changesKeys }: ColumnHistory,
+  { origins, touched, defaulted, changesKeys }: ColumnHistory,
   flavor: ServerFlavor,
 ): TableDefinition | null {
   const earlier = new Set(origins.values());
+  // A new column must not pass for a dropped one.
+  const hasDropped = [...touched].some((name) => !earlier.has(name));
   const undoing = present.columns.flatMap((column): AlterChange[] => {
     const origin = origins.get(nameOf(column));
-    if (origin === null) return earlier.has(nameOf(column)) ? [{ kind: "dropColumn", name: column.name }] : [];
+    if (origin === null) return hasDropped || earlier.has(nameOf(column)) ? [{ kind: "dropColumn", name: column.name }] : [];
     if (origin === undefined || origin === nameOf(column)) return [];
     return [{ kind: "renameColumn", from: column.name, to: findColumn(target.columns, origin)?.name ?? origin }];
   });
@@ -83,20 +90,25 @@ export function withPastNames(
   try {
     const past = undoing.length === 0 ? present : alterTable(present, undoing, context);
     const indexes = target.indexes.filter(({ parts }) => parts.every(({ column }) => column === null || findColumn(past.columns, column)));
-    return { ...past, schema: target.schema, name: target.name, ...(changesKeys ? { indexes } : {}) };
+    const { schema, name, foreignKeys, checks } = target;
+    const columns = past.columns.map((column) => {
+      const there = [touched, defaulted].some((names) => names.has(nameOf(column))) ? findColumn(target.columns, column.name) : undefined;
+      return there === undefined ? column : withDefaultOf(column, there);
+    });
+    return { ...past, schema, name, columns, ...(changesKeys ? { indexes, foreignKeys, checks } : {}) };
   } catch (error) {
     if (isCodedError(error)) return null;
     throw error;
   }
 }
 
-/** The target's definition, with the order and the types of the source's columns except `touched`. The same object if they agree. */
+/** The target's definition, with the order, types and defaults of the source's columns except `touched`. The same object if they agree. */
 export function withLayoutOf(target: TableDefinition, present: TableDefinition, touched: ReadonlySet<string>): TableDefinition {
   const own = new Map(target.columns.map((column) => [nameOf(column), column]));
   const kept = present.columns.flatMap((column): ColumnDefinition[] => {
     const there = touched.has(nameOf(column)) ? undefined : own.get(nameOf(column));
     if (there === undefined) return [];
-    return [shapeOf(there.type) === shapeOf(column.type) ? there : { ...there, type: withCharsetOf(column.type, there.type) }];
+    return [shapeOf(there) === shapeOf(column) ? there : { ...withDefaultOf(there, column), type: withCharsetOf(column.type, there.type) }];
   });
   const names = new Set(kept.map(nameOf));
   const columns = target.columns.map((column) => (names.has(nameOf(column)) ? kept.shift() : undefined) ?? column);
@@ -105,17 +117,26 @@ export function withLayoutOf(target: TableDefinition, present: TableDefinition, 
 
 /** Whether both tables tell the same about the rows, so that the binlog need not be searched for the reason. */
 export function isSameLayout(target: TableDefinition, present: TableDefinition): boolean {
-  const hasKey = ({ indexes }: TableDefinition) => indexes.some(({ kind }) => kind === "primary");
+  const keysOf = ({ indexes, foreignKeys, checks }: TableDefinition) =>
+    [indexes.map(nameOf).sort(), foreignKeys.length, checks.length].join();
   return (
     withLayoutOf(target, present, new Set()) === target &&
-    hasKey(target) === hasKey(present) &&
+    keysOf(target) === keysOf(present) &&
     target.columns.every(({ name }) => findColumn(present.columns, name) !== undefined)
   );
 }
 
-/** Without charsets and the display widths of integers. */
-function shapeOf({ name, length, decimals = 0, unsigned = false, members }: ColumnType): string {
-  return JSON.stringify([name, typeFacts[name].family === "integer" ? 0 : length, decimals, unsigned, members]);
+/** Without charsets, the display widths of integers, and most of what the families spell differently in a default. */
+function shapeOf({ type, nullable, defaultSql = "NULL" }: ColumnDefinition): string {
+  const { name, length, decimals = 0, unsigned = false, members } = type;
+  const value = defaultSql.replace(/^current_timestamp(?:\(\))?/i, "now").replace(/^'([-\d.]+)'$/, "$1");
+  return JSON.stringify([name, typeFacts[name].family === "integer" ? 0 : length, decimals, unsigned, members, nullable, value]);
+}
+
+/** An insert with a minimal row image leaves out the columns that got their default. */
+function withDefaultOf(column: ColumnDefinition, { nullable, defaultSql }: ColumnDefinition): ColumnDefinition {
+  const { defaultSql: _, ...rest } = column;
+  return { ...rest, nullable, ...(defaultSql === undefined ? {} : { defaultSql }) };
 }
 
 /** CONVERT TO changes the charset of text without naming its column, so that difference is left to be explained. */
