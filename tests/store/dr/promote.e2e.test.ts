@@ -16,7 +16,7 @@ import {
   whyNoNamespaces,
 } from "@skein/cli";
 import { openMetastore, textOf } from "@skein/metastore";
-import { checkoutFolder, serverErrors } from "@skein/servers";
+import { checkoutFolder, isAnyRunningWith, serverErrors } from "@skein/servers";
 import { checkSnapshotIsolation, seeds } from "@skein/sim";
 import { expect, test } from "vitest";
 import { prepareClient, runClient } from "../../clients/stock-client.ts";
@@ -59,7 +59,7 @@ async function openCentres(pds: number, network: NetworkKind = "loopback") {
 
 test("west is promoted with every write acknowledged in sync, and east rejoins", slow, async () => {
   await using open = await openCentres(3);
-  const { client, centres, west, pdCtl, expectNoLoss } = open;
+  const { cluster, client, centres, west, pdCtl, expectNoLoss } = open;
   // Only a region that is written to can show a loss.
   const regionOf = async (writer: number) => (await client.pd.getRegion(Buffer.from(`ledger/${writer}/0`)))?.meta.id;
   await expect.poll(async () => new Set(await Promise.all([0, 1, 2, 3].map(regionOf))).size, { timeout: 60_000 }).toBe(4);
@@ -68,6 +68,8 @@ test("west is promoted with every write acknowledged in sync, and east rejoins",
   const before = { id: await client.pd.allocId(), timestamp: await client.timestamp() };
 
   await centres.kill("east");
+  // An etcd that is left in east would give west a quorum, and with it another plan.
+  for (const name of ["pd-1", "pd-2"]) expect(await isAnyRunningWith(world, cluster.find(name).dataFolder)).toBe(false);
   const [dryRun, unconfirmed] = await Promise.all([pdCtl("dr promote west --dry-run --yes"), pdCtl("dr promote west")]);
   expect(dryRun).toMatch(/^0: [^]*COMPLETE IF east stopped before [^]*removing pd-1, pd-2 for good[^]*nothing was changed/);
   expect(unconfirmed).toMatch(/^1: [^]*Not confirmed/);

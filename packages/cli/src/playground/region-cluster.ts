@@ -22,7 +22,7 @@ export interface RegionProcess {
   readonly hasEndedByItself: boolean;
   /** -1 if it is not running. */
   readonly pid: number;
-  /** Sends the signal; for SIGKILL and SIGTERM, waits for the exit. */
+  /** Sends the signal; for SIGKILL and SIGTERM, waits for the exit, and for that of a pd-server's etcd. */
   kill(signal: "SIGKILL" | "SIGTERM" | "SIGSTOP" | "SIGCONT"): Promise<void>;
   /** Starts a stopped process with the same data and address. */
   start(): Promise<void>;
@@ -316,17 +316,8 @@ class Cluster implements RegionCluster {
 
   async [Symbol.asyncDispose](): Promise<void> {
     // stores first: they would complain about a placement driver that is gone
-    for (const each of [...this.sqlServers, ...this.stores, ...this.pds]) await each.kill("SIGKILL");
-    await this.#untilEtcdHasEnded();
+    for (const role of [this.sqlServers, this.stores, this.pds]) await Promise.all(role.map((each) => each.kill("SIGKILL")));
     await this.network[Symbol.asyncDispose]();
-  }
-
-  /** The etcd of a killed pd-server outlives it for a moment, and may still write to its folder. */
-  async #untilEtcdHasEnded(): Promise<void> {
-    const { clock } = this.#world;
-    const deadlineMs = clock.monotonicMs() + etcdEndMsMax;
-    for (const { dataFolder } of this.pds)
-      while (clock.monotonicMs() < deadlineMs && (await isAnyRunningWith(this.#world, `${dataFolder}/`))) await clock.sleep(20);
   }
 
   #file(name: string): string {
@@ -400,16 +391,26 @@ class Cluster implements RegionCluster {
       },
       kill: async (signal) => {
         const running = child;
-        if (running === undefined) return;
-        if (signal === "SIGTERM" && isPaused) running.kill("SIGCONT");
-        wasKilled = signal === "SIGKILL" || signal === "SIGTERM";
-        running.kill(signal);
-        isPaused = signal === "SIGSTOP";
-        if (signal === "SIGSTOP" || signal === "SIGCONT") return;
-        await running.exited.catch(() => {}); // it never started
+        const isEnding = signal === "SIGKILL" || signal === "SIGTERM";
+        if (running !== undefined) {
+          if (signal === "SIGTERM" && isPaused) running.kill("SIGCONT");
+          wasKilled = isEnding;
+          running.kill(signal);
+          isPaused = signal === "SIGSTOP";
+        }
+        if (!isEnding) return;
+        await running?.exited.catch(() => {}); // it never started
         if (child === running) child = undefined;
+        if (facts.role === "pd") await untilEtcdHasEnded(world, dataFolder);
       },
     };
     return handle;
   }
+}
+
+/** The etcd of a killed pd-server outlives it for a moment, in which it still counts for the quorum and writes to its folder. */
+async function untilEtcdHasEnded(world: World, dataFolder: string): Promise<void> {
+  const { clock } = world;
+  const deadlineMs = clock.monotonicMs() + etcdEndMsMax;
+  while (clock.monotonicMs() < deadlineMs && (await isAnyRunningWith(world, `${dataFolder}/`))) await clock.sleep(20);
 }
