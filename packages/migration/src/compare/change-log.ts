@@ -139,7 +139,8 @@ export class ChangeLog {
   async #addPrepared(xid: string, at: Position, connection: Connection, reader: ChangeReader, changes: Changes, signal: AbortSignal) {
     const history = new LogHistory(this.#world, this.server.endpoint, async () => connection);
     try {
-      for await (const rows of this.#prepared.get(xid) ?? history.preparedRows(xid, at, signal)) reader.addRows(rows, changes);
+      const held = this.#prepared.get(xid)?.map((event) => ({ event }));
+      for await (const { event } of held ?? history.preparedRows(xid, at, signal)) reader.addRows(event, changes);
     } catch (error) {
       if (!dmErrors.transactionGone.is(error)) throw error;
       reader.addEverything(changes);

@@ -89,12 +89,20 @@ test("a table that is copied again keeps the rows that it had before, until the 
   expect([await ids(), await other.sql("SELECT id FROM d.e")]).toEqual([[{ ids: "1" }], [{ id: "1" }]]);
 });
 
-test("a rollback to a name that a trigger has also given to a savepoint raises a warning", async () => {
-  const copied = `CREATE TABLE kept (a INT); CREATE TABLE undone LIKE kept; CREATE TABLE plain (a INT) ENGINE=MyISAM;
+describe("a rollback to a name that a trigger has also given to a savepoint raises a warning", () => {
+  const copied = `CREATE TABLE kept (a LONGTEXT); CREATE TABLE undone LIKE kept; CREATE TABLE plain (a INT) ENGINE=MyISAM;
     CREATE TRIGGER sets AFTER INSERT ON undone FOR EACH ROW BEGIN SAVEPOINT s; INSERT plain VALUES (1); END`;
-  const logged = `BEGIN; INSERT kept VALUES (1); SAVEPOINT s; INSERT undone VALUES (1); ROLLBACK TO s; INSERT kept VALUES (2); COMMIT`;
-  const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged }));
-  expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("`d`.`undone`") }]);
+  const work = "INSERT kept VALUES (1); SAVEPOINT s; INSERT undone VALUES (1); ROLLBACK TO s; INSERT kept VALUES (2)";
+  const inXa = (statements: string) => `XA START 'x'; ${statements}; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'`;
+
+  test.each([
+    ["an ordinary transaction", `BEGIN; ${work}; COMMIT`],
+    ["an XA transaction", inXa(work)],
+    ["an XA transaction that is too large to hold", inXa(`${work}, (REPEAT('x', 5000000))`)],
+  ])("in %s", async (_name, logged) => {
+    const warnings = await doubtsOf(await prepare(mariadb, other, { copied, logged }));
+    expect(warnings).toMatchObject([{ code: 36173, detail: expect.stringContaining("`d`.`undone`") }]);
+  });
 });
 
 test("a generated column that versions of MySQL compute differently raises a warning", async () => {

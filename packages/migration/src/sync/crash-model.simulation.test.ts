@@ -76,7 +76,7 @@ function historyOf(log: () => MemoryLog): LogReaderOptions["history"] {
     },
     async *preparedRows(xid) {
       const events = log().transactions.find((all) => all.some((event) => event.kind === "xaPrepare" && event.xid === xid)) ?? [];
-      for (const event of events) if (event.kind === "rows") yield event;
+      for (const event of events) if (event.kind === "rows") yield { event, mayBeUndone: false };
     },
   };
 }

@@ -16,6 +16,12 @@ export interface TransactionEnd {
   readonly outline: TransactionOutline;
 }
 
+export interface PreparedRows {
+  readonly event: RowsEvent;
+  /** As in `TransactionOutline`. */
+  readonly mayBeUndone: boolean;
+}
+
 /** Servers do not count this id as a replica, so it disconnects no other. */
 const readerServerId = 0;
 
@@ -46,12 +52,13 @@ export class LogHistory {
   }
 
   /** Rows events of the last transaction before `end` that was prepared under this name. */
-  async *preparedRows(xid: string, end: Position, signal: AbortSignal): AsyncGenerator<RowsEvent, void, void> {
+  async *preparedRows(xid: string, end: Position, signal: AbortSignal): AsyncGenerator<PreparedRows, void, void> {
     const start = await this.#findPrepared(xid, end, signal);
     if (start === null) throw dmErrors.transactionGone([`XA transaction ${xid}, which ends at (${end.file}, ${end.offset}),`]);
     const { outline } = await this.endOf(start, signal);
     let number = 0;
-    for await (const event of this.#transaction(start, signal)) if (event.kind === "rows" && outline.isKept(++number)) yield event;
+    for await (const event of this.#transaction(start, signal))
+      if (event.kind === "rows" && outline.isKept(++number)) yield { event, mayBeUndone: outline.mayBeUndone(number) };
   }
 
   async #findPrepared(xid: string, end: Position, signal: AbortSignal): Promise<Position | null> {

@@ -22,7 +22,7 @@ import type { ShadowRows } from "./core/shadow-rows.ts";
 import type { TablePlaces } from "./core/table-places.ts";
 import { TransactionOutline } from "./core/transaction-outline.ts";
 import type { DefinitionGuard } from "./definition-guard.ts";
-import { type LogHistory, type TransactionEnd, xidOf } from "./log-history.ts";
+import { type LogHistory, type PreparedRows, type TransactionEnd, xidOf } from "./log-history.ts";
 import type { Progress } from "./progress.ts";
 import type { Statements } from "./statements.ts";
 import type { TableState, Tables } from "./tables.ts";
@@ -81,7 +81,7 @@ const noChanges: ReadonlyMap<string, number> = new Map();
 export class LogReader {
   readonly #options: LogReaderOptions;
   readonly #limits: HoldLimits;
-  readonly #prepared = new Map<string, { readonly rows: readonly RowsEvent[]; readonly bytes: number }>();
+  readonly #prepared = new Map<string, { readonly rows: readonly PreparedRows[]; readonly bytes: number }>();
   #isStopAsked = false;
   #wakeUp: (() => void) | null = null;
   #file: string;
@@ -308,7 +308,10 @@ export class LogReader {
   #prepare(xid: string): void {
     const transaction = this.#transaction;
     if (transaction === null || transaction.knownEnd !== null) return;
-    const rows = transaction.held.filter((_, at) => transaction.outline.isKept(at + 1)).map(ownBytes);
+    const { held, outline } = transaction;
+    const rows = held.flatMap((event, at) =>
+      outline.isKept(at + 1) ? { event: ownBytes(event), mayBeUndone: outline.mayBeUndone(at + 1) } : [],
+    );
     this.#prepared.delete(xid);
     this.#prepared.set(xid, { rows, bytes: transaction.heldBytes + preparedBytesEach });
     let bytes = 0;
@@ -332,20 +335,15 @@ export class LogReader {
       end: { ...event.end, gtidSet: transaction.start.gtidSet },
       gtid: transaction.gtid,
     };
-    let number = 0;
-    if (known !== undefined) {
-      for (const rows of known.rows) {
-        await this.#applyRows(rows, ++number, transaction, signal, at);
-        if (this.#endsTurn(rows)) await turnOf(this.#options.clock);
-      }
-      return;
-    }
-    if ([at.start, transaction.start].some((position) => operators.at(position).some(({ kind }) => kind === "skip"))) {
+    if (
+      known === undefined &&
+      [at.start, transaction.start].some((position) => operators.at(position).some(({ kind }) => kind === "skip"))
+    ) {
       log.info("a prepared transaction is skipped on request", { xid });
       return;
     }
-    for await (const rows of history.preparedRows(xid, this.#startOf(event), signal)) {
-      await this.#applyRows(rows, ++number, transaction, signal, at);
+    for await (const { event: rows, mayBeUndone } of known?.rows ?? history.preparedRows(xid, at.start, signal)) {
+      await this.#applyRows(rows, transaction.outline.addRows(mayBeUndone), transaction, signal, at);
       if (this.#endsTurn(rows)) await turnOf(this.#options.clock);
     }
   }

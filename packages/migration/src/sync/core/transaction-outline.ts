@@ -13,12 +13,14 @@ interface Savepoint {
   readonly firstRowsEvents: number;
 }
 
-/** Numbers of rows events, both ends included. */
+/** Numbers of rows events, both ends included. In ascending order, without overlaps. */
 type Ranges = { readonly from: number; readonly to: number }[];
 
 export class TransactionOutline {
   #rowsEvents = 0;
-  #savepoints: Savepoint[] = [];
+  /** Oldest first. ORMs set one with a new name for each row of an import, and servers do not log the release. */
+  readonly #savepoints: Savepoint[] = [];
+  readonly #latestByName = new Map<string, Savepoint>();
   readonly #undone: Ranges = [];
   readonly #doubted: Ranges = [];
 
@@ -27,9 +29,11 @@ export class TransactionOutline {
     return this.#rowsEvents;
   }
 
-  /** The number of the rows event, from 1 on. */
-  addRows(): number {
-    return ++this.#rowsEvents;
+  /** The number of the rows event, from 1 on. The rows of an XA COMMIT bring `mayBeUndone` from the transaction that was prepared. */
+  addRows(mayBeUndone = false): number {
+    const number = ++this.#rowsEvents;
+    if (mayBeUndone) addRange(this.#doubted, number, number);
+    return number;
   }
 
   /** `SAVEPOINT`, `RELEASE SAVEPOINT`, `ROLLBACK TO`, as logged. Throws if the rows that a rollback undid are unknown. */
@@ -42,16 +46,15 @@ export class TransactionOutline {
       .normalize("NFD")
       .replaceAll(/[\u0300-\u036f]/g, "")
       .toLowerCase();
-    const at = this.#savepoints.findLastIndex((savepoint) => savepoint.name === name);
+    const known = this.#latestByName.get(name);
     if (verb === "savepoint") {
-      const set = { name, rowsEvents: this.#rowsEvents, firstRowsEvents: this.#savepoints[at]?.firstRowsEvents ?? this.#rowsEvents };
-      this.#savepoints = [...this.#savepoints.filter((savepoint) => savepoint.name !== name), set];
-    } else if (at >= 0) {
-      const { rowsEvents, firstRowsEvents } = this.#savepoints[at] as Savepoint;
-      const isRelease = verb.startsWith("release");
-      this.#savepoints = this.#savepoints.slice(0, isRelease ? at : at + 1);
-      if (!isRelease && rowsEvents < this.#rowsEvents) this.#undone.push({ from: rowsEvents + 1, to: this.#rowsEvents });
-      if (!isRelease && firstRowsEvents < rowsEvents) this.#doubted.push({ from: firstRowsEvents + 1, to: rowsEvents });
+      this.#set({ name, rowsEvents: this.#rowsEvents, firstRowsEvents: known?.firstRowsEvents ?? this.#rowsEvents });
+    } else if (known !== undefined) {
+      for (const ended of this.#savepoints.splice(this.#savepoints.lastIndexOf(known))) this.#latestByName.delete(ended.name);
+      if (verb.startsWith("release")) return;
+      this.#set(known);
+      addRange(this.#undone, known.rowsEvents + 1, this.#rowsEvents);
+      if (known.firstRowsEvents < known.rowsEvents) addRange(this.#doubted, known.firstRowsEvents + 1, this.#rowsEvents);
     } else if (verb.startsWith("rollback")) {
       throw dmErrors.binlogEvent([`${sql} names no savepoint of its transaction, so the rows that it undid are unknown`]);
     }
@@ -65,10 +68,29 @@ export class TransactionOutline {
   mayBeUndone(rowsEvent: number): boolean {
     return includes(this.#doubted, rowsEvent);
   }
+
+  #set(savepoint: Savepoint): void {
+    this.#savepoints.push(savepoint);
+    this.#latestByName.set(savepoint.name, savepoint);
+  }
+}
+
+/** No earlier range may end after `to`. */
+function addRange(ranges: Ranges, from: number, to: number): void {
+  if (from > to) return;
+  const [joined] = ranges.splice(ranges.findLastIndex((range) => range.to < from - 1) + 1);
+  ranges.push({ from: Math.min(from, joined?.from ?? from), to });
 }
 
 function includes(ranges: Ranges, number: number): boolean {
-  return ranges.some(({ from, to }) => from <= number && number <= to);
+  for (let low = 0, high = ranges.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    const { from, to } = ranges[middle] as Ranges[number];
+    if (number < from) high = middle;
+    else if (number > to) low = middle + 1;
+    else return true;
+  }
+  return false;
 }
 
 const form =
