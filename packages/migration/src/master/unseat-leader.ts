@@ -52,7 +52,8 @@ async function watchLeader(options: UnseatOptions, leader: KeyValue, signal: Abo
     const answer = await unlessAborted(probe(world, addr, { timeoutMs: probeTimeoutMs, ...(tls === undefined ? {} : { tls }) }), signal);
     hasAnswered ||= answer === "alive";
     missedCount = answer === "refused" || (answer === "silent" && hasAnswered) ? missedCount + 1 : 0;
-    if (missedCount >= missedCountMax) await unlessAborted(depose(options, leader, addr), signal);
+    // If etcd's leader died too, a request that was forwarded to it fails only after 7 s. A later one reaches its successor.
+    if (missedCount >= missedCountMax) await Promise.race([depose(options, leader, addr), world.clock.sleep(probePauseMs, signal)]);
     await world.clock.sleep(probePauseMs, signal);
   }
 }
