@@ -77,6 +77,19 @@ describe("P7: a peer whose disk went back to an earlier state", () => {
   });
 });
 
+describe("P8: a leader that lacks what the peer has committed", () => {
+  test.each([
+    ["in a committed entry", 4, 2, true],
+    ["only after the committed entries", 4, 3, false],
+    ["but it is an old leader", 2, 2, false],
+  ])("their logs differ %s", (_what, term, prevIndex, isContradicted) => {
+    const raft = peer(1, { terms: [1, 1, 3], term: 3, commit: 2 });
+    raft.step({ from: 2, to: 1, term, kind: "append", prevIndex, prevTerm: 2, entries: [], commit: 0 });
+    expect(raft.isContradicted).toBe(isContradicted);
+    expect(settle(raft).length === 0).toBe(isContradicted);
+  });
+});
+
 describe("whose messages count", () => {
   const joined = { ...voters(1, 2, 3), learners: [4, 5] };
 

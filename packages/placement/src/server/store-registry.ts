@@ -85,7 +85,7 @@ export class StoreRegistry implements StoreAdmin {
       const before = this.#pd.cluster.storeMeta(meta.id);
       this.#pd.ids.heardOf(meta.id);
       await this.#save(meta);
-      // A running store registers again every minute to report its folder's age.
+      // A running store registers again and again to report its folder's age.
       if (before?.startTimestampS !== meta.startTimestampS || before.address !== meta.address)
         this.#pd.log.info("a store has registered", { store: meta.id, address: meta.address, version: meta.version });
       await this.raiseClusterVersion();

@@ -61,6 +61,7 @@ export class Raft {
   #soonTries = 0;
 
   #hasForgotten = false;
+  #isContradicted = false;
   /** Set between `force` and `endForce`. */
   #isFailed: IsFailed | null = null;
 
@@ -140,6 +141,10 @@ export class Raft {
    */
   get hasForgotten(): boolean {
     return this.#hasForgotten;
+  }
+  /** A leader has other entries than this peer has committed, so it was elected by a peer whose disk was rolled back (SPEC P8). */
+  get isContradicted(): boolean {
+    return this.#isContradicted;
   }
   /** Ticks during which it must not vote, because a leader's lease may depend on it (SPEC R9). */
   get promiseTicks(): number {
@@ -343,7 +348,8 @@ export class Raft {
     // A leader sends a commit index only up to what this peer has durably acknowledged in that term.
     if (message.kind === "heartbeat" && message.commit > 0 && message.term >= this.#term)
       this.#hasForgotten ||= message.term > this.#term || message.commit > this.#log.lastIndex;
-    if (this.#hasForgotten) return;
+    if (message.kind === "append" && message.term >= this.#term) this.#isContradicted ||= this.#contradictsCommitted(message);
+    if (this.#hasForgotten || this.#isContradicted) return;
     if (this.#silence.ticks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
     if (message.term > this.#term) {
       const isVoteRequest = message.kind === "vote" || message.kind === "preVote";
@@ -602,6 +608,15 @@ export class Raft {
   }
 
   // ── the follower's log ──────────────────────────────────────────────────────────────────────────────────────────────
+
+  #contradictsCommitted({ prevIndex, prevTerm, entries }: Extract<Message, { kind: "append" }>): boolean {
+    const { committed } = this.#log;
+    if (prevIndex > committed) return false;
+    // Logs that agree in one entry agree in all before it.
+    const count = Math.min(entries.length, committed - prevIndex);
+    const own = this.#log.term(prevIndex + count);
+    return own !== undefined && own !== (count === 0 ? prevTerm : entries[count - 1]?.term);
+  }
 
   #onAppend(message: Extract<Message, { kind: "append" }>): void {
     if (message.prevIndex < this.#log.committed) {

@@ -485,8 +485,8 @@ export class RaftCluster {
       }
       node.raft.step(message);
       // Crashes take only what was not durable.
-      if (node.raft.hasForgotten && this.#options.mutate === undefined)
-        throw new Error(`P7: peer ${node.id} is taken for one that lost what it had acknowledged`);
+      if ((node.raft.hasForgotten || node.raft.isContradicted) && this.#options.mutate === undefined)
+        throw new Error(`P7, P8: peer ${node.id} finds that acknowledged entries were lost`);
       this.#noteLead(node);
       if (message.kind === "snapshot") this.nodes.get(message.from)?.raft.reportSnapshot(message.to, true);
     }

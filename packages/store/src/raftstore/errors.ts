@@ -62,6 +62,12 @@ export const raftstoreErrors = {
     (region: number) => `the data folder is an incomplete copy: the log of region ${region} ends before the last applied entry`,
     "Copy a folder only while its store is stopped, or as one snapshot of its file system. Start the store with the folder that it had, or remove it from the cluster and start a new one with an empty folder.",
   ),
+  leaderLacksWrites: raftstore(
+    72112,
+    (region: number, leaderStore: number) =>
+      `this store has acknowledged writes of region ${region} that its leader on store ${leaderStore} lacks: another store was started on an older copy of its data folder`,
+    "Copy this store's folder, which may be the only one with those writes. To continue without them, start the store once with `storage.accept-older-data = true`.",
+  ),
   storeTombstone: raftstore(
     72108,
     (storeId: number) => `store ${storeId} was removed from the cluster`,

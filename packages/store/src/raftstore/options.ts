@@ -29,6 +29,8 @@ export interface RaftStoreOptions {
   readonly logReserveRounds: number;
   /** `leader-transfer-max-log-lag`. */
   readonly transferLagMax: number;
+  /** A replica with writes that its leader lacks is discarded. Otherwise the store stops, to keep them. */
+  readonly acceptsOlderData: boolean;
   readonly hibernate: boolean;
   /** An idle leader goes to sleep after this many ticks. */
   readonly hibernateTicks: number;
@@ -78,6 +80,7 @@ export const defaultRaftStoreOptions: RaftStoreOptions = {
   logGcBytesMax: 192 * mebibyte,
   logReserveRounds: 6,
   transferLagMax: 128,
+  acceptsOlderData: false,
   hibernate: true,
   hibernateTicks: 20,
   regionHeartbeatTicks: 60,

@@ -176,11 +176,11 @@ test("a store that moved after its placement driver's backup was made reports it
   expect(ends).toMatchObject([{ code: 72104 }]);
 });
 
-test("the folder of a store that runs grows older each minute, where the placement driver keeps its age", async () => {
+test("the folder of a store that runs grows older with each heartbeat, where the placement driver keeps its age", async () => {
   const keeps = running();
   keeps.known.answer = async () => ({ state: "up", address: "b:1", startTimestampS: 100, folderAge: keeps.age() });
   await keeps.simulation.pass(185_000);
-  expect([keeps.age(), keeps.ends]).toEqual([8, []]);
+  expect([keeps.age(), keeps.ends]).toEqual([23, []]);
   const { simulation, age } = running();
   await simulation.pass(185_000);
   expect(age()).toBe(5);

@@ -170,9 +170,6 @@ export interface Registered {
   readonly growOlder: () => Promise<void>;
 }
 
-/** The folder's age advances once per this many checks, so that an outdated copy can be recognised. */
-const looksPerAge = 6;
-
 /**
  * Checks with the placement driver once per interval that this process still owns the store id. The last to register owns it; any other
  * finds out here and calls `end` with `foreignStore`. Runs until then, or until the signal aborts.
@@ -183,7 +180,7 @@ export async function keepClaim(
   { storeId, address, startTimestampS, heartbeatMs, folderAge, growOlder }: Registered,
   { end, signal }: { readonly end: (error: Error) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  for (let looks = 1; ; looks++) {
+  for (;;) {
     await clock.sleep(heartbeatMs, signal);
     try {
       const there = await look(pd, storeId);
@@ -194,8 +191,8 @@ export async function keepClaim(
       const isOlder = age > 0 && age < folderAge();
       const isElsewhere = there.address !== address;
       if (isNewer || (isElsewhere && !isOlder)) return end(raftstoreErrors.foreignStore([storeId, there.address]));
-      // Otherwise others would keep looking for it at its old address.
-      if (age > 0 && (isElsewhere || looks % looksPerAge === 0)) await growOlder();
+      // This outdates every copy of the folder, and corrects an old address.
+      if (age > 0) await growOlder();
     } catch {
       signal.throwIfAborted(); // otherwise retry
     }

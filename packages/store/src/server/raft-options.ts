@@ -22,6 +22,7 @@ export function raftOptionsOf(config: ServerConfig): Partial<RaftStoreOptions> {
     logGcBytesMax: raft("raft-log-gc-size-limit"),
     logReserveRounds: raft("raft-log-reserve-max-ticks"),
     transferLagMax: raft("leader-transfer-max-log-lag"),
+    acceptsOlderData: config.flag("storage.accept-older-data"),
     hibernate: config.flag("raftstore.hibernate-regions"),
     regionHeartbeatTicks: ticks("pd-heartbeat-tick-interval"),
     storeHeartbeatTicks: ticks("pd-store-heartbeat-tick-interval"),

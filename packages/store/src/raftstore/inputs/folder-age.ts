@@ -1,5 +1,5 @@
 /**
- * How old a data folder is, as a number that only grows: raised with each start of its store and each minute that it runs, in the folder
+ * How old a data folder is, as a number that only grows: raised with each start of its store and each heartbeat interval, in the folder
  * first, and then reported to the placement driver. A folder with a smaller number than that is a copy that was made before, and lacks
  * what the store promised and acknowledged since.
  */

@@ -6,6 +6,7 @@ import { isFromRemovedPeer, needsReplica, repliesOfRetiredPeer, repliesOfTombsto
 import { isJointRegion, peerById, peerOn } from "../core/region.ts";
 import type { Lifecycle } from "../data/lifecycle.ts";
 import type { ReplicaReads } from "../data/replica-reads.ts";
+import { raftstoreErrors } from "../errors.ts";
 import type { Orders } from "../orders/orders.ts";
 import type { SnapshotSender } from "../snapshots/snapshot-sender.ts";
 import type { Centres } from "../state/centres.ts";
@@ -116,6 +117,11 @@ export class Inbox {
       runtime.world.log.error("discarding a replica that lacks entries it had acknowledged: the data folder is an older copy", {
         region: peer.regionId,
       });
+      return lifecycle.giveUp(peer);
+    }
+    if (peer.raft.isContradicted) {
+      if (!runtime.options.acceptsOlderData) return runtime.fatal(raftstoreErrors.leaderLacksWrites([peer.regionId, from.storeId]));
+      runtime.world.log.warn("discarding a replica with acknowledged writes that its leader lacks", { region: peer.regionId });
       return lifecycle.giveUp(peer);
     }
     // The placement driver waits for a new peer to catch up before its next step.

@@ -6,20 +6,46 @@ import { type Machine, StoreCluster } from "../testing/cluster.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
+async function putKey(cluster: StoreCluster, id: number, key: string): Promise<void> {
+  await cluster.until("somebody leads", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
+  const { store, peer } = cluster.leader(id) as NonNullable<ReturnType<typeof cluster.leader>>;
+  const { confVer, version } = peer.region;
+  const context = { regionId: id, confVer, version, peerId: 0, storeId: 0, replicaRead: false };
+  await cluster.sim.complete(
+    store.write(context, peer.raft.term, [{ kind: "put", family: "default", key: bytes(key), value: bytes("v") }]),
+  );
+}
+
+test.each([false, true])("P8: a store has writes that the others went on without, with accept-older-data %s", async (acceptsOlderData) => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const cluster = new StoreCluster({ seed, stores: 3, options: { acceptsOlderData, hibernate: seed % 2 === 0 } });
+    await cluster.start(3);
+    const { id } = cluster.pd.firstRegion as Region;
+    await putKey(cluster, id, "a");
+    const witness = cluster.machines.find(({ store }) => store === cluster.leader(id)?.store) as Machine;
+    const [old, third] = cluster.machines.filter((machine) => machine !== witness) as [Machine, Machine];
+    cluster.crash(old, "kill");
+    const backup = await cluster.sim.complete(backUp(cluster, old));
+    await cluster.boot(old);
+    cluster.crash(third, "kill");
+    for (let i = 0; i < 3; i++) await putKey(cluster, id, `lost${i}`);
+    for (const machine of [old, witness]) cluster.crash(machine, "kill");
+    await cluster.sim.complete(restore(cluster, old, backup));
+    for (const machine of [old, third]) await cluster.boot(machine);
+    for (let i = 0; i < seed; i++) await putKey(cluster, id, `later${i}`);
+    await cluster.boot(witness);
+    const removal = cluster.until("it is out of the region", () => cluster.leader(id)?.peer.region.peers.length === 2);
+    if (acceptsOlderData) await removal;
+    else await expect(removal).rejects.toThrow(new RegExp(`${witness.name}: .*72112`));
+  }
+});
+
 test("P7: a replica that lacks entries it acknowledged is discarded and replaced", async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const cluster = new StoreCluster({ seed, stores: 3, options: { hibernate: seed % 2 === 0 } });
     await cluster.start(3);
     const { id } = cluster.pd.firstRegion as Region;
-    const put = async (key: string) => {
-      await cluster.until("somebody leads", () => cluster.leader(id)?.peer.hasAppliedOwnTerm === true);
-      const { store, peer } = cluster.leader(id) as NonNullable<ReturnType<typeof cluster.leader>>;
-      const { confVer, version } = peer.region;
-      const context = { regionId: id, confVer, version, peerId: 0, storeId: 0, replicaRead: false };
-      await cluster.sim.complete(
-        store.write(context, peer.raft.term, [{ kind: "put", family: "default", key: bytes(key), value: bytes("v") }]),
-      );
-    };
+    const put = (key: string) => putKey(cluster, id, key);
     await put("a");
     const leader = cluster.leader(id);
     const [old, third] = cluster.machines.filter(({ store }) => store !== leader?.store) as [Machine, Machine];

@@ -51,10 +51,11 @@ export class LogWriter {
     const { log } = this.#uses.runtime;
     const said = peer.saidHardState;
     const counts = entries.length > 0 || (hardState !== undefined && (hardState.term !== said.term || hardState.vote !== said.vote));
+    // A commit index alone is not worth a write, but goes with the next one: it shows a leader that lacks entries (P8).
+    if (hardState !== undefined) peer.saidHardState = hardState;
     if (counts) {
       // The first record of a region must say where its log starts.
       if (peer.log.stateSegment === 0 && peer.writesPending === 0) log.reset(this.#batch, peer.log, peer.log.base);
-      if (hardState !== undefined) peer.saidHardState = hardState;
       log.hardState(this.#batch, peer.log, peer.saidHardState);
       log.entries(this.#batch, peer.log, entries);
       peer.writesPending++;
