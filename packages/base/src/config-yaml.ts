@@ -23,6 +23,8 @@ export function yamlDocument(text: string, file: string): ConfigDocument {
   if (problem !== undefined) {
     const { line } = lines.linePos(problem.pos[0]);
     if (problem.code === "MULTIPLE_DOCS") refuse(line, "", "`---` starts a second document; put each in its own file");
+    if (problem.code === "DUPLICATE_KEY")
+      refuse(line, "", `keys must be unique, but ${/^[^:,}\n]{0,100}/.exec(text.slice(problem.pos[0]))?.[0]} is given twice; keep one`);
     refuse(line, "", `${lowerFirst(problem.message)}${quotesHint(text.slice(problem.pos[0])) || oddSignHint(text, line)}`);
   }
   const walk = new Walk(document, (node) => lines.linePos(node.range?.[0] ?? 0).line, refuse);

@@ -40,7 +40,7 @@ describe("checkShape", () => {
 
 describe("parseYaml", () => {
   test("duplicate keys and broken texts are problems that name the file", () => {
-    expect(() => parseYaml("a: 1\na: 2", "t.yaml")).toThrow(/t\.yaml.*unique/i);
+    expect(() => parseYaml("a: 1\na: 2", "t.yaml")).toThrow(/t\.yaml.*unique, but a is given twice/);
     expect(() => parseYaml("a: [1", "t.yaml")).toThrow(ConfigError);
   });
 

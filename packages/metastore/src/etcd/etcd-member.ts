@@ -96,7 +96,7 @@ export async function startEtcdMember(world: World, options: EtcdMemberOptions):
       isRemoved = exit.code === 0 && (await logSince(world, logFile, logBytes)).includes("permanently removed from the cluster");
       if (isRemoved) return log.error("etcd exited for good", { error: metastoreErrors.memberRemoved([options.name]) });
       lastExit = `it ended with ${exit.signal ?? `code ${exit.code}`}`;
-      log.warn("etcd exited; restarting it", { code: exit.code, signal: exit.signal });
+      log.warn("etcd exited; restarting it", { code: exit.code, signal: exit.signal, causeIn: logFile });
       if (world.clock.monotonicMs() - startedMs > 10 * backoff.currentMs) backoff.reset(); // it ran healthily for a while
       await world.clock.sleep(backoff.next(), signal).catch(() => {});
       if (!signal.aborted) restartCount++;

@@ -1,8 +1,10 @@
 /** Validates a file's rules when it is read, rather than when the task runs. */
+
+import { nearestWord } from "@skein/base";
 import { dmErrors } from "../errors.ts";
 import { compileExpression } from "../expression/core/compile.ts";
 import { ExpressionError } from "../expression/core/parse.ts";
-import { createEventFilter, unknownEvents } from "../filter/core/event-filter.ts";
+import { createEventFilter, eventNames, unknownEvents } from "../filter/core/event-filter.ts";
 import { PatternError, safeRegExp } from "../filter/core/name-pattern.ts";
 import { createRouter } from "../filter/core/router.ts";
 import { createTableFilter } from "../filter/core/table-filter.ts";
@@ -12,7 +14,10 @@ import type { EventFilterRule, ExpressionFilterRule, RouteRule, TableFilterRules
 export function checkEventFilter(rule: EventFilterRule, where: string): void {
   at(`${where}.events`, () => {
     const [unknown] = unknownEvents(rule.events);
-    if (unknown !== undefined) throw new RangeError(`${JSON.stringify(unknown)} is not an event name`);
+    if (unknown === undefined) return;
+    const meant = nearestWord(unknown, eventNames);
+    const hint = meant === null ? `use one of: ${[...eventNames].join(", ")}` : `did you mean "${meant}"?`;
+    throw new RangeError(`${JSON.stringify(unknown)} is not an event name; ${hint}`);
   });
   withPatterns(where, () => createEventFilter([rule], { caseSensitive: false }));
 }

@@ -185,6 +185,7 @@ describe("one master, two workers", () => {
       ],
       checkResult: "pre-check is passed. ",
     });
+    expect(await service.CheckTask({ task: taskYaml() })).toMatchObject({ result: true, msg: expect.stringContaining("t1 exists") });
     const status = await until<QueryStatusListMessage>("sync runs", async () => {
       const answer = (await service.QueryStatus({ name: "t1" })) as unknown as QueryStatusListMessage;
       return answer.sources[0]?.subTaskStatus[0]?.unit === "Sync" && answer;

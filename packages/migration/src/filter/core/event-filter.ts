@@ -119,10 +119,11 @@ const aliases: Readonly<Record<string, string>> = {
   "alter schema": "alter database",
 };
 
+export const eventNames: ReadonlySet<string> = new Set([...dml, ...ddl, ...Object.keys(groups)]);
+
 /** Names that do not exist; the configuration that has them is refused. */
 export function unknownEvents(events: readonly string[]): string[] {
-  const known = new Set<string>([...dml, ...ddl, ...Object.keys(groups)]);
-  return events.filter((event) => !known.has(event.toLowerCase().trim()));
+  return events.filter((event) => !eventNames.has(event.toLowerCase().trim()));
 }
 
 export function createEventFilter(rules: readonly EventFilterRule[], options: { readonly caseSensitive: boolean }): EventFilter {

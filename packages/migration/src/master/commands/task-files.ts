@@ -155,7 +155,11 @@ export function taskFileCommands(
           started: startedSubtasks(leader.state),
           signal,
         });
-        return { result: outcome.passed, msg: [...task.warnings, outcome.text].join("; ") };
+        // It still passes, since the file may be meant for `update-task`.
+        const present = sourcesOfTask(leader.state, task.name);
+        const exists = ready.every(({ sourceId }) => present.includes(sourceId));
+        const notes = exists ? [`task ${task.name} exists, so start-task would refuse it: use update-task, or stop-task first`] : [];
+        return { result: outcome.passed, msg: [...task.warnings, ...notes, outcome.text].join("; ") };
       },
       {},
       taskError,
