@@ -320,6 +320,31 @@ test("from MySQL: a hidden generated key is migrated", async () => {
   }
 });
 
+test("a row that the target refuses is not blamed on a later statement that a filter ignores", async () => {
+  const config = await prepare(mariadb, other, {
+    copied: "CREATE TABLE t (id INT PRIMARY KEY)",
+    logged: "INSERT t VALUES (1); TRUNCATE t",
+  });
+  await other.sql("CREATE TRIGGER d.refuses BEFORE INSERT ON d.t FOR EACH ROW SIGNAL SQLSTATE '45000'");
+  const filters = [{ schemaPattern: "d", tablePattern: "", events: ["truncate table"], sqlPatterns: [], action: "Ignore" } as const];
+  await expect(catchUp({ ...config, filters })).rejects.toMatchObject({ code: 10006, message: expect.not.stringContaining("TRUNCATE") });
+});
+
+test("a task is not synced while a transaction that the source has just committed is on its way", async () => {
+  const running = start(await prepare(mariadb, other, { copied: "CREATE TABLE t (v LONGTEXT)", logged: "DO 0" }));
+  await using _ = { [Symbol.asyncDispose]: running.kill };
+  const isSynced = async () => {
+    await running.unit.confirmSynced();
+    const status = running.unit.status();
+    return status.kind === "Sync" && status.sync.synced;
+  };
+  for (let count = 0; count < 4; count++) {
+    await expect.poll(isSynced, { timeout: 60_000 }).toBe(true);
+    expect(await other.sql("SELECT COUNT(*) n FROM d.t")).toEqual([{ n: String(count * 6) }]);
+    await mariadb.sql("INSERT d.t SELECT REPEAT('x', 1000000) FROM d.seq_1_to_6");
+  }
+});
+
 test("a new table that has rows in the target is reported", async () => {
   const history = {
     prepared: "CREATE TABLE n SELECT 5 a; CREATE TABLE e (a INT)",

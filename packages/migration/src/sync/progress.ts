@@ -11,6 +11,7 @@ import { type SourceLink, sourceSeconds } from "./source-link.ts";
 const pollMs = 1000;
 /** A position of the source that is older proves nothing: two polls were missed. */
 const lagStaleMs = 2000;
+const confirmMsMax = 1000;
 
 export class Progress {
   readonly #world: World;
@@ -28,6 +29,7 @@ export class Progress {
   #masterAtMs: number | null = null;
   #firstBinlog = "";
   #hasEnded = false;
+  #polling: AbortSignal | null = null;
   // Counted by the reader.
   binlogType: "remote" | "local" = "remote";
   events = 0;
@@ -66,27 +68,21 @@ export class Progress {
 
   /** Polls the source's position, the only way to know that replication has caught up. */
   async poll(signal: AbortSignal): Promise<void> {
+    this.#polling = signal;
     for (;;) {
-      try {
-        const source = await this.#source.get(signal);
-        const beforeMs = this.#world.clock.nowMs();
-        const seconds = await sourceSeconds(source, signal);
-        const appliedBefore = this.#applier?.applied ?? null;
-        this.#master = await currentPosition(source, signal);
-        const nowMs = this.#world.clock.nowMs();
-        this.#lag.setClockOffset(seconds * 1000 - (beforeMs + nowMs) / 2);
-        this.#masterAtMs = beforeMs;
-        this.#lag.observeSource(beforeMs, appliedBefore === null || !this.#order.reaches(appliedBefore, this.#master));
-      } catch (error) {
-        signal.throwIfAborted();
-        // The stream has its own connection and its own errors; until the source answers again the lag grows.
-        this.#masterAtMs = null;
-        this.#lag.observeSource(this.#world.clock.nowMs(), true);
-        this.#log.debug("the source did not answer", { error });
-      }
+      await this.#ask(signal);
       this.#measure();
       await this.#world.clock.sleep(pollMs, signal);
     }
+  }
+
+  /** Users stop their writes and switch over as soon as they see `synced`, so it must not rest on the last poll. */
+  async confirmSynced(): Promise<void> {
+    if (this.#polling === null || !this.status().synced) return;
+    const late = Promise.withResolvers<never>();
+    const timer = this.#world.clock.timer(confirmMsMax, late.reject);
+    await Promise.race([this.#ask(this.#polling), late.promise]).catch(() => this.#noteSilence());
+    timer.cancel();
   }
 
   status(): SyncStatus {
@@ -132,6 +128,30 @@ export class Progress {
       conflictMessage: "",
       ioTotalBytes: this.bytes,
     };
+  }
+
+  async #ask(signal: AbortSignal): Promise<void> {
+    try {
+      const source = await this.#source.get(signal);
+      const beforeMs = this.#world.clock.nowMs();
+      const seconds = await sourceSeconds(source, signal);
+      const appliedBefore = this.#applier?.applied ?? null;
+      this.#master = await currentPosition(source, signal);
+      const nowMs = this.#world.clock.nowMs();
+      this.#lag.setClockOffset(seconds * 1000 - (beforeMs + nowMs) / 2);
+      this.#masterAtMs = beforeMs;
+      this.#lag.observeSource(beforeMs, appliedBefore === null || !this.#order.reaches(appliedBefore, this.#master));
+    } catch (error) {
+      signal.throwIfAborted();
+      // The stream has its own connection and its own errors; until the source answers again the lag grows.
+      this.#noteSilence();
+      this.#log.debug("the source did not answer", { error });
+    }
+  }
+
+  #noteSilence(): void {
+    this.#masterAtMs = null;
+    this.#lag.observeSource(this.#world.clock.nowMs(), true);
   }
 
   #measure(): void {

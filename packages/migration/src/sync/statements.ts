@@ -47,7 +47,7 @@ export class Statements {
     if (temporaryTables !== null || outcome.changes.length + outcome.executed + outcome.statements.length > 0) {
       const changes = outcome.changes.flatMap((change) => this.#checkpointStatements(change, event.end));
       const statements = [...changes, ...outcome.statements];
-      await applier.drain();
+      await this.#applyEarlierRows();
       // Only now, since the checkpoints of earlier rows must have the earlier list.
       if (temporaryTables !== null) store.keep({ temporaryTables });
       if (event.endsTransaction) applier.advance({ end: event.end, gtid: null, rowsEvent: 0, changes: new Map() }, true);
@@ -58,14 +58,18 @@ export class Statements {
 
   async #beforeExecute(): Promise<void> {
     const { applier, order } = this.#options;
+    await this.#applyEarlierRows();
+    // From here a crash leaves it open whether the statement ran: the horizon says so.
+    await applier.flush([], this.#current === null ? null : order.through(this.#current.place));
+  }
+
+  async #applyEarlierRows(): Promise<void> {
     try {
-      await applier.drain();
+      await this.#options.applier.drain();
     } catch (error) {
       this.#current = null; // the failure was in rows before the statement
       throw error;
     }
-    // From here a crash leaves it open whether the statement ran: the horizon says so.
-    await applier.flush([], this.#current === null ? null : order.through(this.#current.place));
   }
 
   #checkpointStatements(change: TrackedChange, end: Position): string[] {

@@ -92,6 +92,8 @@ export interface SyncUnit extends Unit {
   /** Both are null until replication has started. */
   readonly applied: Position | null;
   readonly flushed: Position | null;
+  /** Afterwards, the status says `synced` only if all that the source had committed at this call is applied. */
+  confirmSynced(): Promise<void>;
   /** Runs `binlog skip | replace | inject | revert | list` and returns the text to display. Works after the unit has stopped. */
   handleError(command: OperatorCommand): Promise<string>;
   /** Runs `binlog-schema` and returns the text to display. Works after the unit has stopped. */
@@ -190,6 +192,10 @@ class Syncer implements SyncUnit {
     const timer = this.#world.clock.timer(graceMs, () => this.#kill.abort(new DOMException("the grace period has expired", "AbortError")));
     await this.#ended;
     timer.cancel();
+  }
+
+  confirmSynced(): Promise<void> {
+    return this.#progress.confirmSynced();
   }
 
   status(): UnitStatus {

@@ -63,6 +63,7 @@ async function openSync(context: UnitContext, supervisor: Supervisor): Promise<U
   );
   const control: SyncControl = {
     handleError: (request) => replication.stream().handleError(request),
+    confirmSynced: () => replication.stream().confirmSynced(),
     operateSchema: (request) => replication.stream().operateSchema(request),
   };
   return Object.assign(supervisor.supervise(replication), control);

@@ -121,6 +121,8 @@ async function queryStatus(options: SourceOptions, task: string): Promise<QueryS
       sourceStatus: { source: "", worker, result: null, relayStatus: null },
       subTaskStatus: [],
     };
+  const asked = source?.subtasks.filter(({ name }) => task === "" || name === task) ?? [];
+  await Promise.all(asked.map(async ({ syncControl }) => syncControl?.confirmSynced()));
   const subTaskStatus = source?.status(task) ?? [];
   return {
     result: true,

@@ -31,6 +31,7 @@ export interface UnitContext {
 
 /** Hooks of a unit that takes operators' commands at run time. */
 export interface SyncControl {
+  confirmSynced(): Promise<void>;
   handleError(request: {
     readonly op: "Skip" | "Replace" | "Revert" | "Inject" | "List";
     readonly binlogPos: string;
