@@ -49,3 +49,10 @@ test("any new column is uneven in a table without a key", () => {
 test("ALTER IGNORE drops the duplicates of all shards", () => {
   expect(lossOf("ALTER IGNORE TABLE shop.t1 ADD m INT, ADD UNIQUE (n)")).toBe("may drop rows as duplicates");
 });
+
+test("the one narrower column is found in an ALTER of 2,000", () => {
+  const names = Array.from({ length: 2000 }, (_, at) => `c${at}`);
+  const wide = parseCreateTable(`CREATE TABLE t (${names.map((name) => `${name} INT`).join()})`, { flavor, schema: "merged" });
+  const alter = `ALTER TABLE t ${names.map((name) => `MODIFY ${name} ${name === "c1999" ? "TINYINT" : "BIGINT"}`).join()}`;
+  expect(valueLoss(splitStatement(parseStatement(alter, { flavor })), wide, flavor, {})).toBe(converts("c1999"));
+});

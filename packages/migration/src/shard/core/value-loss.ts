@@ -7,6 +7,7 @@ import {
   type ColumnSpec,
   createSchemaTracker,
   type DdlStatement,
+  findColumn,
   quoteIdentifier,
   type SessionFacts,
   type TableDefinition,
@@ -26,15 +27,17 @@ export function valueLoss(
   flavor: "mysql" | "mariadb",
   session: SessionFacts,
 ): string | null {
-  for (const part of parts) {
-    if (part.kind !== "alterTable") continue;
+  const alters = parts.filter((part) => part.kind === "alterTable");
+  for (const part of alters) {
     const loss = statedLoss(part, target);
     if (loss !== null) return loss;
-    const changes = part.changes.flatMap((clause) => conversionOf(clause, target) ?? []);
-    if (changes.length === 0) continue;
+  }
+  const conversions = alters.flatMap((part) => part.changes).flatMap((clause) => conversionOf(clause, target) ?? []);
+  // CONVERT TO would hide the charsets that the other clauses give.
+  for (const changes of Map.groupBy(conversions, ({ kind }) => kind).values()) {
     const after = altered(target, changes, flavor, session);
     if (after === null) return "may convert values";
-    const converted = target.columns.find((column) => !keepsValues(column, columnOf(after, nameOf(column))));
+    const converted = target.columns.find((column, at) => !keepsValues(column, after.columns[at]));
     if (converted !== undefined) return `may convert the values of column ${quoteIdentifier(converted.name)}`;
   }
   return null;
@@ -119,7 +122,7 @@ function altered(table: TableDefinition, changes: readonly AlterChange[], flavor
 function conversionOf(clause: AlterChange, target: TableDefinition): AlterChange | null {
   if (clause.kind === "convertCharset") return clause;
   if (clause.kind !== "modifyColumn" && clause.kind !== "changeColumn") return null;
-  return columnOf(target, nameOf(clause.column)) === undefined ? null : { kind: "modifyColumn", column: clause.column };
+  return findColumn(target.columns, clause.column.name) === undefined ? null : { kind: "modifyColumn", column: clause.column };
 }
 
 /** The losses that need no comparison of types. */
