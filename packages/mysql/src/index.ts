@@ -112,6 +112,7 @@ export {
   schemaOfName,
 } from "./ddl/core/outline.ts";
 export { type ParseOptions, parseStatement, parseStatements } from "./ddl/core/parser.ts";
+export { isReservedLater } from "./ddl/core/portable-names.ts";
 export { needsExpression, type PrintOptions, printStatement } from "./ddl/core/printer.ts";
 export {
   createSchemaTracker,

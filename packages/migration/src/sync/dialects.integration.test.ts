@@ -325,6 +325,40 @@ describe("definitions", () => {
     server.sql(`SELECT TABLE_NAME t, INDEX_NAME i, COLUMN_NAME c FROM information_schema.STATISTICS
       WHERE TABLE_SCHEMA = 'd' ORDER BY CONCAT(TABLE_NAME, ' ', LOWER(INDEX_NAME)), SEQ_IN_INDEX`);
 
+  test.each([0, 1])("foreign keys and their indexes keep their names, with foreign_key_checks = %i", async (checks) => {
+    const logged = `SET foreign_key_checks = ${checks}; ALTER TABLE t ADD b INT, ADD c INT;
+      ALTER TABLE t ADD CONSTRAINT fk_a FOREIGN KEY ix_a (a) ${cascade}, ADD FOREIGN KEY ix_b (b) ${cascade};
+      ALTER TABLE t ADD FOREIGN KEY (c) ${cascade}`;
+    const keysOf = (server: DatabaseServer) =>
+      server.sql("SELECT COLUMN_NAME c, CONSTRAINT_NAME n FROM information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = 'd' ORDER BY 1");
+    for (const [source, target] of families()) {
+      expect(await reportedDifferences(source, target, { copied: withParent, logged })).toEqual([]);
+      expect(await keysOf(target)).toEqual(await keysOf(source));
+    }
+  });
+
+  test("names that only the target reserves are quoted, in expressions too", async () => {
+    const pairs = [
+      [mariadb10, mariadb11, "vector"],
+      [mysql8, mysql9, "library"],
+      [mysql8, mariadb10, "offset"],
+      [mariadb10, mysql8, "groups"],
+    ] as const;
+    for (const [source, target, word] of pairs) {
+      const logged = `CREATE TABLE ${word} (${word} INT, g INT AS (${word} + 1)); INSERT INTO ${word} (${word}) VALUES (1);
+        ALTER TABLE t ADD ${word} INT DEFAULT 2, ADD CHECK (${word} > 0)`;
+      expect(await reportedDifferences(source, target, { copied: oneRow, logged })).toEqual([]);
+    }
+  });
+
+  test("a descending index that asks for a hash reaches MySQL", async () => {
+    const history = {
+      copied: "CREATE TABLE t (a INT, b INT, KEY (a DESC) USING HASH)",
+      logged: "CREATE TABLE u (a INT, KEY (a DESC) USING HASH)",
+    };
+    expect(await reportedDifferences(mariadb10, mysql8, history)).toEqual([]);
+  });
+
   test("a default is given to a TEXT column, and a column's check outlives its definition in MySQL", async () => {
     const withDefault = { copied: oneRow, logged: "ALTER TABLE t ADD x TEXT COMMENT 'c'; ALTER TABLE t ALTER x SET DEFAULT 'é'" };
     expect(await reportedDifferences(mariadb10, mysql9, withDefault)).toEqual([]);

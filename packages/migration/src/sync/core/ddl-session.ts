@@ -140,6 +140,7 @@ export function sessionFacts(event: QueryEvent, collationNames: ReadonlyMap<numb
     ...(serverCollation === undefined ? {} : { serverCollation }),
     ...(event.schema === "" ? {} : { defaultSchema: event.schema }),
     ...(event.explicitDefaultsForTimestamp === null ? {} : { explicitDefaultsForTimestamp: event.explicitDefaultsForTimestamp }),
+    ...(event.foreignKeyChecks === null ? {} : { foreignKeyChecks: event.foreignKeyChecks }),
     collations: Object.fromEntries(collations),
   };
 }

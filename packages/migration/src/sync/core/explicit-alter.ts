@@ -23,6 +23,7 @@ export interface AlteredTable {
 export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTable {
   const changes = alter.changes.flatMap((change): Change[] => {
     if (change.kind === "addForeignKey" && ignoresForeignKeys(table.after)) return implicitIndex(change.foreignKey.columns, table);
+    if (change.kind === "addForeignKey") return withOneName(change, table);
     if (!("column" in change)) return [withTargetName(withTableCollation(change, table.after), table)];
     const { references, ...spec } = change.column;
     const explicit = { ...change, column: explicitColumn(spec, table) };
@@ -91,6 +92,17 @@ function withTableCollation(change: Change, { charset, collation }: TableDefinit
   const others = change.options.filter(({ name }) => name !== "CHARACTER SET");
   if (others.length === change.options.length) return change;
   return { ...change, options: [...others, { name: "CHARACTER SET", value: charset }, { name: "COLLATE", value: collation }] };
+}
+
+/** The name after FOREIGN KEY is the index's in MySQL. MariaDB may give it to the key too, so each gets its name by a clause of its own. */
+function withOneName(change: Extract<Change, { kind: "addForeignKey" }>, table: AlteredTable): Change[] {
+  const { indexName, ...key } = change.foreignKey;
+  if (indexName === undefined) return [change];
+  const isAdded = ({ name, columns }: TableDefinition["foreignKeys"][number]) =>
+    (name === key.name || name === indexName) && isSame(columns.join(), key.columns.join());
+  const name = table.after.foreignKeys.findLast(isAdded)?.name ?? key.name;
+  const index = name === (key.name ?? indexName) ? [] : implicitIndex(key.columns, table);
+  return [...index, { ...change, foreignKey: name === undefined ? key : { ...key, name } }];
 }
 
 /** The index that the source created for a foreign key on these columns, if it needed one. */

@@ -1,5 +1,5 @@
-/** Statements that two versions of one family both accept, but interpret differently. */
-import { createLexer, type QueryEvent, type ServerFlavor } from "@skein/mysql";
+/** Statements that two versions of one family read differently. */
+import { createLexer, isReservedLater, type QueryEvent, type ServerFlavor } from "@skein/mysql";
 
 /** Earlier versions of MySQL parse REFERENCES in a column definition and ignore it. */
 const inlineReferencesSince = 90_000;
@@ -24,6 +24,7 @@ export function dependsOnVersion(
   const count = (word: string) => keywords.filter((keyword, at) => keyword === word && keywords[at - 1] !== "DROP").length;
   // An older target would skip a versioned comment that the source ran.
   if (keywords.length !== keywordsOf(sql, dialect, targetVersion).length) return true;
+  if (sourceVersion < targetVersion && keywords.some((word) => isReservedLater(word, dialect.flavor, sourceVersion))) return true;
   if (dialect.flavor === "mariadb")
     return targetVersion < defaultCollationsSince && defaultCollations.length > 0 && keywords.some(impliesCollation);
   if (Math.max(sourceVersion, targetVersion) >= 90_000 && numberAsMember.test(sql)) return true;

@@ -28,6 +28,11 @@ test.each([
   ["(a int NOT NULL)", "(a bigint NOT NULL)", "column a: type is int in the source and bigint in the target"],
   ["(a int)", "(a int DEFAULT NULL)", "column a: default is none in the source and NULL in the target"],
   ["(a int, b int)", "(b int, a int)", "table: column order is a,b in the source and b,a in the target"],
+  [
+    "(a int, CONSTRAINT own FOREIGN KEY (a) REFERENCES p (id))",
+    "(a int, CONSTRAINT other FOREIGN KEY (a) REFERENCES p (id))",
+    "foreign key own is named other in the target",
+  ],
   ["(a int)", "(a int, KEY k (a))", "index k is only in the target"],
   ["(a int, UNIQUE KEY k (a))", "(a int, KEY k (a))", "index k: definition is unique (a) in the source and index (a) in the target"],
   ["(a int CHECK (a > 0))", "(a int)", "table: number of checks is 1 in the source and 0 in the target"],

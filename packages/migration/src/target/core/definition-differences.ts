@@ -38,7 +38,7 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
       return [`${label} is only in the ${own === undefined ? "target" : "source"}`];
     return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
   });
-  return [...differences, ...expressionDifferences(source, target, families)];
+  return [...differences, ...keyNameDifferences(source, target), ...expressionDifferences(source, target, families)];
 }
 
 /**
@@ -66,10 +66,22 @@ export function keyOrderDifferences(source: string, target: string): string[] {
   return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
 }
 
-/** pt-online-schema-change adds or removes leading underscores in the name of a foreign key, and the index that it brought follows. */
+/** An application drops its keys by the names that it gave them. */
+function keyNameDifferences(source: TableDefinition, target: TableDefinition): string[] {
+  return source.foreignKeys.flatMap((key) => {
+    const twins = target.foreignKeys.filter((other) => keyLabel(other) === keyLabel(key));
+    const isGenerated = /(?:^|_ibfk_)\d+$/.test(key.name);
+    if (isGenerated || twins[0] === undefined || twins.some((twin) => stemOf(twin) === stemOf(key))) return [];
+    return [`foreign key ${key.name} is named ${twins[0].name} in the target`];
+  });
+}
+
+/** pt-online-schema-change adds or removes leading underscores in the name of a foreign key. */
+const stemOf = ({ name }: { readonly name: string }): string => name.replace(/^_+/, "");
+
+/** The index that a foreign key brought follows its name. */
 function withKeyIndexNames(target: TableDefinition, source: TableDefinition): TableDefinition {
   const columnsOf = ({ parts }: IndexDefinition) => parts.map(({ column }) => column).join();
-  const stemOf = ({ name }: IndexDefinition) => name.replace(/^_+/, "");
   const keys = new Set(source.foreignKeys.map(({ columns }) => columns.join()));
   const unmatched = (own: TableDefinition, other: TableDefinition) =>
     own.indexes.filter(

@@ -24,6 +24,7 @@ import {
   implicitPrefix,
   lastGeneratedNumber,
   type Mutable,
+  repeatedName,
   resolveCharset,
   sameName,
   setOptions,
@@ -36,7 +37,8 @@ type Change<K extends AlterChange["kind"]> = Extract<AlterChange, { kind: K }>;
 export function alterTable(table: TableDefinition, changes: readonly AlterChange[], context: BuildContext): TableDefinition {
   const draft = draftOf(table);
   const refuse: Refuse = (problem, subject, what) => refuseStructure(problem, subject, `${what} (table ${table.schema}.${table.name})`);
-  const of = <K extends AlterChange["kind"]>(kind: K) => changes.filter((change): change is Change<K> => change.kind === kind);
+  const byKind = Map.groupBy(changes, ({ kind }) => kind);
+  const of = <K extends AlterChange["kind"]>(kind: K) => (byKind.get(kind) ?? []) as Change<K>[];
   const has = (name: string) => findColumn(draft.columns, name) !== undefined;
 
   // A new table charset applies to columns in the same statement.
@@ -145,8 +147,8 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   if (columns.length === 0) refuse("noColumns", table.name, "a table cannot lose all columns");
   const oldColumns = draft.columns;
   draft.columns = columns;
-  const repeated = columns.find((column) => findColumn(columns, column.name) !== column);
-  if (repeated !== undefined) refuse("duplicateColumn", repeated.name, "duplicate column name");
+  const repeated = repeatedName(columns);
+  if (repeated !== undefined) refuse("duplicateColumn", repeated, "duplicate column name");
 
   // A check that uses only a dropped column is dropped with it.
   if (gone.size > 0) {

@@ -25,6 +25,7 @@ import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
 import { missingFunction, withRegexpOperator } from "./family-functions.ts";
 import { stringSql } from "./lexer.ts";
+import { withPortableNames } from "./portable-names.ts";
 
 export interface PrintOptions {
   readonly dialect: DdlDialect;
@@ -307,7 +308,8 @@ class Printer {
    * MySQL prints a charset before every string. MariaDB corrupts the escapes and non-ASCII characters of such a string when it stores it,
    * and refuses to mix two charsets. It also lacks the operators `->` and `->>`.
    */
-  #expression(sql: string): string {
+  #expression(written: string): string {
+    const sql = withPortableNames(written);
     if (this.#dialect !== "mariadb") return this.#withKnownFunctions(sql);
     return this.#withKnownFunctions(withRegexpOperator(sql)).replaceAll(
       stringOrName,
@@ -409,12 +411,13 @@ class Printer {
       let text: string;
       if (part.column === null) {
         if (this.#dialect === "mariadb") this.#refuse(`an index on an expression (${index.name ?? part.expression ?? ""})`);
-        text = `(${part.expression ?? ""})`;
+        text = `(${withPortableNames(part.expression ?? "")})`;
       } else {
         text = quote(part.column);
         if (part.prefixLength !== undefined) text += `(${part.prefixLength})`;
       }
-      return part.descending ? `${text} DESC` : text;
+      // MariaDB ignores the direction of a hash, and MySQL refuses one.
+      return part.descending && (index.using !== "hash" || this.#dialect !== "mysql") ? `${text} DESC` : text;
     });
     if (index.withoutOverlaps !== undefined) {
       if (this.#dialect !== "mariadb") this.#refuse("WITHOUT OVERLAPS");

@@ -34,6 +34,7 @@ export interface SessionFacts {
   readonly collations?: Readonly<Record<string, string>>;
   /** `collation_server`, which a new schema inherits. */
   readonly serverCollation?: string;
+  readonly foreignKeyChecks?: boolean;
 }
 
 export type TrackedChange =
@@ -307,7 +308,8 @@ class Tracker implements SchemaTracker {
     const before = this.table(schema, name);
     if (before === undefined) return alter.ifExists ? [] : refuse(`table ${schema}.${name} is not known`);
     const tracked = this.#schemaFor(schema);
-    const table = withoutIgnoredKeys(alterTable(before, alter.changes, this.#context(tracked.definition, session)));
+    const addsKeysInPlace = session.foreignKeyChecks === false && alter.algorithm !== "COPY";
+    const table = withoutIgnoredKeys(alterTable(before, alter.changes, { ...this.#context(tracked.definition, session), addsKeysInPlace }));
     const renames = alter.changes.filter((change) => change.kind === "renameTable");
     const target = renames.at(-1);
     const to = target === undefined ? undefined : this.#resolve({ schema: session.defaultSchema ?? schema, ...target.to }, session);

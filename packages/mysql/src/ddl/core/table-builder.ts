@@ -37,6 +37,8 @@ export interface BuildContext {
   readonly explicitDefaultsForTimestamp: boolean;
   /** The text comes from SHOW CREATE TABLE, so no defaults are added. */
   readonly fromServer: boolean;
+  /** An ALTER adds foreign keys without copying the table. */
+  readonly addsKeysInPlace?: boolean;
   /** Another table, when it is tracked: for the columns that foreign keys refer to. A schema of null is the table's own. */
   readonly tableOf?: (schema: string | null, table: string) => TableDefinition | undefined;
 }
@@ -46,7 +48,17 @@ export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 export const sameName = (left: string, right: string) => left.toLowerCase() === right.toLowerCase();
 
 export function findColumn(columns: readonly ColumnDefinition[], name: string): ColumnDefinition | undefined {
-  return columns.find((column) => sameName(column.name, name));
+  // Most statements spell a name as the table does, which spares folding every name before it.
+  return columns.find((column) => column.name === name) ?? columns.find((column) => sameName(column.name, name));
+}
+
+export function repeatedName(columns: readonly { readonly name: string }[]): string | undefined {
+  const seen = new Set<string>();
+  for (const { name } of columns) {
+    if (seen.has(name.toLowerCase())) return name;
+    seen.add(name.toLowerCase());
+  }
+  return undefined;
 }
 
 /** The charset and collation of a table or schema, from its options or else inherited. */
@@ -239,14 +251,14 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   const indexes: IndexSpec[] = [];
   const foreignKeys: ForeignKeySpec[] = [];
   const checks: CheckSpec[] = [];
+  const repeated = repeatedName(create.columns);
+  if (repeated !== undefined) refuse("duplicateColumn", repeated, `duplicate column ${repeated} in table ${schema}.${create.table.name}`);
   let firstTimestamp = true;
   const isVersionedByColumn = !create.systemVersioning && create.columns.some(({ attributes }) => attributes?.includes(withVersioning));
   for (const written of create.columns.map((column) => withVersioningSpelledOut(column, isVersionedByColumn))) {
     // Both ends of a period are NOT NULL.
     const inPeriod = create.periods?.some((period) => sameName(period.start, written.name) || sameName(period.end, written.name)) ?? false;
     const spec = inPeriod ? { ...written, nullable: false } : written;
-    if (findColumn(draft.columns, spec.name) !== undefined)
-      refuse("duplicateColumn", spec.name, `duplicate column ${spec.name} in table ${schema}.${create.table.name}`);
     const built = buildColumn(spec, base, context, { inPrimaryKey: primary.has(spec.name.toLowerCase()), firstTimestamp });
     if (built.column.type.name === "timestamp") firstTimestamp = false;
     draft.columns.push(built.column);
@@ -351,9 +363,10 @@ export function addKeys(
   let number = lastForeignKeyNumber;
   for (const spec of foreignKeys) {
     generatedKeys.push(foreignKeyIndex(spec));
-    // MariaDB names a foreign key for its index, when that has a name.
+    // MariaDB names a foreign key for its index, when that has a name. In place, it does so even if the key has its own.
     const takesIndexName = context.flavor === "mariadb" || context.version < mysqlConstraintsSince;
     let name = spec.name ?? (takesIndexName ? spec.indexName : undefined);
+    if (context.flavor === "mariadb" && context.addsKeysInPlace === true) name = spec.indexName ?? name;
     if (name === undefined) {
       number += 1;
       name = `${draft.name}_ibfk_${number}`;
