@@ -3,7 +3,7 @@ import { ignoresForeignKeys, MysqlServerError, parseCreateTable, quoteTable } fr
 import { isSystemSchema } from "../filter/core/table-filter.ts";
 import { hasJsonTable } from "../sync/server-defaults.ts";
 import { bytesOf, textOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
+import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { type ComparedTable, nameOf, planComparison, type TableFacts } from "./core/compared-table.ts";
 import type { Scope } from "./core/scope.ts";
 import type { Server, Servers } from "./servers.ts";
@@ -112,9 +112,9 @@ async function readTable(servers: Servers, { server, schema, name }: TablePlace,
   using lease = await servers.at(server).pool.acquire(signal);
   const { connection } = lease;
   try {
-    const { columns, rows } = await connection.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal);
-    if (columns[0]?.name === "View") return null;
-    const definition = parseCreateTable(shownTable(rows[0]?.[1] ?? ""), { flavor: connection.flavor, schema });
+    const shown = tableText(await connection.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal));
+    if (shown === null) return null;
+    const definition = parseCreateTable(shownTable(shown), { flavor: connection.flavor, schema });
     return { server, definition, extracted: [], hasJsonTypes: hasJsonTable(connection) };
   } catch (error) {
     if (isStructureChange(error)) return null;

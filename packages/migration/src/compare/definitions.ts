@@ -8,7 +8,7 @@ import type { PlaceName } from "../sync/core/written-statement.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
 import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
+import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
 
 export interface Shown {
@@ -68,8 +68,9 @@ function floatDifferences({ floatDefaults: own }: Shown, { floatDefaults: other 
 /** Null for a view, a table that is gone, or one that cannot be read. */
 export async function showTable(server: Connection, { schema, name }: PlaceName, signal: AbortSignal): Promise<Shown | null> {
   const result = await server.query(`SHOW CREATE TABLE ${bytesOf(quoteTable(schema, name))}`, signal).catch(nullWhenClosed);
-  if (result === null || result.columns[0]?.name === "View") return null;
-  const text = shownTable(result.rows[0]?.[1] ?? "");
+  const shown = result && tableText(result);
+  if (shown === null) return null;
+  const text = shownTable(shown);
   let definition: TableDefinition;
   try {
     definition = parseCreateTable(text, { flavor: server.flavor, schema });

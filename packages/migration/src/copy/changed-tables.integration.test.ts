@@ -75,6 +75,15 @@ describe.each([
     return (await target.sql("SHOW TABLES FROM d")).map((row) => String(row["Tables_in_d"])).sort();
   }
 
+  test.each(["before", "after"])("is gone if a view takes its name %s its turn", async (when) => {
+    const swap = "RENAME TABLE u TO users, k TO keyless; CREATE VIEW u AS SELECT * FROM users; CREATE VIEW k AS SELECT * FROM keyless";
+    const [early, late] = when === "before" ? [swap, "DO 0"] : ["DO 0", swap];
+    const { replicate } = await copyWith(pair(), late, {}, "DO 0", "CREATE TABLE k (a INT); INSERT k VALUES (1)", early);
+    await pair()[0].sql("INSERT d.u VALUES (2)");
+    await replicate();
+    expect(await expectEqual(...pair(), "d")).toBe(3);
+  });
+
   test.each(["n", "_u_new"])("is copied again if %s replaces it by hand", async (name) => {
     const rotation = `CREATE TABLE ${name} LIKE u; INSERT ${name} VALUES (2); RENAME TABLE u TO _u_old, ${name} TO u; INSERT u VALUES (3)`;
     expect(await migrate(rotation)).toEqual(["_u_old", "u"]);

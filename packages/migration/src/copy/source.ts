@@ -18,7 +18,7 @@ import type { DbConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
+import { shownTable, tableText } from "../target/core/shown-table.ts";
 import type { TableKind } from "./core/row-rules.ts";
 import { preparedToCommit, whenCommitted } from "./prepared-transactions.ts";
 
@@ -188,8 +188,9 @@ export async function readDefinition(
   signal: AbortSignal,
 ): Promise<SourceDefinition | null> {
   try {
-    const { rows } = await connection.query(`SHOW CREATE TABLE ${sourceTable(schema, table)}`, signal);
-    const text = shownTable(rows[0]?.[1] ?? "");
+    const shown = tableText(await connection.query(`SHOW CREATE TABLE ${sourceTable(schema, table)}`, signal));
+    if (shown === null) return null;
+    const text = shownTable(shown);
     const definition = parseCreateTable(text, { schema, flavor: connection.flavor });
     let create = text;
     if (connection.flavor === "mariadb" && text.includes("/* `")) {

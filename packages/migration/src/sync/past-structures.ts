@@ -12,6 +12,7 @@ import {
 import type { Router } from "../filter/core/router.ts";
 import type { Member, TableRef } from "../shard/core/group.ts";
 import { signatureOf, structureOf } from "../shard/core/structure.ts";
+import { tableText } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
 import {
@@ -28,7 +29,7 @@ import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
-import { type TargetDefinitions, tableText } from "./target-definitions.ts";
+import type { TargetDefinitions } from "./target-definitions.ts";
 
 export interface PastStructuresOptions {
   /** To the source, in text mode; opened again when it was lost. */

@@ -1,8 +1,8 @@
 /** What replication knows of the target's tables: read when first needed, and forgotten when a DDL runs. */
-import { type Connection, parseCreateTable, quoteTable, type ResultSet, type TableDefinition } from "@skein/mysql";
+import { type Connection, parseCreateTable, quoteTable, type TableDefinition } from "@skein/mysql";
 import { logsCascades } from "../copy/source.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
-import { shownTable } from "../target/core/shown-table.ts";
+import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { readForeignKeys } from "../target/foreign-keys.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable, nullWhenClosed } from "../target/target-errors.ts";
@@ -104,9 +104,4 @@ export class TargetDefinitions {
     );
     return (key) => roles.get(fold(key)) ?? "none";
   }
-}
-
-/** Null if the name belongs to a view. */
-export function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
-  return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
 }

@@ -1,4 +1,4 @@
-import type { ByteString } from "@skein/mysql";
+import type { ByteString, ResultSet } from "@skein/mysql";
 import { textOf } from "./meta-tables.ts";
 
 const binaryDefault = /^( {2}`(?:[^`]|``)+` (?:var)?binary\(\d+\)[^'\n]* DEFAULT )'((?:[^'\\]|''|\\.)*)'/gm;
@@ -13,4 +13,9 @@ export function shownTable(bytes: ByteString): string {
       return `${head}0x${Buffer.from(value, "latin1").toString("hex")}`;
     }),
   );
+}
+
+/** Null if the name belongs to a view. */
+export function tableText({ columns, rows }: Pick<ResultSet, "columns" | "rows">): string | null {
+  return columns[0]?.name === "View" ? null : (rows[0]?.[1] ?? null);
 }
