@@ -351,6 +351,17 @@ describe("definitions", () => {
     }
   });
 
+  test("the current time becomes a column's default in MySQL", async () => {
+    const copied = "CREATE TABLE t (a DATETIME, b TIMESTAMP(6) NULL COMMENT 'c', c DATE)";
+    const logged = "ALTER TABLE t ALTER a SET DEFAULT CURRENT_TIMESTAMP, ALTER b SET DEFAULT NOW(6), ALTER c SET DEFAULT NOW()";
+    expect(await reportedDifferences(mariadb10, mysql9, { copied, logged })).toEqual([]);
+  });
+
+  test("a BLOB's default that MariaDB keeps in the table's charset is reported", async () => {
+    const history = { copied: "CREATE TABLE t (a BLOB DEFAULT 'é', b BLOB DEFAULT 'e') CHARSET latin1", logged: "DO 0" };
+    expect(await reportedDifferences(mariadb10, mysql8, history)).toEqual([expect.stringMatching(/column a: default is in latin1[^;]*$/)]);
+  });
+
   test("a descending index that asks for a hash reaches MySQL", async () => {
     const history = {
       copied: "CREATE TABLE t (a INT, b INT, KEY (a DESC) USING HASH)",

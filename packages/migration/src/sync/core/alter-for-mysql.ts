@@ -17,7 +17,7 @@ type Change = AlterTable["changes"][number];
 export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
   const changes = statement.changes.flatMap((change) => [
     ...checkChanges(change, table),
-    ...withHashedKey(withLongDefault(withNullDefault(change, table.after), table.target), table.after),
+    ...withHashedKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
   ]);
   return withRenamedDependents({ ...statement, changes }, table.target);
 }
@@ -31,11 +31,11 @@ function withNullDefault(change: Change, { columns }: TableDefinition): Change {
     : change;
 }
 
-/** MySQL gives a TEXT or BLOB a default only together with its whole definition. */
-function withLongDefault(change: Change, target: TableDefinition): Change {
+/** MySQL takes the current time as a default, or any for a TEXT or BLOB, only together with the column's whole definition. */
+function withWholeColumn(change: Change, target: TableDefinition): Change {
   if (change.kind !== "alterColumnDefault" || change.defaultSql === undefined) return change;
   const column = definitionToStatement(target).columns.find(({ name }) => name.toLowerCase() === change.name.toLowerCase());
-  if (column === undefined || !needsExpression(column.type.name)) return change;
+  if (column === undefined || !(needsExpression(column.type.name) || /^CURRENT_TIMESTAMP/i.test(change.defaultSql))) return change;
   return { kind: "modifyColumn", column: { ...column, defaultSql: change.defaultSql } };
 }
 

@@ -33,6 +33,8 @@ test.each([
     "(a int, CONSTRAINT other FOREIGN KEY (a) REFERENCES p (id))",
     "foreign key own is named other in the target",
   ],
+  ["(a int, CONSTRAINT own CHECK (a > 0))", "(a int, CONSTRAINT t_chk_1 CHECK (a > 0))", "check own is named t_chk_1 in the target"],
+  ["(a int, CONSTRAINT own CHECK (a > 0) NOT ENFORCED)", "(a int)", "check own, which is not enforced, is only in the source"],
   ["(a int)", "(a int, KEY k (a))", "index k is only in the target"],
   ["(a int, UNIQUE KEY k (a))", "(a int, KEY k (a))", "index k: definition is unique (a) in the source and index (a) in the target"],
   ["(a int CHECK (a > 0))", "(a int)", "table: number of checks is 1 in the source and 0 in the target"],

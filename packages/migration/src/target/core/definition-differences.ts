@@ -7,6 +7,7 @@ import {
   canonicalDefault,
   type DdlDialect,
   type ForeignKeyDefinition,
+  findColumn,
   type IndexDefinition,
   isRowEnd,
   isRowStart,
@@ -38,7 +39,12 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
       return [`${label} is only in the ${own === undefined ? "target" : "source"}`];
     return isShared(label) ? [`${label} is ${own || "none"} in the source and ${other || "none"} in the target`] : [];
   });
-  return [...differences, ...keyNameDifferences(source, target), ...expressionDifferences(source, target, families)];
+  return [
+    ...differences,
+    ...constraintDifferences(source, target),
+    ...blobDifferences(source, target, families),
+    ...expressionDifferences(source, target, families),
+  ];
 }
 
 /**
@@ -66,17 +72,41 @@ export function keyOrderDifferences(source: string, target: string): string[] {
   return own === other ? [] : [`the order of unique keys is ${own} in the source and ${other} in the target`];
 }
 
-/** An application drops its keys by the names that it gave them. */
-function keyNameDifferences(source: TableDefinition, target: TableDefinition): string[] {
-  return source.foreignKeys.flatMap((key) => {
-    const twins = target.foreignKeys.filter((other) => keyLabel(other) === keyLabel(key));
-    const isGenerated = /(?:^|_ibfk_)\d+$/.test(key.name);
-    if (isGenerated || twins[0] === undefined || twins.some((twin) => stemOf(twin) === stemOf(key))) return [];
-    return [`foreign key ${key.name} is named ${twins[0].name} in the target`];
-  });
+/** MariaDB encodes the text of a BLOB's default in the table's charset, and others in the statement's. */
+function blobDifferences({ charset, columns }: TableDefinition, target: TableDefinition, families: Families): string[] {
+  if (families.source !== "mariadb" || families.target === "mariadb" || /^(?:utf8|binary)/.test(charset)) return [];
+  const isText = (column?: ColumnDefinition) => /[^\0-~]/.test(column?.defaultSql ?? "");
+  return columns
+    .filter((column) => column.type.name.endsWith("blob") && isText(column) && isText(findColumn(target.columns, column.name)))
+    .map(({ name }) => `column ${name}: default is in ${charset} in the source and in UTF-8 in the target`);
 }
 
-/** pt-online-schema-change adds or removes leading underscores in the name of a foreign key. */
+/** An application drops its constraints by the names that it gave them, also those that are not enforced. */
+function constraintDifferences(source: TableDefinition, target: TableDefinition): string[] {
+  const keys = source.foreignKeys.flatMap((key) =>
+    otherName(
+      "foreign key",
+      key,
+      target.foreignKeys.filter((other) => keyLabel(other) === keyLabel(key)),
+    ),
+  );
+  const checks = source.checks.flatMap((check) => {
+    if (target.checks.some(({ name }) => name === check.name)) return [];
+    const twins = target.checks.filter(({ expression }) => isSameExpression(expression, check.expression));
+    return twins.length === 0 && !check.enforced
+      ? `check ${check.name}, which is not enforced, is only in the source`
+      : otherName("check", check, twins);
+  });
+  return [...keys, ...checks];
+}
+
+function otherName(kind: string, own: { readonly name: string }, twins: readonly { readonly name: string }[]): string[] {
+  const isGenerated = /(?:^|_ibfk_|_chk_|^CONSTRAINT_)\d+$/.test(own.name);
+  if (isGenerated || twins[0] === undefined || twins.some((twin) => stemOf(twin) === stemOf(own))) return [];
+  return [`${kind} ${own.name} is named ${twins[0].name} in the target`];
+}
+
+/** pt-online-schema-change adds or removes leading underscores in the name of a constraint. */
 const stemOf = ({ name }: { readonly name: string }): string => name.replace(/^_+/, "");
 
 /** The index that a foreign key brought follows its name. */
