@@ -99,7 +99,7 @@ export type {
   TypeSpec,
 } from "./ddl/core/ast.ts";
 export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapCollation } from "./ddl/core/collations.ts";
-export { canonicalDefault } from "./ddl/core/default-value.ts";
+export { canonicalDefault, unquote } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";
@@ -124,6 +124,7 @@ export {
   type TrackerOptions,
   type TrackerSnapshot,
 } from "./ddl/core/schema-tracker.ts";
+export { shortCheckNamer } from "./ddl/core/short-check-names.ts";
 export {
   mapTables,
   type QualifiedName,

@@ -362,6 +362,24 @@ describe("definitions", () => {
     expect(await reportedDifferences(mariadb10, mysql8, history)).toEqual([expect.stringMatching(/column a: default is in latin1[^;]*$/)]);
   });
 
+  test("a table with a very long name gets its checks in MySQL", async () => {
+    const name = "n".repeat(64);
+    const history = {
+      copied: `CREATE TABLE ${name} (a INT, j JSON, CHECK (a > 0))`,
+      logged: `ALTER TABLE ${name} ADD k JSON, ADD CHECK (a < 9); ALTER TABLE ${name} MODIFY j TEXT`,
+    };
+    expect(await reportedDifferences(mariadb10, mysql8, history)).toEqual([]);
+  });
+
+  test("binary defaults are compared by their bytes", async () => {
+    const copied = String.raw`CREATE TABLE t (a BINARY(4) DEFAULT 0x0fa91c, b VARBINARY(9) DEFAULT 'é''\\\0\n', c BINARY(2) DEFAULT '', d VARBINARY(4) DEFAULT 0xF09F918D, e VARBINARY(2) DEFAULT '')`;
+    for (const [source, target] of [...families(), [mariadb10, mariadb11] as const, [mysql9, mariadb11] as const])
+      expect(await reportedDifferences(source, target, { copied, logged: copied.replace("TABLE t", "TABLE u") })).toEqual([]);
+    // The source logs question marks for the bytes that are not UTF-8.
+    const garbled = await reportedDifferences(mariadb10, mariadb11, { copied, logged: "CREATE TABLE u SELECT a FROM t" });
+    expect(garbled).toEqual([expect.stringContaining("0x0fa91c00 in the source and 0x0f3f1c00 in the target")]);
+  });
+
   test("a descending index that asks for a hash reaches MySQL", async () => {
     const history = {
       copied: "CREATE TABLE t (a INT, b INT, KEY (a DESC) USING HASH)",

@@ -6,6 +6,7 @@ import {
   findColumn,
   needsExpression,
   quoteIdentifier,
+  shortCheckNamer,
   type TableDefinition,
   withHashedParts,
 } from "@skein/mysql";
@@ -19,7 +20,17 @@ export function alterForMysql(statement: AlterTable, table: AlteredTable): Alter
     ...checkChanges(change, table),
     ...withHashedKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
   ]);
-  return withRenamedDependents({ ...statement, changes }, table.target);
+  return withShortCheckNames(withRenamedDependents({ ...statement, changes }, table.target), table.target);
+}
+
+function withShortCheckNames(statement: AlterTable, target: TableDefinition): AlterTable {
+  const named = shortCheckNamer(target);
+  const changes = statement.changes.map((change): Change => {
+    if (change.kind === "addCheck") return { ...change, check: named(change.check) };
+    if (!("column" in change) || change.column.checks === undefined) return change;
+    return { ...change, column: { ...change.column, checks: change.column.checks.map(named) } };
+  });
+  return { ...statement, changes };
 }
 
 /** After DROP DEFAULT, MariaDB fills a nullable column with NULL, but MySQL would refuse an insert that omits it. */

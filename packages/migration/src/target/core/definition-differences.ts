@@ -18,6 +18,7 @@ import {
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
+  unquote,
 } from "@skein/mysql";
 
 export interface Families {
@@ -142,8 +143,7 @@ function expressionsOf({ columns, indexes }: TableDefinition, families: Families
   const expressions = new Map<string, string>();
   for (const column of columns) {
     if (column.generated !== undefined) expressions.set(`column ${column.name}: expression`, column.generated.expression);
-    if (defaultText(column, families.source === families.target) === computed)
-      expressions.set(`column ${column.name}: default`, column.defaultSql ?? "");
+    if (defaultText(column, families) === computed) expressions.set(`column ${column.name}: default`, column.defaultSql ?? "");
   }
   for (const { name, parts } of indexes)
     for (const [at, { expression }] of parts.entries())
@@ -203,7 +203,7 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
     charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
     collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
     nullability: generated !== undefined ? undefined : column.nullable ? "NULL" : "NOT NULL",
-    default: defaultText(column, isSameFamily) ?? (getsDefaultNull(column, families) ? "NULL" : undefined),
+    default: defaultText(column, families) ?? (getsDefaultNull(column, families) ? "NULL" : undefined),
     "automatic value": column.autoIncrement ? "AUTO_INCREMENT" : column.onUpdateSql && "ON UPDATE",
     generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
     visibility: column.invisible ? "INVISIBLE" : undefined,
@@ -226,17 +226,25 @@ function collationOf(collation: string, { source, target }: Families): string {
 }
 
 /** Literals are compared by value. Expressions are compared separately. */
-function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefinition, isSameFamily: boolean): string | undefined {
+function defaultText({ defaultSql, type, generated, autoIncrement }: ColumnDefinition, { source, target }: Families): string | undefined {
+  const isSameFamily = source === target;
   if (defaultSql === undefined || generated !== undefined || autoIncrement) return undefined;
   if (/^\(?NULL\)?$/i.test(defaultSql)) return "NULL";
   const bare = isSameFamily ? defaultSql : defaultSql.replace(/^\((?:_\w+ ?)?('(?:[^'\\]|''|\\.)*'|-?[\d.]+|0x\w*|x'')\)$/s, "$1");
   if (!/^(?:'(?:[^'\\]|''|\\.)*'|[-\d.e+]+|[bx]'\w*'|0x\w*)$/s.test(bare)) return computed;
   if (bare === "x''") return "''";
+  if (type.name.endsWith("binary") && target !== "tidb") return bytesText(bare);
   const holdsBytes = /binary$|blob$/.test(type.name) || type.charset === "binary";
   if (holdsBytes && (/^0x|^x'|[^\0-~]/.test(bare) || (!isSameFamily && /[^ -~]|\\/.test(bare)))) return "some bytes";
   // For an emoji, MariaDB prints a question mark and MySQL the bytes.
   if (typeof type.charset === "string" && /^0x|\?/.test(bare)) return "some characters";
   return canonicalDefault(bare, type, "mysql").replaceAll("\\'", "''");
+}
+
+/** Servers print the same bytes as a string or in hex. */
+function bytesText(literal: string): string {
+  const hex = /^(?:0x|x')(\w*)/.exec(literal)?.[1] ?? Buffer.from(literal.startsWith("'") ? unquote(literal) : literal).toString("hex");
+  return hex === "" ? "''" : `0x${hex.toLowerCase()}`;
 }
 
 function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {

@@ -5,6 +5,7 @@ import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOp
 import type { DdlDialect } from "./collations.ts";
 import { ddlErrors } from "./errors.ts";
 import { type PrintOptions, printStatement } from "./printer.ts";
+import { shortCheckNamer } from "./short-check-names.ts";
 import type { Mutable } from "./table-builder.ts";
 
 export interface TargetTable {
@@ -218,13 +219,16 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
     return unnamed;
   });
   const { periods: _, ...rest } = statement;
+  const named = shortCheckNamer(table);
   return {
     ...rest,
-    checks,
+    checks: checks.map(named),
     indexes: indexes.flatMap((index) => {
       const parts = index.parts.filter((part) => part.column === null || !bounds.has(part.column.toLowerCase()));
       return parts.length === 0 ? [] : [{ ...index, parts }];
     }),
-    columns: statement.columns.filter((column) => column.rowBound === undefined).map(withoutDisplayWidth),
+    columns: statement.columns
+      .filter((column) => column.rowBound === undefined)
+      .map((column) => withoutDisplayWidth(column.checks === undefined ? column : { ...column, checks: column.checks.map(named) })),
   };
 }
