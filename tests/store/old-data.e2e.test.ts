@@ -33,15 +33,18 @@ test("a store and a placement driver of the first format open whole, and know th
     expect(pairs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()])).toEqual(expected);
     await raw.put(Buffer.from("raw-0"), Buffer.from("third value"));
     const pd = createPdClient(world, { endpoints: cluster.pdEndpoints });
-    const ages = async () => (await pd.getStores()).map(({ folderAge }) => folderAge);
+    // It grows with every heartbeat, so its value depends on the time that has passed.
+    const age = async () => (await pd.getStores())[0]?.folderAge ?? 0;
     try {
-      expect(await ages()).toEqual([1]);
+      expect(await pd.getStores()).toHaveLength(1);
+      await expect.poll(age, { timeout: 30_000 }).toBeGreaterThan(0);
       const [store] = cluster.stores;
       await store?.kill("SIGTERM");
+      const whenStopped = await age();
       await store?.start();
       expect(Buffer.from((await raw.get(Buffer.from("raw-0"))) ?? []).toString()).toBe("third value");
       // A store answers as soon as its regions are open, and registers after that.
-      await expect.poll(ages, { timeout: 30_000 }).toEqual([2]);
+      await expect.poll(age, { timeout: 30_000 }).toBeGreaterThan(whenStopped);
     } finally {
       pd.close();
     }
