@@ -1,5 +1,5 @@
 /** Data folders of earlier versions open completely and are upgraded automatically. */
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeWorld } from "@skein/base";
@@ -10,6 +10,8 @@ import { expect, test } from "vitest";
 import { unpackFolders } from "./packed-folder.ts";
 
 const world = nodeWorld();
+const withHeartbeat = (interval: string) =>
+  `[raftstore]\npd-store-heartbeat-tick-interval = "${interval}"\n[storage]\nreserve-space = "0B"\n`;
 
 /**
  * `format-1.br`: a placement driver and a store of the first version, which knew of no age of folders: 20 raw keys that were written,
@@ -23,7 +25,7 @@ test("a store and a placement driver of the first format open whole, and know th
       topology: planTopology({ pds: 1, stores: 1, labels: [] }),
       network: "loopback",
       // It has moved to another port: how long it listens for a store at the old one.
-      storeConfig: '[raftstore]\npd-store-heartbeat-tick-interval = "1s"\n[storage]\nreserve-space = "0B"\n',
+      storeConfig: withHeartbeat("1s"),
     });
     await cluster.untilReady();
     await using client = createKvClient(world, { endpoints: cluster.pdEndpoints });
@@ -39,12 +41,19 @@ test("a store and a placement driver of the first format open whole, and know th
       expect(await pd.getStores()).toHaveLength(1);
       await expect.poll(age, { timeout: 30_000 }).toBeGreaterThan(0);
       const [store] = cluster.stores;
-      await store?.kill("SIGTERM");
-      const whenStopped = await age();
-      await store?.start();
-      expect(Buffer.from((await raw.get(Buffer.from("raw-0"))) ?? []).toString()).toBe("third value");
-      // A store answers as soon as its regions are open, and registers after that.
-      await expect.poll(age, { timeout: 30_000 }).toBeGreaterThan(whenStopped);
+      // Without heartbeats, only a start raises it.
+      await writeFile(join(folder, "tikv.toml"), withHeartbeat("1h"));
+      const ageAfterRestart = async () => {
+        await store?.kill("SIGTERM");
+        const whenStopped = await age();
+        await store?.start();
+        expect(Buffer.from((await raw.get(Buffer.from("raw-0"))) ?? []).toString()).toBe("third value");
+        // A store answers as soon as its regions are open, and registers after that.
+        await expect.poll(age, { timeout: 30_000 }).toBeGreaterThan(whenStopped);
+        return await age();
+      };
+      const first = await ageAfterRestart();
+      expect(await ageAfterRestart()).toBe(first + 1);
     } finally {
       pd.close();
     }
