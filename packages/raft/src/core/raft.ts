@@ -146,6 +146,10 @@ export class Raft {
   get isContradicted(): boolean {
     return this.#isContradicted;
   }
+  /** Such a peer neither answers nor campaigns until its driver deals with it. */
+  get #isUnfit(): boolean {
+    return this.#hasForgotten || this.#isContradicted;
+  }
   /** Ticks during which it must not vote, because a leader's lease may depend on it (SPEC R9). */
   get promiseTicks(): number {
     const ofLeader = this.#role === "follower" && this.#leader !== 0 ? this.#options.electionTicks - this.#electionElapsed : 0;
@@ -349,7 +353,7 @@ export class Raft {
     if (message.kind === "heartbeat" && message.commit > 0 && message.term >= this.#term)
       this.#hasForgotten ||= message.term > this.#term || message.commit > this.#log.lastIndex;
     if (message.kind === "append" && message.term >= this.#term) this.#isContradicted ||= this.#contradictsCommitted(message);
-    if (this.#hasForgotten || this.#isContradicted) return;
+    if (this.#isUnfit) return;
     if (this.#silence.ticks > 0 && (message.kind === "vote" || message.kind === "preVote") && !message.isTransfer) return;
     if (message.term > this.#term) {
       const isVoteRequest = message.kind === "vote" || message.kind === "preVote";
@@ -473,7 +477,7 @@ export class Raft {
    * old membership could be elected beside one that counts by the new (SPEC R7).
    */
   #mayCampaign(): boolean {
-    if (this.#hasForgotten || !(this.isForced || isVoter(this.#membership, this.id))) return false;
+    if (this.#isUnfit || !(this.isForced || isVoter(this.#membership, this.id))) return false;
     if (this.#log.applied >= this.#log.committed) return true;
     const unapplied = this.#log.entries(this.#log.applied + 1, Number.POSITIVE_INFINITY, this.#log.committed + 1);
     return unapplied?.every(({ kind }) => kind !== "change") === true;
