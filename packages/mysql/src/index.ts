@@ -102,7 +102,7 @@ export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapC
 export { canonicalDefault, unquote } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
-export { createLexer, type ServerFlavor, type Token as SqlToken } from "./ddl/core/lexer.ts";
+export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
 export {
   type NameInText,
   outlineStatement,

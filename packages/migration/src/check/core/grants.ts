@@ -2,7 +2,7 @@
  * Parses SHOW GRANTS: the privilege names of both families (`BINLOG MONITOR` replaces `REPLICATION CLIENT`), schema wildcards, column
  * lists and partial revokes.
  */
-import { createLexer, type SqlToken } from "@skein/mysql";
+import { type SqlToken, tokenize } from "@skein/mysql";
 
 export interface Grants {
   /** Everywhere; or on a schema; or on a table. A privilege on some columns only does not count. */
@@ -31,7 +31,7 @@ export function parseGrants(lines: readonly string[]): Grants {
   const granted: Grant[] = [];
   const revoked: Grant[] = [];
   for (const line of lines) {
-    const tokens = tokensOf(line);
+    const tokens = tokenize(line, { flavor: "mysql" });
     const isRevoke = tokens[0]?.keyword === "REVOKE";
     const on = tokens.findIndex(({ keyword }) => keyword === "ON");
     const to = tokens.findIndex(({ keyword }) => keyword === (isRevoke ? "FROM" : "TO"));
@@ -62,13 +62,6 @@ export function parseGrants(lines: readonly string[]): Grants {
     },
     schemasWithout: (privilege) => revoked.filter((grant) => covers(grant, privilege, grant.schema)).map(({ schema }) => schema),
   };
-}
-
-function tokensOf(line: string): SqlToken[] {
-  const lexer = createLexer(line, { flavor: "mysql" });
-  const tokens: SqlToken[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
-  return tokens;
 }
 
 /** Parses `SELECT, INSERT (a, b), CREATE TEMPORARY TABLES`, ignoring column privileges. */

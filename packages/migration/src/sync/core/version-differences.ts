@@ -1,5 +1,5 @@
 /** Statements that two versions of one family read differently. */
-import { createLexer, isReservedLater, type QueryEvent, type ServerFlavor } from "@skein/mysql";
+import { isReservedLater, type QueryEvent, type ServerFlavor, tokenize } from "@skein/mysql";
 
 /** Earlier versions of MySQL parse REFERENCES in a column definition and ignore it. */
 const inlineReferencesSince = 90_000;
@@ -42,8 +42,5 @@ function impliesCollation(keyword: string, at: number, keywords: readonly string
 }
 
 function keywordsOf(sql: string, dialect: Dialect, version: number): string[] {
-  const lexer = createLexer(sql, { ...dialect, version });
-  const keywords: string[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) keywords.push(token.keyword);
-  return keywords;
+  return tokenize(sql, { ...dialect, version }).map(({ keyword }) => keyword);
 }

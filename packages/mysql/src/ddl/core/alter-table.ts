@@ -8,7 +8,7 @@ import type { AlterChange, CheckSpec, ColumnSpec, ForeignKeySpec, IndexSpec, Pos
 import { charsetOfCollation } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
 import { refuseStructure } from "./errors.ts";
-import { createLexer, type ServerFlavor, type Token, tokensSql } from "./lexer.ts";
+import { type ServerFlavor, tokenize, tokensSql } from "./lexer.ts";
 import { changePartitions, isPartitionChange } from "./partitions.ts";
 import {
   addChecks,
@@ -328,17 +328,14 @@ function renameInExpressions(draft: Draft, renames: ReadonlyMap<string, string>,
 function columnsIn(text: string, columns: readonly ColumnDefinition[], flavor: ServerFlavor): Set<string> {
   const known = new Set(columns.map((column) => column.name.toLowerCase()));
   const found = new Set<string>();
-  const lexer = createLexer(text, { flavor });
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) {
+  for (const token of tokenize(text, { flavor })) {
     if ((token.kind === "word" || token.kind === "name") && known.has(token.text.toLowerCase())) found.add(token.text.toLowerCase());
   }
   return found;
 }
 
 export function renameColumnsIn(text: string, renames: ReadonlyMap<string, string>, flavor: ServerFlavor): string {
-  const lexer = createLexer(text, { flavor });
-  const tokens: Token[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
+  const tokens = tokenize(text, { flavor });
   return tokensSql(
     tokens.map((token, index) => {
       if (token.kind !== "word" && token.kind !== "name") return token;

@@ -19,6 +19,10 @@ export function missingFunction(sql: string, dialect: DdlDialect): string | unde
   return called.find((name) => missing[dialect].includes(name));
 }
 
+export function readsSequence(sql: string): boolean {
+  return /\b(?:next|last|set)val\s*\(|\b(?:next|previous)\s+value\s+for\b|\.\s*(?:next|curr)val\b/i.test(codeOf(sql));
+}
+
 /** MySQL prints `a REGEXP b` as a function, and MariaDB has only the operator. A call with options stays. */
 export function withRegexpOperator(sql: string): string {
   const edits: { readonly at: number; readonly length: number; readonly text: string }[] = [];

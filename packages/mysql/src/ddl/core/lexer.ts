@@ -107,6 +107,14 @@ const latestVersion = 999_999;
 /** Pieces of a string are joined in groups: appended one by one, each escape of a large blob would cost a heap object. */
 const piecesMax = 4096;
 
+/** All tokens before the end. */
+export function tokenize(text: string, options: SqlDialectOptions): Token[] {
+  const lexer = createLexer(text, options);
+  const tokens: Token[] = [];
+  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
+  return tokens;
+}
+
 export function createLexer(text: string, options: SqlDialectOptions): Lexer {
   const modes = sqlModes(options.sqlMode ?? "");
   const version = options.version ?? latestVersion;

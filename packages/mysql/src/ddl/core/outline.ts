@@ -3,7 +3,7 @@
  * names. Clauses are parsed only as far as they can contain a table name, so syntax from newer servers
  * passes through.
  */
-import { createLexer, type SqlDialectOptions, type Token } from "./lexer.ts";
+import { type SqlDialectOptions, type Token, tokenize } from "./lexer.ts";
 
 export type NameRole =
   /** The table, sequence or schema that the statement is about. */
@@ -97,9 +97,7 @@ const modifiersMax = 60;
 
 /** Returns null if the text is empty or only comments. Throws 36067 for invalid text. */
 export function outlineStatement(text: string, options: SqlDialectOptions): StatementOutline | null {
-  const lexer = createLexer(text, options);
-  const tokens: Token[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
+  const tokens = tokenize(text, options);
   while (tokens.at(-1)?.text === ";" && tokens.at(-1)?.kind === "operator") tokens.pop();
   while (tokens[0]?.text === ";" && tokens[0].kind === "operator") tokens.shift();
   return tokens.length === 0 ? null : new Outliner(text, tokens).outline();

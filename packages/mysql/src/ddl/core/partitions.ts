@@ -1,6 +1,6 @@
 /** Changes to the list of partitions in a PARTITION BY clause, on its text: `RANGE (a) (PARTITION p0 VALUES LESS THAN (5), …)`. */
 import type { AlterChange } from "./ast.ts";
-import { createLexer, type Token, tokensSql } from "./lexer.ts";
+import { type Token, tokenize, tokensSql } from "./lexer.ts";
 
 type PartitionChange = Extract<
   AlterChange,
@@ -80,15 +80,8 @@ function print(clause: Clause): string {
   return `${clause.head} PARTITIONS ${clause.count}`;
 }
 
-function tokensOf(text: string): Token[] {
-  const lexer = createLexer(text, { flavor: "mariadb" });
-  const tokens: Token[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
-  return tokens;
-}
-
 function parseClause(text: string): Clause {
-  const tokens = tokensOf(text);
+  const tokens = tokenize(text, { flavor: "mariadb" });
   let depth = 0;
   let listFrom = tokens.length;
   let count = 1;
@@ -111,7 +104,7 @@ function parseClause(text: string): Clause {
 }
 
 function parseList(text: string): Clause["partitions"] {
-  return listOf(tokensOf(text));
+  return listOf(tokenize(text, { flavor: "mariadb" }));
 }
 
 /** `(`, definitions between commas, `)` */

@@ -1,6 +1,7 @@
 /** Names that one server takes as they are written, and another does not. */
 import { quoteIdentifier } from "../../core/quote.ts";
-import { createLexer, type ServerFlavor, type Token } from "./lexer.ts";
+import { readsSequence } from "./family-functions.ts";
+import { type ServerFlavor, type Token, tokenize } from "./lexer.ts";
 
 /** Words that a family began to reserve, each with a version that is known to refuse it as a name. */
 const reservedBy: Record<ServerFlavor, Readonly<Record<string, number>>> = {
@@ -22,11 +23,9 @@ export function isReservedLater(keyword: string, flavor: ServerFlavor, version: 
 
 /** The expression with its columns named so that any server finds them: without their table, which may be routed, and quoted if need be. */
 export function withPortableNames(expression: string): string {
-  const lexer = createLexer(expression, { flavor: "mariadb" });
-  const tokens: Token[] = [];
-  for (let token = lexer.next(); token.kind !== "end"; token = lexer.next()) tokens.push(token);
   // A sequence needs its schema.
-  if (tokens.some(({ keyword }) => /^(?:(?:NEXT|LAST|SET|CURR)VAL|NEXT|PREVIOUS)$/.test(keyword))) return expression;
+  if (readsSequence(expression)) return expression;
+  const tokens = tokenize(expression, { flavor: "mariadb" });
   let [text, copied] = ["", 0];
   for (let at = 0; at < tokens.length; at++) {
     const first = tokens[at] as Token;

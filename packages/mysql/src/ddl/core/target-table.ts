@@ -4,6 +4,7 @@ import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../c
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
 import { ddlErrors } from "./errors.ts";
+import { readsSequence } from "./family-functions.ts";
 import { type PrintOptions, printStatement } from "./printer.ts";
 import { shortCheckNamer } from "./short-check-names.ts";
 import type { Mutable } from "./table-builder.ts";
@@ -180,11 +181,6 @@ export function withHashedParts(index: IndexSpec, table: TableDefinition): Index
   const { using: _, ...rest } = index;
   const name = index.name ?? index.parts[0]?.column ?? undefined;
   return { ...rest, parts, ...(name === undefined ? {} : { name }) };
-}
-
-function readsSequence(expression: string): boolean {
-  const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "");
-  return /\b(?:next|last|set)val\s*\(|\b(?:next|previous)\s+value\s+for\b/i.test(code);
 }
 
 /** The differences that are about more than the spelling of one clause. */
