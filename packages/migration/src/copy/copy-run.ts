@@ -1,5 +1,5 @@
 /** Shared state of a running copy: its tables, its target and their recorded progress. */
-import type { World } from "@skein/base";
+import type { Semaphore, World } from "@skein/base";
 import { type ByteString, type Position, quoteByteString, type TableDefinition } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import type { Route, Router } from "../filter/core/router.ts";
@@ -38,6 +38,8 @@ export interface CopyRun {
   readonly isJsonExact: boolean;
   /** First columns that foreign keys refer to, by `referenceKey`. */
   readonly referenced: Set<string>;
+  /** MariaDB shows a new database before it has stored its defaults, so threads look for one and create it in turn. */
+  readonly schemaTurn: Semaphore;
   readonly router: Router;
   readonly tables: CopyTable[];
   /** Condition of the user on every table's rows. */

@@ -11,7 +11,7 @@
  * that snapshot too, and continue in a new one.
  */
 
-import { type CodedError, TaskGroup, type World } from "@skein/base";
+import { type CodedError, Semaphore, TaskGroup, type World } from "@skein/base";
 import { type Connection, formatPosition, type Position } from "@skein/mysql";
 import type { SubtaskConfig } from "../config/subtask-config.ts";
 import { endpointOf } from "../endpoint.ts";
@@ -222,6 +222,7 @@ class CopyUnit implements Unit {
       store: createCopyStore(target, config, flavor),
       flavor,
       referenced: new Set(),
+      schemaTurn: new Semaphore(1),
       isJsonExact: hasJsonTable(source) && hasJsonTable(target),
       router,
       tables: this.#tables,

@@ -69,7 +69,10 @@ export async function makePlace(
   signal: AbortSignal,
 ): Promise<TargetTablePlace | null> {
   const schema = await sourceWork(() => readSchema(connection, table.schema, signal), signal);
-  await createSchema(run.target, table.route.schema, schema, run.flavor, signal);
+  {
+    using _turn = await run.schemaTurn.acquire(signal);
+    await createSchema(run.target, table.route.schema, schema, run.flavor, signal);
+  }
   // A foreign key needs its parent's index from the start.
   const isIndexReferenced = source.definition.indexes.some(
     ({ kind, parts }) => kind === "index" && run.referenced.has(referenceKey(table.schema, table.table, parts[0]?.column)),
