@@ -66,7 +66,13 @@ export interface ColumnImage {
   readonly isLong?: boolean;
 }
 
-export function planColumn(source: ColumnDefinition, target: ColumnDefinition | undefined, sourceIndex: number): PlanColumn {
+export function planColumn(
+  source: ColumnDefinition,
+  target: ColumnDefinition | undefined,
+  sourceIndex: number,
+  sourceTable: string,
+): PlanColumn {
+  const label = `${source.name} of ${sourceTable}`;
   const introducer = introducerOf(source, target);
   const { family } = typeFacts[source.type.name];
   const isText = family === "text";
@@ -87,8 +93,8 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
     if (value === null && refusesNull) throw dmErrors.valueChanged([target.name, "NULL"]);
     if (value === null) return "NULL";
     if (asText !== null) return asText(String(value));
-    if (isUnknown) refuseUnknown(source, value);
-    if (isUtf8) refuseMalformed(source, value);
+    if (isUnknown) refuseUnknown(label, value);
+    if (isUtf8) refuseMalformed(label, value);
     if (numberOf !== null) return numberOf(value);
     if (changes?.(value) === true) throw dmErrors.valueChanged([target?.name ?? source.name, String(value)]);
     // In a YEAR(2), 0 means 2000. Only a year out of range stores the zero.
@@ -103,7 +109,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const comparable = (value: Value): ByteString => {
     if (value === null) return "NULL";
     if (asText !== null) return asText(String(value));
-    if (isUnknown) refuseUnknown(source, value);
+    if (isUnknown) refuseUnknown(label, value);
     if (numberOf !== null && source.type.members?.includes("") === true) return numberOf(value);
     if (typeof value === "string") return isNumber ? value : compareWith + quoteByteString(value);
     return String(isFloat32 ? Math.fround(Number(value)) : value);
@@ -112,7 +118,7 @@ export function planColumn(source: ColumnDefinition, target: ColumnDefinition | 
   const own = source.type.charset ?? null;
   const collation = target?.type.collation ?? null;
   const isDocument = target?.type.name === "json" && target.type.charset === undefined;
-  const image = imageOf(source, target, sqlName, introducer, comparable);
+  const image = imageOf(source, target, { sqlName, introducer, comparable }, label);
   return {
     name: target?.name ?? source.name,
     sqlName,
@@ -201,16 +207,16 @@ function addressText(bytes: ByteString): ByteString {
 }
 
 /** ASCII is the same in all common table charsets. */
-function refuseUnknown({ name }: ColumnDefinition, value: Value): void {
-  if (nonAscii.test(String(value))) throw dmErrors.charsetUnknown([name]);
+function refuseUnknown(column: string, value: Value): void {
+  if (nonAscii.test(String(value))) throw dmErrors.charsetUnknown([column]);
 }
 
 const nonAscii = /[\x80-\xff]/;
 const malformedUtf8 = /[\xc0-\xff](?![\x80-\xbf])|[\xe0-\xff].(?![\x80-\xbf])|(?<![\x80-\xff])[\x80-\xbf]/;
 
 /** Such bytes were logged before the column was converted to UTF-8. The target would store question marks. */
-function refuseMalformed({ name }: ColumnDefinition, value: Value): void {
-  if (typeof value === "string" && nonAscii.test(value) && malformedUtf8.test(value)) throw dmErrors.charsetUnknown([name]);
+function refuseMalformed(column: string, value: Value): void {
+  if (typeof value === "string" && nonAscii.test(value) && malformedUtf8.test(value)) throw dmErrors.charsetUnknown([column]);
 }
 
 /** The charset that a literal must name, so that the target stores the same characters; empty when its bytes are right as they are. */
@@ -244,9 +250,8 @@ function withoutTrailingZeros(text: ByteString): ByteString {
 function imageOf(
   source: ColumnDefinition,
   target: ColumnDefinition | undefined,
-  sqlName: ByteString,
-  introducer: ByteString,
-  comparable: (value: Value) => ByteString,
+  { sqlName, introducer, comparable }: Pick<PlanColumn, "sqlName" | "introducer" | "comparable">,
+  label: string,
 ): PlanColumn["image"] {
   const { family } = typeFacts[source.type.name];
   if (target === undefined) return null;
@@ -274,7 +279,7 @@ function imageOf(
       // 'a' and 'A ' may be equal in the column's collation, and are different rows.
       const charset = charsetName(target.type.charset ?? "binary");
       const quoted = (value: Value) => {
-        if (lacksCharset(source)) refuseUnknown(source, value);
+        if (lacksCharset(source)) refuseUnknown(label, value);
         return quoteByteString(String(value));
       };
       if (introducer === "") return { sql: bytes, literal: quoted, select: bytes, selected: String, isLong };

@@ -152,7 +152,7 @@ export function planTable(
     if (there?.generated !== undefined || (there !== undefined && isRowEnd(there))) return;
     // A computed column of the source that the target stores plainly is data like any other; one that is nowhere is not.
     if (there === undefined && column.generated !== undefined) return;
-    let planned = planColumn(column, there, index);
+    let planned = planColumn(column, there, index, quoteTable(source.schema, source.name));
     const { name } = planned;
     if (!hasLongTimestamps && column.type.name === "timestamp" && there?.type.name === "timestamp")
       planned = withRefusal(planned, (value) => (value > shortTimestampMax ? dmErrors.valueChanged([name, value]) : null));

@@ -7,6 +7,7 @@
  */
 import { charsetOfCollation, decodeText, utf8ByteString } from "../../core/charset.ts";
 import { decimalBytes, decimalText, shortFloat } from "../../core/numbers.ts";
+import { quoteTable } from "../../core/quote.ts";
 import type { ColumnDefinition, TableDefinition } from "../../core/table.ts";
 import {
   fractionBytes,
@@ -114,7 +115,9 @@ export function compileRowDecoder(
   exactJson: readonly number[] = [],
 ): RowDecoder {
   if (definition !== null && hiddenColumnCount(table, definition) === null) {
-    throw binlogErrors.columnCount([definition.columns.length, table.columns.length]);
+    throw binlogErrors
+      .columnCount([definition.columns.length, table.columns.length])
+      .with({ annotate: `table ${quoteTable(table.schema, table.table)}` });
   }
   const columns = table.columns.map((column, index) => {
     const compiled = compileColumn(column, definition?.columns[index]);
