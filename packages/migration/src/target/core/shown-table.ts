@@ -1,17 +1,39 @@
-import type { ByteString, ResultSet } from "@skein/mysql";
-import { textOf } from "./meta-tables.ts";
+import { type ByteString, decodeText, quoteByteString, type ResultSet } from "@skein/mysql";
+import { bytesOf, textOf } from "./meta-tables.ts";
 
 const binaryDefault = /^( {2}`(?:[^`]|``)+` (?:var)?binary\(\d+\)[^'\n]* DEFAULT )'((?:[^'\\]|''|\\.)*)'/gm;
 const unescaped: Readonly<Record<string, string>> = { 0: "\0", n: "\n", r: "\r", Z: "\x1a" };
 
+/** The start of a column or constraint, a string with its charset, or a quoted name. */
+const part = /^ {2}(?:`(?:[^`]|``)+` (\w+))?| GENERATED |(?:\b_(\w+) ?)?'((?:[^'\\]|''|\\.)*)'|`[^`]*`/gms;
+const nonAscii = /[\x80-\xff]/;
+
 /** Decodes the result of SHOW CREATE TABLE. MariaDB prints binary defaults as raw bytes, which need not be UTF-8. */
 export function shownTable(bytes: ByteString): string {
-  return textOf(
-    bytes.replaceAll(binaryDefault, (whole, head: string, literal: string) => {
-      if (!/[\x80-\xff]/.test(literal)) return whole;
-      const value = literal.replaceAll(/['\\](.)/g, (_, escaped: string) => unescaped[escaped] ?? escaped);
-      return `${head}0x${Buffer.from(value, "latin1").toString("hex")}`;
-    }),
+  if (!nonAscii.test(bytes)) return bytes;
+  const inHex = (whole: string, head: string, literal: string) =>
+    nonAscii.test(literal) ? `${head}0x${bytesIn(literal).toString("hex")}` : whole;
+  return textOf(withUnicodeStrings(bytes.replaceAll(binaryDefault, inHex)));
+}
+
+/** MySQL prints the strings of defaults and checks in the charset of the session that defined them. */
+function withUnicodeStrings(table: ByteString): ByteString {
+  let needsBytes = false;
+  return table.replaceAll(part, (whole, type: string | undefined, charset: string | undefined, literal: string) => {
+    if (whole.startsWith(" ")) needsBytes = /binary$|blob$|GENERATED/.test(type ?? whole);
+    if (charset === undefined || charset.startsWith("utf8") || !nonAscii.test(literal)) return whole;
+    const bytes = bytesIn(literal);
+    const keepsBytes = needsBytes || charset === "binary";
+    const text = decodeText(bytes, keepsBytes ? null : charset);
+    if (text.includes("\ufffd")) return `${charset === "binary" ? "" : `_${charset} `}0x${bytes.toString("hex")}`;
+    return text === bytes.toString() ? whole : `_utf8mb4${quoteByteString(bytesOf(text))}`;
+  });
+}
+
+function bytesIn(literal: ByteString): Buffer {
+  return Buffer.from(
+    literal.replaceAll(/['\\](.)/g, (_, escaped: string) => unescaped[escaped] ?? escaped),
+    "latin1",
   );
 }
 
