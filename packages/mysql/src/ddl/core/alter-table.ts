@@ -4,17 +4,17 @@
  */
 import type { ColumnDefinition, ForeignKeyDefinition, IndexDefinition, IndexPart, TableDefinition } from "../../core/table.ts";
 import { isStringType } from "../../core/type-facts.ts";
-import type { AlterChange, CheckSpec, ColumnSpec, ForeignKeySpec, IndexSpec, Position } from "./ast.ts";
+import type { AlterChange, ColumnSpec, Position } from "./ast.ts";
 import { charsetOfCollation } from "./collations.ts";
 import { canonicalDefault } from "./default-value.ts";
 import { refuseStructure } from "./errors.ts";
 import { type ServerFlavor, tokenize, tokensSql } from "./lexer.ts";
 import { changePartitions, isPartitionChange } from "./partitions.ts";
 import {
-  addChecks,
-  addKeys,
+  addConstraints,
   type BuildContext,
   buildColumn,
+  type ConstraintSpec,
   convertedTextType,
   type Draft,
   draftOf,
@@ -22,7 +22,6 @@ import {
   fitPrefix,
   hashedParts,
   implicitPrefix,
-  lastGeneratedNumber,
   type Mutable,
   repeatedName,
   resolveCharset,
@@ -42,27 +41,13 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   const has = (name: string) => findColumn(draft.columns, name) !== undefined;
 
   // A new table charset applies to columns in the same statement.
-  for (const change of changes) {
-    if (change.kind === "options") {
-      const value = (name: string) => change.options.findLast((option) => option.name === name)?.value;
-      const given = { charset: value("CHARACTER SET"), collation: value("COLLATE") };
-      if (given.charset !== undefined || given.collation !== undefined) {
-        const parent = given.charset === undefined ? draft : context;
-        Object.assign(draft, resolveCharset(given, parent, context));
-      }
-      setOptions(draft, change.options);
-    } else if (change.kind === "convertCharset") {
-      Object.assign(draft, resolveCharset({ charset: change.charset, collation: change.collation }, context, context));
-    }
-  }
-  const converts = of("convertCharset").length > 0;
+  const converted = changeCharset(draft, changes, context);
+  for (const { options } of of("options")) setOptions(draft, options);
 
   const renames = new Map<string, string>();
   const gone = new Set<string>();
   for (const change of of("dropColumn")) if (has(change.name)) gone.add(change.name.toLowerCase());
-  const newIndexes: IndexSpec[] = [];
-  const newForeignKeys: ForeignKeySpec[] = [];
-  const newChecks: CheckSpec[] = [];
+  const ofColumns = new Map<AlterChange, readonly ConstraintSpec[]>();
   const newPrimary = new Set<string>();
   for (const { index } of of("addIndex")) {
     if (index.kind !== "primary") continue;
@@ -74,24 +59,22 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     dropsPrimary ? [] : draft.indexes.find((index) => index.kind === "primary")?.parts.map((part) => part.column?.toLowerCase()),
   );
   let hasNewTimestamp = false;
-  const built = (spec: ColumnSpec, old?: ColumnDefinition): ColumnDefinition => {
+  const built = (change: AlterChange, spec: ColumnSpec, old?: ColumnDefinition): ColumnDefinition => {
     const inPrimaryKey = newPrimary.has(spec.name.toLowerCase()) || (old !== undefined && oldPrimary.has(old.name.toLowerCase()));
     const earlier = old === undefined ? draft.columns : draft.columns.slice(0, draft.columns.indexOf(old));
     const firstTimestamp =
       !hasNewTimestamp && !earlier.some(({ name, type }) => type.name === "timestamp" && !gone.has(name.toLowerCase()));
     hasNewTimestamp ||= spec.type.name === "timestamp";
     const result = buildColumn(spec, draft, context, { inPrimaryKey, firstTimestamp });
-    newIndexes.push(...result.indexes);
-    newForeignKeys.push(...result.foreignKeys);
-    newChecks.push(...result.checks);
+    ofColumns.set(change, result.constraints);
     // CONVERT TO overrides the statement's column charsets.
     const { column } = result;
-    if (!converts || !isStringType(column.type.name) || column.type.charset === "binary") return column;
-    return { ...column, type: { ...column.type, charset: draft.charset, collation: draft.collation } };
+    if (converted === null || !isStringType(column.type.name) || column.type.charset === "binary") return column;
+    return { ...column, type: { ...column.type, ...converted } };
   };
 
   // Existing columns.
-  const replaced = new Map<string, { readonly spec: ColumnSpec }>();
+  const replaced = new Map<string, { readonly change: AlterChange; readonly spec: ColumnSpec }>();
   for (const change of changes) {
     if (change.kind !== "modifyColumn" && change.kind !== "changeColumn") continue;
     const from = change.kind === "changeColumn" ? change.from : change.column.name;
@@ -102,7 +85,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     const old = findColumn(draft.columns, from) as ColumnDefinition;
     // MODIFY keeps the case of the name.
     const spec = change.kind === "modifyColumn" ? { ...change.column, name: old.name } : change.column;
-    replaced.set(from.toLowerCase(), { spec });
+    replaced.set(from.toLowerCase(), { change, spec });
     if (change.kind === "changeColumn" && change.from !== change.column.name) renames.set(from.toLowerCase(), change.column.name);
   }
   for (const change of of("renameColumn")) {
@@ -115,10 +98,10 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
     if (gone.has(key)) continue;
     const replacement = replaced.get(key);
     if (replacement !== undefined) {
-      columns.push(built(replacement.spec, old));
+      columns.push(built(replacement.change, replacement.spec, old));
       continue;
     }
-    let column = converts ? convertColumn(old, draft) : old;
+    let column = converted === null ? old : convertColumn(old, converted);
     const to = renames.get(key);
     if (to !== undefined) column = { ...column, name: to };
     for (const change of of("alterColumnDefault"))
@@ -137,7 +120,7 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
         if (change.ifNotExists) continue;
         refuse("duplicateColumn", change.column.name, `column ${change.column.name} exists`);
       }
-      place(columns, built(change.column), change.position, refuse);
+      place(columns, built(change, change.column), change.position, refuse);
     } else if ((change.kind === "modifyColumn" || change.kind === "changeColumn") && change.position !== undefined) {
       const from = columns.findIndex((column) => sameName(column.name, change.column.name));
       const [column] = from === -1 ? [] : columns.splice(from, 1);
@@ -161,22 +144,8 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   dropConstraints(draft, changes, refuse);
   keepKeys(draft, context, changes, { oldColumns, gone, renames, replaced }, refuse);
 
-  for (const { index, ifNotExists, constraintName } of of("addIndex")) {
-    const name = index.kind === "primary" ? "PRIMARY" : (index.name ?? constraintName);
-    if (ifNotExists && draft.indexes.some((one) => name !== undefined && sameName(one.name, name))) continue;
-    newIndexes.push(index);
-  }
-  for (const { foreignKey, ifNotExists } of of("addForeignKey")) {
-    const name = foreignKey.name ?? foreignKey.indexName;
-    if (ifNotExists && draft.foreignKeys.some((one) => name !== undefined && sameName(one.name, name))) continue;
-    newForeignKeys.push(foreignKey);
-  }
-  for (const { check, ifNotExists } of of("addCheck")) {
-    if (ifNotExists && draft.checks.some((one) => check.name !== undefined && sameName(one.name, check.name))) continue;
-    newChecks.push(check);
-  }
-  addChecks(draft, newChecks, context, lastGeneratedNumber(draft.checks, `${table.name}_chk_`));
-  addKeys(draft, newIndexes, newForeignKeys, context, lastGeneratedNumber(table.foreignKeys, `${table.name}_ibfk_`));
+  const added = changes.flatMap((change) => ofColumns.get(change) ?? addedConstraint(change, draft) ?? []);
+  addConstraints(draft, added, context, { checks: draft.checks, foreignKeys: table.foreignKeys });
   for (const change of of("alterIndexVisibility")) {
     const position = draft.indexes.findIndex((index) => sameName(index.name, change.name));
     const index = draft.indexes[position];
@@ -193,6 +162,32 @@ export function alterTable(table: TableDefinition, changes: readonly AlterChange
   sortIndexes(draft);
   for (const change of changes) tableLevel(draft, change);
   return draft;
+}
+
+/** Sets the table's default, and returns what CONVERT TO gives the columns. A COLLATE after a comma belongs to the default only. */
+function changeCharset(draft: Draft, changes: readonly AlterChange[], context: BuildContext): Pick<Draft, "charset" | "collation"> | null {
+  const convert = changes.findLast((change) => change.kind === "convertCharset");
+  const converted = convert === undefined ? null : resolveCharset(convert, context, context);
+  Object.assign(draft, converted);
+  // In MySQL, only a later COLLATE overrides the default that comes with CONVERT TO.
+  const isOverridden = convert !== undefined && context.flavor === "mysql";
+  const options = changes.slice(isOverridden ? changes.indexOf(convert) : 0).flatMap((one) => (one.kind === "options" ? one.options : []));
+  const value = (name: string) => options.findLast((option) => option.name === name)?.value;
+  const given = { charset: isOverridden ? undefined : value("CHARACTER SET"), collation: value("COLLATE") };
+  Object.assign(draft, resolveCharset(given, given.charset === undefined ? draft : context, context));
+  return converted;
+}
+
+/** Null for any other change, and for one that IF NOT EXISTS skips. */
+function addedConstraint(change: AlterChange, { indexes, foreignKeys, checks }: Draft): ConstraintSpec | null {
+  const isSkipped = (name: string | undefined, existing: readonly { readonly name: string }[]) =>
+    "ifNotExists" in change && name !== undefined && existing.some((one) => sameName(one.name, name));
+  if (change.kind === "addCheck") return isSkipped(change.check.name, checks) ? null : change.check;
+  if (change.kind === "addForeignKey")
+    return isSkipped(change.foreignKey.name ?? change.foreignKey.indexName, foreignKeys) ? null : change.foreignKey;
+  if (change.kind !== "addIndex") return null;
+  const { index, constraintName } = change;
+  return isSkipped(index.kind === "primary" ? "PRIMARY" : (index.name ?? constraintName), indexes) ? null : index;
 }
 
 /** Renames the table and its generated constraint names. */

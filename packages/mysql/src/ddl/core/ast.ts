@@ -159,6 +159,8 @@ export type AlterChange =
   | { readonly kind: "addPeriod"; readonly period: PeriodSpec; readonly ifNotExists?: true }
   | { readonly kind: "dropPeriod"; readonly name: string; readonly ifExists?: true };
 
+export type ElementList = "columns" | "indexes" | "foreignKeys" | "checks";
+
 export interface CreateTable {
   readonly kind: "createTable";
   readonly table: TableName;
@@ -168,6 +170,8 @@ export interface CreateTable {
   readonly indexes: readonly IndexSpec[];
   readonly foreignKeys: readonly ForeignKeySpec[];
   readonly checks: readonly CheckSpec[];
+  /** The list of each element as they were written, unless that is the order above. */
+  readonly order?: readonly ElementList[];
   readonly periods?: readonly PeriodSpec[];
   readonly options: readonly TableOption[];
   readonly partitioning?: string;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { missingFunction, withRegexpOperator } from "./family-functions.ts";
+import { missingFunction, withMariadbCalls } from "./family-functions.ts";
 
 test.each([
   ["regexp_like(`b`,'^a,(')", "((`b`) REGEXP ('^a,('))"],
@@ -7,7 +7,7 @@ test.each([
   ["regexp_like(a,b,'c')", "regexp_like(a,b,'c')"],
   ["a = 'regexp_like(a,b)'", "a = 'regexp_like(a,b)'"],
 ])("%s becomes %s", (sql, translated) => {
-  expect(withRegexpOperator(sql)).toBe(translated);
+  expect(withMariadbCalls(sql)).toBe(translated);
 });
 
 test.each([

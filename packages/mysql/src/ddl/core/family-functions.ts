@@ -23,21 +23,38 @@ export function readsSequence(sql: string): boolean {
   return /\b(?:next|last|set)val\s*\(|\b(?:next|previous)\s+value\s+for\b|\.\s*(?:next|curr)val\b/i.test(codeOf(sql));
 }
 
-/** MySQL prints `a REGEXP b` as a function, and MariaDB has only the operator. A call with options stays. */
-export function withRegexpOperator(sql: string): string {
-  const edits: { readonly at: number; readonly length: number; readonly text: string }[] = [];
-  const open: { readonly at: number; readonly token: string; readonly commas: number[] }[] = [];
-  for (const { 0: token, index: at } of codeOf(sql).matchAll(/(?<![\p{L}\d_$])regexp_like ?\(|[(),]/giu)) {
-    if (token === ",") open.at(-1)?.commas.push(at);
-    else if (token !== ")") open.push({ at, token, commas: [] });
-    const call = token === ")" ? open.pop() : undefined;
-    const [comma, ...others] = call?.commas ?? [];
-    if (call === undefined || call.token === "(" || comma === undefined || others.length > 0) continue;
-    edits.push(
-      { at: call.at, length: call.token.length, text: "((" },
-      { at: comma, length: 1, text: ") REGEXP (" },
-      { at, length: 1, text: "))" },
-    );
+/** Calls of MySQL that MariaDB spells in another way. */
+export function withMariadbCalls(sql: string): string {
+  return withCalls(withJsonBooleans(sql, { true: "(1 = 1)", false: "(1 = 0)" }), (name, [first = "", ...others]) => {
+    // MySQL prints `a REGEXP b` as a function, and MariaDB has only the operator. A call with options stays.
+    if (name === "regexp_like" && others.length === 1) return `((${first}) REGEXP (${others[0]}))`;
+    const document = name === "cast" ? /^(.*') ?as json ?$/is.exec(first)?.[1] : undefined;
+    return document && `json_extract(${document},'$')`;
+  });
+}
+
+/** MariaDB stores TRUE and FALSE as numbers, so a JSON function in a definition gets a boolean only from a comparison. */
+export function withJsonBooleans(sql: string, spellings: Readonly<Record<"true" | "false", string>>): string {
+  const spelled = (argument: string) => argument.replace(/^ ?true ?$/i, spellings.true).replace(/^ ?false ?$/i, spellings.false);
+  return withCalls(sql, (name, args) =>
+    name.startsWith("json_") && args.some((one) => spelled(one) !== one) ? `${name}(${args.map(spelled).join()})` : undefined,
+  );
+}
+
+/** Replaces the calls for which `rewrite` has a text, inner ones first. It gets the name in lower case. */
+function withCalls(sql: string, rewrite: (name: string, args: readonly string[]) => string | undefined): string {
+  const open: { readonly before: string; readonly head: string; readonly name: string; readonly args: string[] }[] = [];
+  let [text, copied] = ["", 0];
+  for (const { 0: token, 1: name = "", index } of codeOf(sql).matchAll(/(?<![\p{L}\d_$])(\w+) ?\(|[(),]/gu)) {
+    const piece = text + sql.slice(copied, index);
+    [text, copied] = ["", index + token.length];
+    const call = open.at(-1);
+    if (token.endsWith("(")) open.push({ before: piece, head: token, name: name.toLowerCase(), args: [] });
+    else if (call === undefined) text = piece + token;
+    else call.args.push(piece);
+    if (token !== ")" || call === undefined) continue;
+    open.pop();
+    text = call.before + (rewrite(call.name, call.args) ?? `${call.head}${call.args.join()})`);
   }
-  return edits.sort((a, b) => b.at - a.at).reduce((all, { at, length, text }) => all.slice(0, at) + text + all.slice(at + length), sql);
+  return open.length === 0 ? text + sql.slice(copied) : sql;
 }

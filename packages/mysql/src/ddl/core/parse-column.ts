@@ -1,6 +1,7 @@
 /** Column definitions: types with their synonyms, and every attribute of MariaDB and MySQL. */
 import { isStringType, type TypeFamily, type TypeName, typeFacts } from "../../core/type-facts.ts";
 import type { CheckSpec, ColumnSpec, ReferencesSpec, TypeSpec } from "./ast.ts";
+import { withJsonBooleans } from "./family-functions.ts";
 import { sqlModes, tokenSql, tokensSql } from "./lexer.ts";
 import type { TokenCursor } from "./token-cursor.ts";
 
@@ -413,6 +414,11 @@ export function parseReferences(cursor: TokenCursor): ReferencesSpec {
  * are kept: `(uuid())` and `uuid()` are different texts to a server.
  */
 export function parseDefault(cursor: TokenCursor): string {
+  const sql = writtenDefault(cursor);
+  return cursor.options.flavor === "mariadb" ? withJsonBooleans(sql, { true: "1", false: "0" }) : sql;
+}
+
+function writtenDefault(cursor: TokenCursor): string {
   if (cursor.at("(")) return `(${cursor.parenthesised("an expression")})`;
   const token = cursor.peek();
   if (token.kind === "string" || (token.kind === "word" && token.text.startsWith("_") && cursor.peek(1).kind === "string")) {

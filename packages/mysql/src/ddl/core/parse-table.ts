@@ -3,6 +3,7 @@ import type {
   CheckSpec,
   ColumnSpec,
   CreateTable,
+  ElementList,
   ForeignKeySpec,
   IndexPartSpec,
   IndexSpec,
@@ -13,6 +14,7 @@ import type {
 import { tokenSql } from "./lexer.ts";
 import { parseCheckBody, parseColumn, parseReferences } from "./parse-column.ts";
 import type { TokenCursor } from "./token-cursor.ts";
+import { isUsualOrder } from "./written-order.ts";
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -285,6 +287,7 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
   const checks: CheckSpec[] = [];
   const periods: PeriodSpec[] = [];
   const options: TableOption[] = [];
+  const order: ElementList[] = [];
   const bodyIsQuery = cursor.at("(", "SELECT") || cursor.at("(", "WITH") || cursor.at("(", "(");
   if (!bodyIsQuery && cursor.eat("(")) {
     do {
@@ -295,10 +298,12 @@ export function parseCreateTable(cursor: TokenCursor, table: TableName, flags: {
       else if (element.kind === "foreignKey") foreignKeys.push(element.foreignKey);
       else if (element.kind === "check") checks.push(element.check);
       else periods.push(element.period);
+      if (element.kind !== "period") order.push(element.kind === "index" ? "indexes" : `${element.kind}s`);
     } while (cursor.eat(","));
     cursor.expect(")");
   }
   const create: Mutable<CreateTable> = { kind: "createTable", table, ...flags, columns, indexes, foreignKeys, checks, options };
+  if (!isUsualOrder(order)) create.order = order;
   if (periods.length > 0) create.periods = periods;
   while (!cursor.atEnd()) {
     if (cursor.eat(",")) continue;

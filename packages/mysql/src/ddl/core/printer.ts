@@ -23,9 +23,10 @@ import type {
 import { type DdlDialect, mapCharset, mapCollation } from "./collations.ts";
 import { unquote } from "./default-value.ts";
 import { ddlErrors } from "./errors.ts";
-import { missingFunction, withRegexpOperator } from "./family-functions.ts";
+import { missingFunction, withMariadbCalls } from "./family-functions.ts";
 import { stringSql } from "./lexer.ts";
 import { withPortableNames } from "./portable-names.ts";
+import { inWrittenOrder } from "./written-order.ts";
 
 export interface PrintOptions {
   readonly dialect: DdlDialect;
@@ -209,10 +210,12 @@ class Printer {
 
   #createTable(create: CreateTable): string {
     const parts = [
-      ...create.columns.map((column) => this.column(column)),
-      ...create.indexes.flatMap((index) => this.#index(index) ?? []),
-      ...create.foreignKeys.map((foreignKey) => this.#foreignKey(foreignKey)),
-      ...create.checks.flatMap((check) => this.#check(check) ?? []),
+      ...inWrittenOrder(create, {
+        columns: create.columns.map((column) => this.column(column)),
+        indexes: create.indexes.map((index) => this.#index(index)),
+        foreignKeys: create.foreignKeys.map((foreignKey) => this.#foreignKey(foreignKey)),
+        checks: create.checks.map((check) => this.#check(check)),
+      }).filter((part) => part !== undefined),
       ...(create.periods ?? []).map((period) => this.#period(period.name, period.start, period.end)),
     ];
     let text = `${this.#create(create.orReplace)}TABLE ${create.ifNotExists ? "IF NOT EXISTS " : ""}${tableSql(create.table)}`;
@@ -311,7 +314,7 @@ class Printer {
   #expression(written: string): string {
     const sql = withPortableNames(written);
     if (this.#dialect !== "mariadb") return this.#withKnownFunctions(sql);
-    return this.#withKnownFunctions(withRegexpOperator(sql)).replaceAll(
+    return this.#withKnownFunctions(withMariadbCalls(sql)).replaceAll(
       stringOrName,
       (whole, column?: string, arrow?: string, binary?: string, literal?: string) => {
         if (literal === undefined) return whole;
@@ -492,7 +495,8 @@ class Printer {
         const head = `ALTER COLUMN ${this.#if(change.ifExists, "IF EXISTS")}${quote(change.name)}`;
         if (change.defaultSql === undefined) return `${head} DROP DEFAULT`;
         const needsBrackets = this.#dialect !== "mariadb" && !plainDefault.test(change.defaultSql);
-        return `${head} SET DEFAULT ${needsBrackets ? `(${change.defaultSql})` : change.defaultSql}`;
+        const sql = needsBrackets ? `(${change.defaultSql})` : change.defaultSql;
+        return `${head} SET DEFAULT ${sql.startsWith("(") ? this.#expression(sql) : sql}`;
       }
       case "alterColumnVisibility":
         if (this.#dialect !== "mysql") this.#refuse(`ALTER COLUMN ${change.name} SET ${change.invisible ? "INVISIBLE" : "VISIBLE"}`);

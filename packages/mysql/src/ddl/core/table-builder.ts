@@ -24,6 +24,7 @@ import {
 import { canonicalDefault } from "./default-value.ts";
 import { refuseStructure as refuse } from "./errors.ts";
 import type { ServerFlavor } from "./lexer.ts";
+import { inWrittenOrder } from "./written-order.ts";
 
 export interface BuildContext {
   readonly flavor: ServerFlavor;
@@ -159,13 +160,12 @@ function resolveType(spec: TypeSpec, table: { charset: string; collation: string
   return { ...type, charset: resolved.charset, collation: resolved.collation };
 }
 
-/** Keys and constraints declared in a column definition. */
+export type ConstraintSpec = IndexSpec | ForeignKeySpec | CheckSpec;
+
 export interface BuiltColumn {
   readonly column: ColumnDefinition;
-  readonly indexes: readonly IndexSpec[];
-  readonly foreignKeys: readonly ForeignKeySpec[];
-  /** MySQL keeps them with the table. */
-  readonly checks: readonly CheckSpec[];
+  /** Declared with the column, but kept with the table. */
+  readonly constraints: readonly ConstraintSpec[];
 }
 
 /** `firstTimestamp`: no TIMESTAMP column precedes it in the table (for servers without explicit defaults). */
@@ -216,7 +216,7 @@ export function buildColumn(
   if (spec.keys?.includes("unique")) indexes.push({ kind: "unique", parts: [{ column: spec.name }] });
   const honoursInline = context.flavor === "mariadb" || context.version >= 90_000;
   const foreignKeys = spec.references !== undefined && honoursInline ? [{ columns: [spec.name], references: spec.references }] : [];
-  return { column, indexes, foreignKeys, checks };
+  return { column, constraints: [...indexes, ...foreignKeys, ...checks] };
 }
 
 const now = (type: ColumnType) => (type.decimals === undefined ? "CURRENT_TIMESTAMP" : `CURRENT_TIMESTAMP(${type.decimals})`);
@@ -248,9 +248,7 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
   const draft: Draft = { schema, name: create.table.name, columns: [], indexes: [], foreignKeys: [], checks: [], ...base };
   setOptions(draft, create.options);
   const primary = new Set(create.indexes.find((index) => index.kind === "primary")?.parts.map((part) => part.column?.toLowerCase()));
-  const indexes: IndexSpec[] = [];
-  const foreignKeys: ForeignKeySpec[] = [];
-  const checks: CheckSpec[] = [];
+  const ofColumns: (readonly ConstraintSpec[])[] = [];
   const repeated = repeatedName(create.columns);
   if (repeated !== undefined) refuse("duplicateColumn", repeated, `duplicate column ${repeated} in table ${schema}.${create.table.name}`);
   let firstTimestamp = true;
@@ -262,12 +260,13 @@ export function buildTable(schema: string, create: CreateTable, context: BuildCo
     const built = buildColumn(spec, base, context, { inPrimaryKey: primary.has(spec.name.toLowerCase()), firstTimestamp });
     if (built.column.type.name === "timestamp") firstTimestamp = false;
     draft.columns.push(built.column);
-    indexes.push(...built.indexes);
-    foreignKeys.push(...built.foreignKeys);
-    checks.push(...built.checks);
+    ofColumns.push(built.constraints);
   }
-  addChecks(draft, [...checks, ...create.checks], context, 0);
-  addKeys(draft, [...indexes, ...create.indexes], [...foreignKeys, ...create.foreignKeys], context, 0);
+  addConstraints(
+    draft,
+    inWrittenOrder<ConstraintSpec | readonly ConstraintSpec[]>(create, { ...create, columns: ofColumns }).flat(),
+    context,
+  );
   if (create.partitioning !== undefined) draft.partitioning = create.partitioning;
   const extra = [
     ...(create.periods ?? []).map((period) => `PERIOD FOR ${period.name} (${period.start}, ${period.end})`),
@@ -314,8 +313,20 @@ export function setOptions(draft: Draft, options: readonly TableOption[]): void 
   if (draft.options?.length === 0) delete draft.options;
 }
 
-/** `lastNumber` is the highest number in generated names so far. A new table counts from 1, regardless of explicit names. */
-export function addChecks(draft: Draft, specs: readonly CheckSpec[], context: BuildContext, lastNumber: number): void {
+/** `specs` are in the order written. Generated names count on from those in `numbered`, regardless of explicit names among the new ones. */
+export function addConstraints(
+  draft: Draft,
+  specs: readonly ConstraintSpec[],
+  context: BuildContext,
+  numbered: Pick<TableDefinition, "checks" | "foreignKeys"> = draft,
+): void {
+  const checks = specs.filter((spec) => "expression" in spec);
+  const keys = specs.filter((spec) => "parts" in spec || "references" in spec);
+  addChecks(draft, checks, context, lastGeneratedNumber(numbered.checks, `${draft.name}_chk_`));
+  addKeys(draft, keys, context, lastGeneratedNumber(numbered.foreignKeys, `${draft.name}_ibfk_`));
+}
+
+function addChecks(draft: Draft, specs: readonly CheckSpec[], context: BuildContext, lastNumber: number): void {
   if (context.flavor === "mysql" && context.version < mysqlConstraintsSince) return; // parsed and ignored
   let number = lastNumber;
   for (const spec of specs) {
@@ -352,17 +363,9 @@ export function lastGeneratedNumber(named: readonly { readonly name: string }[],
 }
 
 /** Adds keys and foreign keys, names the unnamed ones, and drops generated keys that another key covers. */
-export function addKeys(
-  draft: Draft,
-  specs: readonly IndexSpec[],
-  foreignKeys: readonly ForeignKeySpec[],
-  context: BuildContext,
-  lastForeignKeyNumber: number,
-): void {
-  const generatedKeys: IndexSpec[] = [];
+function addKeys(draft: Draft, keys: readonly (IndexSpec | ForeignKeySpec)[], context: BuildContext, lastForeignKeyNumber: number): void {
   let number = lastForeignKeyNumber;
-  for (const spec of foreignKeys) {
-    generatedKeys.push(foreignKeyIndex(spec));
+  for (const spec of keys.filter((key) => "references" in key)) {
     // MariaDB names a foreign key for its index, when that has a name. In place, it does so even if the key has its own.
     const takesIndexName = context.flavor === "mariadb" || context.version < mysqlConstraintsSince;
     let name = spec.name ?? (takesIndexName ? spec.indexName : undefined);
@@ -374,11 +377,12 @@ export function addKeys(
     addForeignKey(draft, spec, name, context);
   }
   // In SHOW CREATE TABLE every key is listed, also those that came with foreign keys.
-  const candidates: { index: IndexSpec; generated: boolean }[] = specs.map((index) => ({ index, generated: false }));
-  if (!context.fromServer) candidates.push(...generatedKeys.map((index) => ({ index, generated: true })));
+  const candidates = keys
+    .map((key) => ("parts" in key ? { index: key, generated: false } : { index: foreignKeyIndex(key), generated: true }))
+    .filter(({ generated }) => !(generated && context.fromServer));
   // SHOW CREATE TABLE does not say which keys came with foreign keys, but only such a key gives up its name to a new one.
   const isTakenOver = (index: IndexDefinition) =>
-    isForeignKeyIndex(index, draft) && specs.some(({ name }) => name !== undefined && sameName(name, index.name));
+    isForeignKeyIndex(index, draft) && keys.some((key) => "parts" in key && key.name !== undefined && sameName(key.name, index.name));
   const all = [
     ...draft.indexes.map((index) => ({ index: index as IndexSpec, generated: index.generated ?? isTakenOver(index), old: index })),
     ...candidates.map((one) => ({ ...one, old: undefined })),

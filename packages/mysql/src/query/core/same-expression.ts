@@ -44,12 +44,13 @@ function spelling(expression: Ast.Expression): string {
     case "column":
       return `\`${expression.name.toLowerCase()}\``;
     case "call":
-      return call(expression.name, expression.args.map(spelling));
+      return call(expression.name, expression.args.map(expression.name.startsWith("json_") ? jsonValue : spelling));
     case "operation":
       if (expression.operator === "negate") return `-${expression.args.map(spelling).join()}`;
       return call(expression.operator, operandsOf(expression.operator, expression.args));
     case "cast": {
       const { name, length, decimals, unsigned, charset } = expression.type;
+      if (name === "json") return call("json_extract", [spelling(expression.operand), '"$"']);
       return call(`cast ${[name, length, decimals, unsigned, charset?.replace(/^utf8$/, "utf8mb3")].join()}`, [
         spelling(expression.operand),
       ]);
@@ -75,6 +76,11 @@ function spelling(expression: Ast.Expression): string {
 }
 
 const call = (name: string, args: readonly string[]): string => `${synonyms.get(name) ?? name}(${args.join()})`;
+
+/** In a document, `true` is not 1. It is what a comparison gives. */
+function jsonValue(value: Ast.Expression): string {
+  return value.kind === "literal" && value.type === "boolean" ? call("=", [value.value, "1"]) : spelling(value);
+}
 
 function operandsOf(operator: string, args: readonly Ast.Expression[]): string[] {
   if (operator === "=" || operator === "<>") return args.map(spelling).sort();
