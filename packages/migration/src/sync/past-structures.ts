@@ -2,6 +2,7 @@
 import {
   type Connection,
   type DdlStatement,
+  fitsLog,
   parseCreateTable,
   quoteTable,
   quoteText,
@@ -15,17 +16,10 @@ import { signatureOf, structureOf } from "../shard/core/structure.ts";
 import { tableText } from "../target/core/shown-table.ts";
 import type { Target } from "../target/target.ts";
 import { isMissingTable } from "../target/target-errors.ts";
-import {
-  firstStructure,
-  isAlike,
-  lacksCharset,
-  withFoundCharsets,
-  withJsonChecks,
-  withSourceCharsets,
-  withSourceJson,
-} from "./core/first-structure.ts";
+import { firstStructure, isAlike, lacksCharset, withFoundCharsets, withSourceCharsets, withSourceJson } from "./core/first-structure.ts";
+import { withJsonChecks, withMariadbChecks } from "./core/past-checks.ts";
 import { encodeDifferently, isRedefined, withPastEncodings } from "./core/past-encodings.ts";
-import { columnHistory, isSameLayout, withLayoutOf, withPastNames } from "./core/past-layout.ts";
+import { columnHistory, isSameLayout, withLayoutOf, withPastDetails, withPastNames } from "./core/past-layout.ts";
 import { fateOf } from "./core/table-fate.ts";
 import type { PlaceName } from "./core/written-statement.ts";
 import type { PendingAlters } from "./pending-alters.ts";
@@ -62,7 +56,7 @@ export class PastStructures {
   async ofRows(map: TableMap, loggedSeconds: number, signal: AbortSignal): Promise<TableDefinition | null> {
     const { schema, table } = map;
     const place = { schema, name: table };
-    const found = await this.#candidates(place, place, false, signal);
+    const found = await this.#candidates(place, place, false, signal, map);
     const { present, target, redefined } = found;
     const isDoubted = present !== null && target !== null && (!isAlike(present, target) || encodeDifferently(present, target));
     const sinceSeconds = await this.#changedSeconds(schema, table, loggedSeconds, isDoubted, signal);
@@ -82,7 +76,7 @@ export class PastStructures {
     const place = { schema, name: table };
     const { present, target: there } = await this.#candidates(place, place, false, signal);
     if (there === null || present === null) return null;
-    const target = withSourceJson(there, present);
+    const target = withSourceJson(there, present.columns);
     if (signatureOf(structureOf(target)) === signatureOf(structureOf(present)) && columnNames(target) === columnNames(present))
       return target;
     const changed = (await this.#options.pending.list(signal)).flatMap(statementTables);
@@ -118,14 +112,15 @@ export class PastStructures {
    * The two guesses at a table as it was here, both under its names of that time. `now` is the source's name for it, unless the binlog
    * knows better. If no statement explains why they differ, the target's follows the source's only if that `isTrusted`.
    */
-  async #candidates(past: PlaceName, now: PlaceName, isTrusted: boolean, signal: AbortSignal): Promise<Candidates> {
-    const { pending, sourceFlavor } = this.#options;
+  async #candidates(past: PlaceName, now: PlaceName, isTrusted: boolean, signal: AbortSignal, rows?: TableMap): Promise<Candidates> {
+    const { pending } = this.#options;
     const isSame = (one: PlaceName, other: PlaceName) => one.schema === other.schema && one.name === other.name;
     const target = await this.#likeTarget(past.schema, past.name, signal);
     let present = await this.present(now.schema, now.name, signal);
     const asFound = { present, target, alters: null, redefined: new Set<string>() };
     // Spares most tables the search of the binlog.
-    if (target === null || (present !== null && isSameLayout(target, present))) return asFound;
+    if (target === null || (present !== null && isSameLayout(target, present) && (rows === undefined || fitsLog(rows, present))))
+      return asFound;
     let fate = fateOf(past, await pending.list(signal));
     const { place } = fate ?? {};
     if (place === undefined) return asFound;
@@ -135,11 +130,26 @@ export class PastStructures {
     }
     if (present === null || fate === null || !isSame(fate.place, place)) return asFound;
     if (!isTrusted && fate.alters.length === 0 && isSame(place, past)) return asFound;
-    const history = columnHistory(fate.alters);
-    const earlier = withPastNames(present, target, history, sourceFlavor);
-    if (earlier === null) return asFound;
-    const alters = [{ kind: "alterTable", table: past, changes: history.changes } as const];
-    return { present: earlier, target: withLayoutOf(target, earlier, history.touched), alters, redefined: history.touched };
+    return this.#undone(present, target, fate.alters) ?? asFound;
+  }
+
+  /** Null if the statements do not fit the tables. */
+  #undone(present: TableDefinition, target: TableDefinition, statements: readonly DdlStatement[]): Candidates | null {
+    const { sourceFlavor } = this.#options;
+    const history = columnHistory(statements, target.columns);
+    const { changes, touched } = history;
+    const renamed = withPastNames(present, target, history, sourceFlavor);
+    if (renamed === null) return null;
+    const redefinitions = changes.flatMap((change) => ("column" in change && change.kind !== "addColumn" ? change.column : []));
+    const typed = sourceFlavor === "mysql" ? withSourceJson(target, redefinitions) : target;
+    const there = this.#hasMovedChecks ? withMariadbChecks(typed, renamed, history) : typed;
+    const earlier = withPastDetails(renamed, there, history);
+    const alters = [{ kind: "alterTable", table: { schema: target.schema, name: target.name }, changes } as const];
+    return { present: earlier, target: withLayoutOf(there, earlier, touched), alters, redefined: touched };
+  }
+
+  get #hasMovedChecks(): boolean {
+    return this.#options.sourceFlavor === "mariadb" && this.#options.target.flavor === "mysql";
   }
 
   async #likeTarget(schema: string, table: string, signal: AbortSignal): Promise<TableDefinition | null> {
@@ -152,7 +162,7 @@ export class PastStructures {
     const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
     const columns = target.columns.filter(({ name }) => !added.has(name.toLowerCase()));
     const own = { ...target, schema, name: table, columns };
-    return this.#options.sourceFlavor === "mariadb" && this.#options.target.flavor === "mysql" ? withJsonChecks(own) : own;
+    return this.#hasMovedChecks ? withJsonChecks(own) : own;
   }
 
   /**

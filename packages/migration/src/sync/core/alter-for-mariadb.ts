@@ -1,6 +1,6 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
 import { type AlterTable, definitionToStatement, type TableDefinition } from "@skein/mysql";
-import type { AlteredTable } from "./explicit-alter.ts";
+import { type AlteredTable, defaultCharsetOf } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
 
@@ -61,10 +61,6 @@ function withoutConvertedJson(statement: AlterTable, { after }: AlteredTable): A
     if (change.kind === "renameColumn") return { kind: "changeColumn", from: change.from, column };
     return { ...change, column: { ...change.column, type: column.type } };
   });
-  const options = [
-    { name: "CHARACTER SET", value: after.charset },
-    { name: "COLLATE", value: after.collation },
-  ];
   const modified = [...converted.values()].map((column): Change => ({ kind: "modifyColumn", column }));
-  return { ...statement, changes: [...changes, ...modified, { kind: "options", options }] };
+  return { ...statement, changes: [...changes, ...modified, defaultCharsetOf(after)] };
 }

@@ -10,7 +10,7 @@ import {
   type TableDefinition,
   withHashedParts,
 } from "@skein/mysql";
-import { type AlteredTable, bare } from "./explicit-alter.ts";
+import { type AlteredTable, isSameCheck } from "./explicit-alter.ts";
 import { withRenamedDependents } from "./renamed-dependents.ts";
 
 type Change = AlterTable["changes"][number];
@@ -69,8 +69,8 @@ function checkChanges(change: Change, { before, target }: AlteredTable): Change[
   const name = change.kind === "modifyColumn" ? change.column.name : change.from;
   const column = findColumn(before.columns, name);
   if (column?.check === undefined) return [];
-  const wanted = bare(column.check);
+  const wanted = column.check;
   const unnamed = target.checks.filter((check) => /_chk_\d+$/.test(check.name) && check.expression.includes(quoteIdentifier(column.name)));
-  const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => bare(expression) === wanted);
+  const check = unnamed.length === 1 ? unnamed[0] : unnamed.find(({ expression }) => isSameCheck(expression, wanted));
   return check === undefined ? [] : [{ kind: "dropCheck", name: check.name }];
 }

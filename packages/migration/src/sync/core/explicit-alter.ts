@@ -8,7 +8,9 @@ import {
   type IndexDefinition,
   ignoresForeignKeys,
   isForeignKeyIndex,
+  isSameExpression,
   type TableDefinition,
+  type TableOption,
 } from "@skein/mysql";
 
 type Change = AlterTable["changes"][number];
@@ -21,10 +23,10 @@ export interface AlteredTable {
 }
 
 export function explicitAlter(alter: AlterTable, table: AlteredTable): AlterTable {
-  const changes = alter.changes.flatMap((change): Change[] => {
+  const changes = withCollations(alter.changes, table.after).flatMap((change): Change[] => {
     if (change.kind === "addForeignKey" && ignoresForeignKeys(table.after)) return implicitIndex(change.foreignKey.columns, table);
     if (change.kind === "addForeignKey") return withOneName(change, table);
-    if (!("column" in change)) return [withTargetName(withTableCollation(change, table.after), table)];
+    if (!("column" in change)) return [withTargetName(change, table)];
     const { references, ...spec } = change.column;
     const explicit = { ...change, column: explicitColumn(spec, table) };
     if (references === undefined || !createdForeignKey(spec.name, alter, table)) return [explicit];
@@ -53,9 +55,10 @@ export function asAlter({ table, index, ifNotExists }: Extract<DdlStatement, { k
   return { kind: "alterTable", table, changes: [{ kind: "addIndex", index, ...(ifNotExists ? { ifNotExists } : {}) }] };
 }
 
-/** An expression without the quotes, brackets and charsets that servers add when they print it. */
-export function bare(expression: string): string {
-  return expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
+/** What cannot be parsed is compared without the quotes, brackets and charsets that servers add when they print it. */
+export function isSameCheck(one: string, other: string): boolean {
+  const bare = (expression: string) => expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
+  return bare(one) === bare(other) || isSameExpression(one, other);
 }
 
 function explicitColumn(spec: ColumnSpec, { after, target }: AlteredTable): ColumnSpec {
@@ -84,14 +87,27 @@ function withTimestampDefaults(spec: ColumnSpec, { nullable, defaultSql, onUpdat
   };
 }
 
-function withTableCollation(change: Change, { charset, collation }: TableDefinition): Change {
-  if (charset === "binary") return change;
-  if (change.kind === "convertCharset")
+/** The table's default comes once, and last: the families combine it differently with a CONVERT TO that follows. */
+function withCollations(changes: readonly Change[], after: TableDefinition): readonly Change[] {
+  if (after.charset === "binary") return changes;
+  const isDefault = ({ name }: TableOption) => name === "CHARACTER SET" || name === "COLLATE";
+  const { charset, collation } =
+    after.columns.find(({ type }) => typeof type.charset === "string" && type.charset !== "binary")?.type ?? after;
+  const others = changes.map((change): Change => {
+    if (change.kind === "options") return { ...change, options: change.options.filter((option) => !isDefault(option)) };
+    if (change.kind !== "convertCharset" || typeof charset !== "string" || typeof collation !== "string") return change;
     return [charset, "default"].includes(canonicalCharset(change.charset)) ? { collation, ...change, charset } : change;
-  if (change.kind !== "options" || change.options.some(({ name }) => name === "COLLATE")) return change;
-  const others = change.options.filter(({ name }) => name !== "CHARACTER SET");
-  if (others.length === change.options.length) return change;
-  return { ...change, options: [...others, { name: "CHARACTER SET", value: charset }, { name: "COLLATE", value: collation }] };
+  });
+  if (!changes.some((change) => change.kind === "options" && change.options.some(isDefault))) return others;
+  return [...others.filter((change) => change.kind !== "options" || change.options.length > 0), defaultCharsetOf(after)];
+}
+
+export function defaultCharsetOf({ charset, collation }: TableDefinition): Change {
+  const options = [
+    { name: "CHARACTER SET", value: charset },
+    { name: "COLLATE", value: collation },
+  ];
+  return { kind: "options", options };
 }
 
 /** The name after FOREIGN KEY is the index's in MySQL. MariaDB may give it to the key too, so each gets its name by a clause of its own. */
@@ -126,7 +142,7 @@ function withTargetName(change: Change, { before, target }: AlteredTable): Chang
   const check = change.kind === "dropForeignKey" ? undefined : named(before.checks, change.name);
   const key = change.kind === "dropCheck" ? undefined : named(before.foreignKeys, change.name);
   let twins: readonly { readonly name: string }[] = [];
-  if (check !== undefined) twins = target.checks.filter(({ expression }) => bare(expression) === bare(check.expression));
+  if (check !== undefined) twins = target.checks.filter(({ expression }) => isSameCheck(expression, check.expression));
   else if (key !== undefined) twins = target.foreignKeys.filter((other) => effectOf(other) === effectOf(key));
   return { ...change, name: (named(twins, change.name) ?? twins[0] ?? change).name };
 }

@@ -11,12 +11,10 @@ import {
   fitsLog,
   hasHiddenPeriod,
   hiddenColumnCount,
-  quoteIdentifier,
   type TableDefinition,
   type TableMap,
   typeFacts,
 } from "@skein/mysql";
-import { bare } from "./explicit-alter.ts";
 import { mayBeLoggedAs, originalOf } from "./logged-types.ts";
 
 export interface StructureCandidates {
@@ -65,7 +63,7 @@ function hasAllColumns(printed: TableDefinition, map: TableMap): boolean {
 export function withSourceCharsets(target: TableDefinition, present: TableDefinition | null, isChanged = false): TableDefinition {
   if (present === null) return { ...target, columns: target.columns.map(withoutCharset) };
   const byName = new Map(present.columns.map((column) => [column.name.toLowerCase(), column.type]));
-  const columns = withSourceJson(target, present).columns.map((column) => {
+  const columns = withSourceJson(target, present.columns).columns.map((column) => {
     const own = byName.get(column.name.toLowerCase());
     const isText = own !== undefined && typeFacts[own.name].family === "text" && typeFacts[column.type.name].family === "text";
     if (isText && isChanged && sameName(own.charset) !== sameName(column.type.charset)) return withoutCharset(column);
@@ -79,25 +77,15 @@ export function standsForJson({ check = "" }: ColumnDefinition, sourceType: Colu
   return sourceType.name === "json" && /^json_valid\(/i.test(check);
 }
 
-export function withSourceJson(target: TableDefinition, present: TableDefinition): TableDefinition {
+/** By the first of the source's `own` definitions of each column. */
+export function withSourceJson(target: TableDefinition, own: readonly Pick<ColumnDefinition, "name" | "type">[]): TableDefinition {
+  const types = new Map(own.toReversed().map(({ name, type }) => [name.toLowerCase(), type]));
   const columns = target.columns.map((column) => {
     const { check: _, ...unchecked } = column;
-    const own = findColumn(present.columns, column.name)?.type;
-    return own !== undefined && standsForJson(column, own) ? { ...unchecked, type: own } : column;
+    const type = types.get(column.name.toLowerCase());
+    return type !== undefined && standsForJson(column, type) ? { ...unchecked, type } : column;
   });
   return { ...target, columns };
-}
-
-/** MariaDB's JSON is text with a check of the column's own, which goes when the column is redefined. MySQL keeps it with the table. */
-export function withJsonChecks(target: TableDefinition): TableDefinition {
-  const checkOf = ({ name }: ColumnDefinition) =>
-    target.checks.find((check) => /_chk_\d+$/.test(check.name) && bare(check.expression) === bare(`json_valid(${quoteIdentifier(name)})`));
-  const moved = new Set(target.columns.map(checkOf));
-  const columns = target.columns.map((column) => {
-    const check = checkOf(column)?.expression;
-    return check === undefined ? column : { ...column, check };
-  });
-  return { ...target, columns, checks: target.checks.filter((check) => !moved.has(check)) };
 }
 
 /** The target's types, except where the binlog rules one out and allows the one that it stands for, or the source's present one. */

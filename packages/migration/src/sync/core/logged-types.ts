@@ -38,8 +38,9 @@ export function mayBeLoggedAs({ name, length, decimals = 0 }: ColumnType, logged
   return family !== "bit" || logged.type === columnType.bit;
 }
 
-/** The type of MariaDB that a text column of another family stands for, if the binlog has its bytes. */
+/** The type that a text column of another family stands for, if the binlog has its bytes. */
 export function originalOf(text: ColumnType, logged: LoggedColumn): ColumnType | undefined {
+  if (text.name === "longtext" && logged.type === columnType.json) return { name: "json" };
   const name = (["uuid", "inet6", "inet4"] as const).find((each) => {
     const form = typeFacts[each].textForm;
     return form?.name === text.name && form.length === text.length && mayBeLoggedAs({ name: each }, logged);

@@ -10,6 +10,7 @@ import {
   type ColumnType,
   type DdlStatement,
   findColumn,
+  hasHiddenPeriod,
   type ServerFlavor,
   type TableDefinition,
   typeFacts,
@@ -30,7 +31,8 @@ export interface ColumnHistory {
 
 const nameOf = ({ name }: { readonly name: string }) => name.toLowerCase();
 
-export function columnHistory(alters: readonly DdlStatement[]): ColumnHistory {
+/** `earlier` are the columns before the statements. */
+export function columnHistory(alters: readonly DdlStatement[], earlier: readonly ColumnDefinition[]): ColumnHistory {
   const origins = new Map<string, string | null>();
   const touched = new Set<string>();
   const defaulted = new Set<string>();
@@ -49,7 +51,7 @@ export function columnHistory(alters: readonly DdlStatement[]): ColumnHistory {
       if (from !== null) origins.set(from, null);
       // With IF NOT EXISTS, the column may be an old one.
       const isConditional = change.kind === "addColumn" && change.ifNotExists === true;
-      if (to !== null) arrivals.set(to, isConditional ? originOf(to) : origin);
+      if (to !== null) arrivals.set(to, isConditional && (before.has(to) || findColumn(earlier, to)) ? originOf(to) : origin);
       if (origin !== null && change.kind !== "renameColumn") (change.kind === "alterColumnDefault" ? defaulted : touched).add(origin);
       changes.push("column" in change && origin !== null ? { ...change, column: { ...change.column, name: origin } } : change);
     }
@@ -69,11 +71,11 @@ function namesOf(change: AlterChange): { readonly from: string | null; readonly 
   return { from: null, to: null };
 }
 
-/** The present table under its earlier names, and with the target's defaults, keys and constraints where those have changed. Null if the history does not fit it. */
+/** The present table under its earlier names. Null if the history does not fit it. */
 export function withPastNames(
   present: TableDefinition,
   target: TableDefinition,
-  { origins, touched, defaulted, changesKeys }: ColumnHistory,
+  { origins, touched }: ColumnHistory,
   flavor: ServerFlavor,
 ): TableDefinition | null {
   const earlier = new Set(origins.values());
@@ -89,17 +91,35 @@ export function withPastNames(
   const context = { flavor, version: 0, charset, collation, collations: {}, explicitDefaultsForTimestamp: true, fromServer: true };
   try {
     const past = undoing.length === 0 ? present : alterTable(present, undoing, context);
-    const indexes = target.indexes.filter(({ parts }) => parts.every(({ column }) => column === null || findColumn(past.columns, column)));
-    const { schema, name, foreignKeys, checks } = target;
-    const columns = past.columns.map((column) => {
-      const there = [touched, defaulted].some((names) => names.has(nameOf(column))) ? findColumn(target.columns, column.name) : undefined;
-      return there === undefined ? column : withDefaultOf(column, there);
-    });
-    return { ...past, schema, name, columns, ...(changesKeys ? { indexes, foreignKeys, checks } : {}) };
+    return { ...past, schema: target.schema, name: target.name };
   } catch (error) {
     if (isCodedError(error)) return null;
     throw error;
   }
+}
+
+/** With the target's defaults, keys and constraints where those have changed. `past` has the earlier names. */
+export function withPastDetails(past: TableDefinition, target: TableDefinition, history: ColumnHistory): TableDefinition {
+  const { touched, defaulted, changes, changesKeys } = history;
+  const { foreignKeys, checks } = target;
+  const indexes = target.indexes.filter(({ parts }) => parts.every(({ column }) => column === null || findColumn(past.columns, column)));
+  const columns = past.columns.map((column) => {
+    const there = [touched, defaulted].some((names) => names.has(nameOf(column))) ? findColumn(target.columns, column.name) : undefined;
+    if (there === undefined) return column;
+    const { check: _, ...unchecked } = withDefaultOf(column, there);
+    return there.check === undefined ? unchecked : { ...unchecked, check: there.check };
+  });
+  const table = { ...past, columns, ...(changesKeys ? { indexes, foreignKeys, checks } : {}) };
+  const versioning = changes.find((change) => change.kind === "systemVersioning");
+  return versioning === undefined ? table : withHiddenPeriod(table, versioning.action === "drop");
+}
+
+/** The rows of a versioned table are logged with its period, which a target of another family lacks. */
+function withHiddenPeriod(table: TableDefinition, isVersioned: boolean): TableDefinition {
+  if (hasHiddenPeriod(table) === isVersioned) return table;
+  const versioning = "WITH SYSTEM VERSIONING";
+  const others = table.options?.filter((option) => option !== versioning) ?? [];
+  return { ...table, options: isVersioned ? [...others, versioning] : others };
 }
 
 /** The target's definition, with the order, types and defaults of the source's columns except `touched`. The same object if they agree. */
@@ -112,13 +132,14 @@ export function withLayoutOf(target: TableDefinition, present: TableDefinition, 
   });
   const names = new Set(kept.map(nameOf));
   const columns = target.columns.map((column) => (names.has(nameOf(column)) ? kept.shift() : undefined) ?? column);
-  return columns.every((column, at) => column === target.columns[at]) ? target : { ...target, columns };
+  const table = withHiddenPeriod(target, hasHiddenPeriod(present));
+  return columns.every((column, at) => column === target.columns[at]) ? table : { ...table, columns };
 }
 
 /** Whether both tables tell the same about the rows, so that the binlog need not be searched for the reason. */
 export function isSameLayout(target: TableDefinition, present: TableDefinition): boolean {
-  const keysOf = ({ indexes, foreignKeys, checks }: TableDefinition) =>
-    [indexes.map(nameOf).sort(), foreignKeys.length, checks.length].join();
+  const keysOf = ({ indexes, foreignKeys, checks, columns }: TableDefinition) =>
+    [[...indexes, ...checks, ...columns.filter(({ check }) => check !== undefined)].map(nameOf).sort(), foreignKeys.length].join();
   return (
     withLayoutOf(target, present, new Set()) === target &&
     keysOf(target) === keysOf(present) &&

@@ -26,11 +26,22 @@ export interface Families {
   readonly target: DdlDialect;
 }
 
+interface Sides extends Families {
+  /** The JSON, UUID and INET columns of either table, if the other server keeps them as text, with whatever collation suits. */
+  readonly standIns: readonly ColumnDefinition[];
+}
+
+const hasOwnForm = ({ type }: ColumnDefinition): boolean => type.name === "json" || typeFacts[type.name].textForm !== undefined;
+
 /** Each part of a table by its label, such as "column `a`: type", in a form that is equal where the servers behave alike. */
 type Facts = Map<string, string>;
 
 /** One phrase per difference; empty if there is none. */
-export function definitionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
+export function definitionDifferences(source: TableDefinition, target: TableDefinition, servers: Families): string[] {
+  const families = {
+    ...servers,
+    standIns: servers.source === servers.target ? [] : [...source.columns, ...target.columns].filter(hasOwnForm),
+  };
   const [ours, theirs] = [factsOf(source, families), factsOf(withKeyIndexNames(target, source), families)];
   const isShared = (label: string) => [ours, theirs].every((facts) => facts.has(label.split(": ")[0] as string));
   const differences = [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((label) => {
@@ -127,7 +138,7 @@ function withKeyIndexNames(target: TableDefinition, source: TableDefinition): Ta
 }
 
 /** Of the expressions that both tables have. Those that one lacks are among the facts. */
-function expressionDifferences(source: TableDefinition, target: TableDefinition, families: Families): string[] {
+function expressionDifferences(source: TableDefinition, target: TableDefinition, families: Sides): string[] {
   const [ours, theirs] = [expressionsOf(source, families), expressionsOf(target, families)];
   const differences = [...ours].flatMap(([label, own]) => {
     const other = theirs.get(label);
@@ -152,15 +163,18 @@ function expressionsOf({ columns, indexes }: TableDefinition, families: Families
 }
 
 /** Between families, without those that stand for the type JSON. */
-function checksOf({ checks, columns }: TableDefinition, { source, target }: Families): string[] {
+function checksOf({ checks, columns }: TableDefinition, { target, standIns }: Sides): string[] {
   const all = [
     ...checks.filter(({ enforced }) => enforced).map(({ expression }) => expression),
     ...columns.flatMap(({ check }) => check ?? []),
   ];
-  return all.filter((check) => source === target || !/^\(?json_valid\(/i.test(check));
+  return all.filter((check) => {
+    const name = /^\(?json_valid\(`((?:[^`]|``)+)`\)\)?$/i.exec(check)?.[1]?.replaceAll("``", "`");
+    return name === undefined || (target !== "tidb" && findColumn(standIns, name) === undefined);
+  });
 }
 
-function factsOf(table: TableDefinition, families: Families): Facts {
+function factsOf(table: TableDefinition, families: Sides): Facts {
   const isSameFamily = families.source === families.target;
   const facts: Facts = new Map([["table", ""]]);
   const add = (part: string, details: Readonly<Record<string, string | undefined>> = {}) => {
@@ -170,7 +184,8 @@ function factsOf(table: TableDefinition, families: Families): Facts {
   // Only MariaDB has a place for the bounds of system versioning.
   const columns = table.columns.filter((column) => isSameFamily || !(isRowStart(column) || isRowEnd(column)));
   for (const column of columns) add(`column ${column.name}`, columnFacts(column, families));
-  for (const index of table.indexes) add(`index ${index.name}`, { definition: indexText(index, columns, families) });
+  for (const index of table.indexes)
+    add(`index ${index.name}`, { definition: indexText(index, columns, families), comment: index.comment });
   for (const key of table.foreignKeys) add(keyLabel(key));
   add("table", {
     "number of checks": String(checksOf(table, families).length),
@@ -189,15 +204,13 @@ function keyLabel({ columns, referencedColumns, onDelete, onUpdate }: ForeignKey
   return `foreign key ${`(${columns.join()}) to (${referencedColumns.join()})`.toLowerCase()} ON DELETE ${deletes} ON UPDATE ${updates}`;
 }
 
-function columnFacts(column: ColumnDefinition, families: Families): Record<string, string | undefined> {
+function columnFacts(column: ColumnDefinition, families: Sides): Record<string, string | undefined> {
   const { type, generated } = column;
   const isSameFamily = families.source === families.target;
-  const hasOwnForm = type.name === "json" || typeFacts[type.name].textForm !== undefined;
   const { name, length } = isSameFamily ? type : (typeFacts[type.name].textForm ?? (type.name === "json" ? longText : type));
   const size = typeFacts[name].family === "integer" && type.zerofill !== true ? [] : [length, type.decimals || undefined];
   const parameters = (type.members ?? size).filter((parameter) => parameter !== undefined).join();
-  // These stand for JSON, UUID and INET in a family that lacks them, with whatever collation suits.
-  const isStandIn = !isSameFamily && (hasOwnForm || standIns.has(`${name}${length ?? ""}`));
+  const isStandIn = findColumn(families.standIns, column.name) !== undefined;
   return {
     type: `${name}${parameters === "" ? "" : `(${parameters})`}${type.unsigned ? " unsigned" : ""}`,
     charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
@@ -208,6 +221,7 @@ function columnFacts(column: ColumnDefinition, families: Families): Record<strin
     generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
     visibility: column.invisible ? "INVISIBLE" : undefined,
     comment: column.comment,
+    SRID: families.source === "mysql" ? type.srid?.toString() : undefined,
     attributes: isSameFamily ? column.attributes?.join(" ") : undefined,
   };
 }
@@ -219,10 +233,9 @@ function getsDefaultNull({ nullable }: ColumnDefinition, { source, target }: Fam
 
 const computed = "an expression";
 const longText = { name: "longtext", length: undefined } as const;
-const standIns: ReadonlySet<string> = new Set(["longtext", "char36", "varchar15", "varchar39"]);
 
-function collationOf(collation: string, { source, target }: Families): string {
-  return source === target ? collation : mapCollation(collation, target).name;
+function collationOf(collation: string, { target }: Families): string {
+  return mapCollation(collation, target).name;
 }
 
 /** Literals are compared by value. Expressions are compared separately. */

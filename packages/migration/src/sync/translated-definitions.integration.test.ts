@@ -1,0 +1,114 @@
+/** A table that was copied or translated behaves like the source's for the rows that an application writes after switching over. */
+import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type History, reportedDifferences } from "./testing/history.ts";
+import { world } from "./testing/running-unit.ts";
+
+const servers = new AsyncDisposableStack();
+let mariadb: DatabaseServer;
+let mysql8: DatabaseServer;
+let mysql9: DatabaseServer;
+beforeAll(async () => {
+  const own = (server: DatabaseServer) => servers.use(server);
+  [mariadb, mysql8, mysql9] = await Promise.all([
+    startMariadb(world, { settings: { "binlog-row-metadata": "NO_LOG" } }).then(own),
+    startMysql(world, { release: "mysql-8", settings: { "binlog-row-metadata": "MINIMAL" } }).then(own),
+    startMysql(world).then(own),
+  ]);
+});
+afterAll(() => servers.disposeAsync());
+
+const families = () => [[mariadb, mysql9] as const, [mysql8, mariadb] as const];
+const table = (columns: string) => `CREATE TABLE t (id INT PRIMARY KEY, ${columns})`;
+const copiedAndLogged = (sql: string): History[] => [
+  { copied: sql, logged: "DO 0" },
+  { copied: "DO 0", logged: sql },
+];
+
+async function expectAlike(source: DatabaseServer, target: DatabaseServer, history: History): Promise<void> {
+  expect(await reportedDifferences(source, target, history)).toEqual([]);
+}
+
+async function expectSameDefaults(source: DatabaseServer, target: DatabaseServer, sql: string): Promise<void> {
+  const newRow = async (server: DatabaseServer) => {
+    await server.sql("INSERT d.t (id) VALUES (7)");
+    return await server.sql("SELECT HEX(CONCAT(a)) a, HEX(CONCAT(b)) b FROM d.t");
+  };
+  for (const history of copiedAndLogged(sql)) {
+    await expectAlike(source, target, history);
+    expect(await newRow(target)).toEqual(await newRow(source));
+  }
+}
+
+test.each([
+  "CONVERT TO CHARSET utf8mb4, COLLATE utf8mb4_unicode_ci, ADD b CHAR(2)",
+  "COLLATE utf8mb4_unicode_ci, CONVERT TO CHARSET utf8mb4",
+  "CONVERT TO CHARSET utf8mb4 COLLATE utf8mb4_bin, DEFAULT CHARSET utf8mb4",
+  "COLLATE utf8mb4_unicode_ci, COMMENT 'c' CHARSET utf8mb4, ADD b CHAR(2)",
+])("columns and table get the source's collations from %s", async (changes) => {
+  for (const pair of families())
+    await expectAlike(...pair, { copied: `${table("a CHAR(3)")} CHARSET latin1`, logged: `ALTER TABLE t ${changes}` });
+});
+
+test("unnamed keys and checks are numbered in the order written", async () => {
+  const logged = `CREATE TABLE p (a INT, b INT, PRIMARY KEY (a, b));
+    ${table("a INT, b INT, FOREIGN KEY (a, b) REFERENCES p (a, b), KEY (a), KEY (c, a), CHECK (a > 0), c INT UNIQUE CHECK (c > 1)")};
+    ALTER TABLE t ADD KEY (e, a), ADD e INT UNIQUE; ALTER TABLE t DROP KEY c, DROP KEY a_2, DROP KEY e_2`;
+  await expectAlike(mariadb, mysql9, { copied: "DO 0", logged });
+  await expectAlike(mysql8, mariadb, { copied: "DO 0", logged: `${logged}, DROP CHECK t_chk_1` });
+});
+
+test.each([
+  ["latin1", "é"],
+  ["latin1", "Ã©"],
+  ["gbk", "未知"],
+])("strings of a %s session keep their characters: %s", async (charset, text) => {
+  const create = table(`a CHAR(9) DEFAULT (CONCAT('${text}', 'x')), b TEXT DEFAULT ('${text}'), CHECK (b = '${text}')`);
+  const sql = `SET @create = "${create} CHARSET utf8mb4"; SET NAMES ${charset}; PREPARE s FROM @create; EXECUTE s`;
+  for (const target of [mysql9, mariadb]) await expectSameDefaults(mysql8, target, sql);
+});
+
+test("JSON defaults keep their booleans and documents", async () => {
+  const flags = "a JSON DEFAULT (JSON_OBJECT('on', TRUE, 'others', JSON_ARRAY(false, 'true')))";
+  await expectSameDefaults(mysql8, mariadb, table(`${flags}, b JSON DEFAULT (CAST('[1,2]' AS JSON))`));
+  await expectSameDefaults(mariadb, mysql9, table(`${flags}, b INT`));
+});
+
+test.each([
+  ["a CHAR(36) COLLATE utf8mb4_bin", "a CHAR(36)", "column a: collation is utf8mb4_bin in the source and utf8mb4_general_ci in the target"],
+  ["a LONGTEXT", "a LONGTEXT CHECK (json_valid(a))", "number of checks is 0 in the source and 1 in the target"],
+])("%s is not taken for a stand-in of UUID or JSON", async (own, other, difference) => {
+  const [copied = "", prepared = ""] = [own, other].map((column) => `${table(column)} COLLATE utf8mb4_general_ci`);
+  expect(await reportedDifferences(mariadb, mysql9, { copied, prepared, logged: "DO 0" })).toEqual([expect.stringContaining(difference)]);
+});
+
+test("an SRID that MariaDB does not enforce is reported", async () => {
+  const reports = await reportedDifferences(mysql8, mariadb, { copied: table("a POINT SRID 4326"), logged: "DO 0" });
+  expect(reports).toEqual([expect.stringContaining("column a: SRID is 4326 in the source and none in the target")]);
+});
+
+describe.each([
+  ["rows", "INSERT t (id) VALUES (1)"],
+  ["a statement", "DO 0"],
+])("an incremental task that begins with %s", (_, first) => {
+  test.each([
+    [table("a JSON"), "MODIFY a TEXT", "'no json'"],
+    [table("a INT CHECK (a > 0)"), "CHANGE a a BIGINT", "-1"],
+    [table("a INT, CHECK (a > 0)"), "MODIFY a BIGINT", "1"],
+    [table("a INT CHECK (a < 9), CHECK (a > 0), CHECK (a <> 5)"), "DROP CONSTRAINT CONSTRAINT_2", "5"],
+    [table("a INT CHECK (a < 9), CHECK (a <> 10)"), "DROP CONSTRAINT CONSTRAINT_1, MODIFY a INT", "10"],
+    [table("a INT, b INT"), "ADD IF NOT EXISTS n INT, ADD IF NOT EXISTS a INT, DROP IF EXISTS b, DROP IF EXISTS z", "1"],
+    [`${table("a INT")} WITH SYSTEM VERSIONING`, "DROP SYSTEM VERSIONING", "1"],
+    [`${table("a INT")} WITH SYSTEM VERSIONING`, "COMMENT 'c'", "1"],
+    [table("a INT"), "ADD SYSTEM VERSIONING", "1"],
+  ])("follows MariaDB's %s through %s", (copied, changes, value) =>
+    expectAlike(mariadb, mysql9, { copied, logged: `${first}; ALTER TABLE t ${changes}; INSERT t (id, a) VALUES (2, ${value})` }),
+  );
+
+  test.each([
+    "ALTER TABLE t CHANGE a b JSON; ALTER TABLE t MODIFY b TEXT",
+    `UPDATE t SET a = '["ü"]'; CREATE TABLE u SELECT * FROM t; DROP TABLE t`,
+  ])("follows MySQL's JSON through %s", (later) =>
+    expectAlike(mysql8, mariadb, { copied: `${table("a JSON")}; INSERT t VALUES (9, '{"k":"é"}')`, logged: `${first}; ${later}` }),
+  );
+});
