@@ -2,7 +2,7 @@
 import { type ColumnDefinition, parseTextRow, quoteTable, type RowPacketBatch, type TableDefinition, typeFacts } from "@skein/mysql";
 import { dmErrors } from "../errors.ts";
 import { textOf } from "../target/core/meta-tables.ts";
-import { changesValue, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
+import { changesValue, hasHiddenDigits, replacesNull, valuesNotHeld } from "../target/core/strictness.ts";
 import type { CopyRun, CopyTable } from "./copy-run.ts";
 import { insertedColumns, insertedRows } from "./core/split-sql.ts";
 import type { TargetTablePlace } from "./structures.ts";
@@ -20,7 +20,11 @@ type ChecksOf = (column: ColumnDefinition, there: ColumnDefinition) => ValueChec
 
 export function refusingValues(run: CopyRun, table: CopyTable, place: TargetTablePlace, batches: Batches): Batches {
   const { fields } = place.columns;
-  const check = rowCheck(fields, place.definition, familyChecks(run, quoteTable(table.schema, table.table)));
+  const name = quoteTable(table.schema, table.table);
+  const check = rowCheck(fields, place.definition, (column, there) => [
+    ...familyChecks(run, name)(column, there),
+    ...floatChecks(column, there, name),
+  ]);
   if (check === null) return batches;
   return (async function* () {
     for await (const batch of batches) {
@@ -102,6 +106,13 @@ function typeChecks(column: ColumnDefinition, there: ColumnDefinition): ValueChe
     ...(changes === null ? [] : [valueCheck(/^/, changes, errorOf)]),
     ...(column.nullable && replacesNull(column, there) ? [valueCheck(/NULL|null/, (value) => value === null, errorOf)] : []),
   ];
+}
+
+/** Even a column of the same type may not hold the values. `lostDigits` would scan the table once more for each. */
+function floatChecks({ type: own }: ColumnDefinition, { name, type: there }: ColumnDefinition, table: string): ValueCheck[] {
+  if (![own, there].every((type) => typeFacts[type.name].family === "float" && type.decimals !== undefined)) return [];
+  const errorOf = (value: string | null) => dmErrors.valueChanged([name, `${value} of ${table}`]);
+  return [valueCheck(/^/, (value) => hasHiddenDigits(Number(value), own, there), errorOf)];
 }
 
 /** A dump has a BIT as bytes, which MariaDB reads as digits. */

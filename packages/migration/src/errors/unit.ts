@@ -67,6 +67,11 @@ export const unitErrors = {
     (column: string) => `decimals, dates and binary values inside JSON column ${column} become doubles and strings in the target`,
     "No action is needed if the documents were written as text. Otherwise please use MySQL 8.0.17 or later on both sides, or a LONGTEXT column in the target.",
   ),
+  writesMayDiffer: check(
+    26135,
+    (table: string, parts: string) => `the target's kind of server may treat new rows of ${table} differently: ${parts}`,
+    "Migrated rows are not changed by this. Please try your application's writes in the target before you switch over.",
+  ),
   familyDependentColumn: check(
     26106,
     (column: string) =>
@@ -319,7 +324,7 @@ export const unitErrors = {
   valueChanged: syncUnit(
     36104,
     (column: string, value: string) => `column ${column} of the target would change the value ${value}`,
-    "Please change the target column to the source's type, then `resume-task`.",
+    "Please change the target column to the source's type, then `resume-task`. If both are FLOAT(M,D) or DOUBLE(M,D), an ALTER has left the source more digits than it prints: leave out (M,D) in the target.",
     { scope: "downstream" },
   ),
   valueTooLarge: syncUnit(

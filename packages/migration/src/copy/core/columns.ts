@@ -5,6 +5,7 @@
  * of the same charset as it is. What needs more:
  *
  *   float            the server prints six digits; as a double it prints all that are needed to get the same float32 back
+ *   double(M,D)      the server prints D digits of the fraction, and may hold more
  *   float, double    quoted: `-0` as a number literal would lose its sign
  *   json, uuid, …    refuse binary strings: an introducer says that it is text
  *   other charset    an introducer names the source column's, the target converts
@@ -96,7 +97,9 @@ export function copyColumns(
     written.some((column) => misreadsDigits(column, targets.get(column.name.toLowerCase())));
   return {
     select: written
-      .map((column) => (numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column, isInAnyZone)))
+      .map((column) =>
+        numbered.has(column) ? `${nameOf(column.name)} + 0` : selected(column, targets.get(column.name.toLowerCase()), isInAnyZone),
+      )
       .map((sql, at) => (encoded[at]?.kind === "json" ? `${jsonTypesSql(sql)}, ${sql}` : sql))
       .join(", "),
     insert: [...written.map(({ name }) => name), ...constants].map(nameOf).join(","),
@@ -119,10 +122,11 @@ function onlyRows({ columns }: TableDefinition, constants: readonly string[]): C
   };
 }
 
-function selected({ name, type }: ColumnDefinition, isInAnyZone: boolean): ByteString {
+function selected({ name, type }: ColumnDefinition, target: ColumnDefinition | undefined, isInAnyZone: boolean): ByteString {
   if (type.name === "timestamp" && isInAnyZone) return utcValue(nameOf(name));
   if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
-  return type.name === "float" ? `${nameOf(name)} + 0e0` : nameOf(name);
+  const hidesDigits = type.name === "double" && type.decimals !== undefined && familyOf(target) === "float";
+  return type.name === "float" || hidesDigits ? `${nameOf(name)} + 0e0` : nameOf(name);
 }
 
 const familyOf = (column: ColumnDefinition | undefined): string => (column === undefined ? "" : typeFacts[column.type.name].family);

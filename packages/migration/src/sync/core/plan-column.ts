@@ -82,7 +82,10 @@ export function planColumn(
   const numberOf = target !== undefined && hasSameMembers(source, target) ? memberNumber(target) : null;
   const changes = target === undefined ? null : changesValue(source, target);
   const isUnknown = lacksCharset(source) && target !== undefined;
-  const isWidenedFloat = source.type.name === "float" && target?.type.name === "double";
+  // A FLOAT(M,D) rounds the literal as a double before it stores it.
+  const isWidenedFloat =
+    source.type.name === "float" &&
+    (target?.type.name === "double" || (target?.type.name === "float" && target.type.decimals !== undefined));
   const isUtf8 = isText && source.type.charset?.startsWith("utf8") === true;
   const isStoredAsText =
     typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";

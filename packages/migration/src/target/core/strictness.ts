@@ -191,7 +191,15 @@ function roundsAsFloat(own: ColumnType, there: ColumnType): ((value: Value) => b
     checks.push((value) => String(value).replaceAll(/^[-0.]+|[0.]+$|\./g, "").length > floatDigits(there));
   if (decimals !== undefined && decimals < (own.decimals ?? Infinity))
     checks.push((value) => Number(Number(value).toFixed(decimals)) !== Number(value));
+  if (family === "float" && decimals !== undefined) checks.push((value) => hasHiddenDigits(Number(value), own, there));
   return checks.length === 0 ? null : (value) => value !== null && checks.some((check) => check(value));
+}
+
+/** An ALTER in place gives a FLOAT or DOUBLE its (M,D) without rounding the rows. A server's own rounding is off in the last bits. */
+export function hasHiddenDigits(value: number, own: ColumnType, { length = 0, decimals = 0 }: ColumnType): boolean {
+  const noise = Math.max(1, Math.abs(value)) * (own.name === "float" ? 2 ** -22 : 2 ** -50);
+  const scale = 10 ** decimals;
+  return Math.abs(Math.round(value * scale) / scale - value) > noise || Math.abs(value) - noise > 10 ** (length - decimals) - 1 / scale;
 }
 
 function isClock(name: TypeName): boolean {
