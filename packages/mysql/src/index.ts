@@ -102,7 +102,9 @@ export { canonicalCharset, canonicalCollation, type DdlDialect, mapCharset, mapC
 export { canonicalDefault, unquote } from "./ddl/core/default-value.ts";
 export { ddlErrors, isStructureError } from "./ddl/core/errors.ts";
 export { ddlEventTypes } from "./ddl/core/event-types.ts";
+export { asCondition, readsBytes } from "./ddl/core/family-functions.ts";
 export { createLexer, type ServerFlavor, type Token as SqlToken, tokenize } from "./ddl/core/lexer.ts";
+export { keyedColumn, withShortParts } from "./ddl/core/long-keys.ts";
 export {
   type NameInText,
   outlineStatement,
@@ -141,7 +143,6 @@ export {
   type TargetOptions,
   type TargetTable,
   targetCreateTable,
-  withHashedParts,
 } from "./ddl/core/target-table.ts";
 export { binlogErrors } from "./errors.ts";
 export {
@@ -163,6 +164,6 @@ export { SqlParseError } from "./query/core/errors.ts";
 export { parseSql, parseSqlExpression, parseSqlQuery } from "./query/core/parse-sql.ts";
 export { qualifyTables } from "./query/core/qualify-tables.ts";
 export { reservedWords } from "./query/core/reserved-words.ts";
-export { isSameExpression } from "./query/core/same-expression.ts";
+export { isSameCondition, isSameExpression } from "./query/core/same-expression.ts";
 export { type StatementShape, statementShape } from "./query/core/statement-shape.ts";
 export { subexpressions } from "./query/core/subexpressions.ts";

@@ -1,7 +1,7 @@
 /** A table that was copied or translated behaves like the source's for the rows that an application writes after switching over. */
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type History, reportedDifferences } from "./testing/history.ts";
+import { check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences } from "./testing/history.ts";
 import { world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
@@ -111,4 +111,79 @@ describe.each([
   ])("follows MySQL's JSON through %s", (later) =>
     expectAlike(mysql8, mariadb, { copied: `${table("a JSON")}; INSERT t VALUES (9, '{"k":"é"}')`, logged: `${first}; ${later}` }),
   );
+});
+
+test("strings keep their characters after MySQL has converted them to their column's charset", async () => {
+  const columns = "a CHAR(9) DEFAULT 'Bär', b CHAR(9) AS (REPLACE(a, 'ä', 'ae')), CHECK (a IN ('x', 'Bär'))";
+  for (const target of [mysql9, mariadb])
+    await expectSameDefaults(mysql8, target, `${table(columns)} CHARSET latin1; ALTER TABLE t ADD z INT`);
+});
+
+test.each([
+  ["a INT, b INT CHECK (b > a), c TEXT CHECK (LENGTH(c))", "ADD e INT CHECK (IF(a > 0, e > a, 1))"],
+  ["a INT, CHECK (CASE WHEN a > 0 THEN a < 9 ELSE 1 END)", "DROP CONSTRAINT CONSTRAINT_1"],
+  ["a TEXT, b VARCHAR(900), KEY (b)", "ADD KEY (a)"],
+  ["a VARCHAR(9), b VARCHAR(9), KEY (a), UNIQUE (b)", "MODIFY a TEXT, CHANGE b c VARCHAR(2000)"],
+  ["a VARCHAR(700), b VARCHAR(700), c TEXT UNIQUE, UNIQUE (a, b)", "DROP c, RENAME COLUMN a TO e"],
+  ["a JSON, b CHAR(9) AS (JSON_VALUE(a, '$.b')), c TEXT COLLATE utf8mb4_unicode_520_nopad_ci", "MODIFY id BIGINT NULL DEFAULT NULL"],
+])("MySQL gets MariaDB's %s, and then %s", async (columns, changes) => {
+  const alter = `ALTER TABLE t ${changes}`;
+  await expectAlike(mariadb, mysql9, { copied: table(columns), logged: alter });
+  await expectAlike(mariadb, mysql9, { copied: "DO 0", logged: `${table(columns)}; ${alter}` });
+});
+
+test("MariaDB gets MySQL's JSON_VALUE() and kana-sensitive collation", () =>
+  expectAlike(mysql8, mariadb, {
+    copied: table("a JSON, b CHAR(9) AS (JSON_VALUE(a, '$.b')), c TEXT COLLATE utf8mb4_ja_0900_as_cs_ks"),
+    logged: "DO 0",
+  }));
+
+test.each([
+  ["TEXT", null],
+  ["VARCHAR(9)", "a"],
+])("the hash of a unique BLOB follows its column to %s", async (type, column) => {
+  await expectAlike(mariadb, mysql9, {
+    copied: `${table("a BLOB UNIQUE")}; INSERT t VALUES (1, 'a')`,
+    logged: `ALTER TABLE t MODIFY a ${type}`,
+  });
+  await expect(mysql9.sql("INSERT d.t VALUES (2, 'A')")).rejects.toThrow("Duplicate entry");
+  expect(await mysql9.sql("SHOW KEYS FROM d.t WHERE Key_name = 'a'")).toMatchObject([{ Column_name: column }]);
+});
+
+test("what may treat new rows differently is named, and nothing else", async () => {
+  const usual = `j JSON, n INT CHECK (n BETWEEN 0 AND 9), s CHAR(36) DEFAULT UUID() UNIQUE, x TEXT DEFAULT 'a/b', d DATE DEFAULT CURDATE(),
+    m DATETIME(6) DEFAULT NOW(6), e DATETIME DEFAULT (NOW() + INTERVAL 1 DAY), CHECK (s IN ('a', 'b') OR x LIKE '%@%' OR d > '2020-01-01')`;
+  const others = `u UUID, r TIME DEFAULT CURTIME(3), p TEXT CHECK (p REGEXP '[[:punct:]]'), k VARCHAR(9) COLLATE uca1400_ai_ci UNIQUE,
+    CONSTRAINT c CHECK (JSON_EXTRACT(j, '$.k') = 'a')`;
+  const [warning, ...more] = await doubtsOf(await prepare(mariadb, mysql9, { copied: table(`${usual}, ${others}`), logged: "DO 0" }));
+  expect([warning?.code, more]).toEqual([26135, []]);
+  expect(warning?.detail.split(/[:;] /).slice(1)).toEqual([
+    "u is text, not UUID",
+    "the default of r may give other values",
+    "the check of p may accept other rows",
+    "check c may accept other rows",
+    "key k no longer ignores trailing spaces",
+  ]);
+});
+
+describe.each(["FLOAT", "DOUBLE"])("a %s(M,D)", (type) => {
+  const filled = (value: string) => `${table(`a ${type}`)}; INSERT t VALUES (1, ${value})`;
+  const alter = `ALTER TABLE t MODIFY a ${type}(8,2)`;
+
+  test.each(["1.23456", "12345678"])("that an ALTER has left with %s is not rounded in silence", async (value) => {
+    const copied = `${filled(value)}; ${alter}`;
+    await check(mysql8, mysql9, { copied, logged: "DO 0", stopsWith: 36104 });
+    await check(mysql8, mysql9, { copied: filled(value), logged: `${alter}; UPDATE t SET id = 2`, stopsWith: 36104 });
+    await expect(dumpAndLoad(mysql8, mysql9, copied)).rejects.toMatchObject({ code: 36104 });
+    await prepare(mysql8, mysql9, { prepared: table(`a ${type}`), copied, logged: "DO 0" });
+    expect(await mysql9.sql("SELECT a + 0e0 FROM d.t")).toEqual(await mysql8.sql("SELECT a + 0e0 FROM d.t"));
+  });
+
+  test("takes every value that the server has rounded", () => {
+    const sizes = ["8,2", "3,3", "10,0", "20,10", "30,25", "255,30"];
+    const values = sizes.map((_, at) => `(RAND(${at}) - 0.5) * POW(10, CAST(seq % 30 AS SIGNED) - 9)`);
+    const fill = (rows: string) => `INSERT IGNORE t SELECT seq, ${values.join()} FROM seq_${rows}`;
+    const create = table(sizes.map((size, at) => `c${at} ${type}(${size})`).join());
+    return check(mariadb, mysql9, { copied: `${create}; ${fill("1_to_2000")}`, logged: fill("2002_to_4000") });
+  });
 });

@@ -70,6 +70,14 @@ const signatures = new Map(
   ).flatMap(([names, signature]) => names.split(" ").map((name): [string, Signature] => [name, signature])),
 );
 
+const withoutArguments: readonly (readonly [RegExp, Kind])[] = [
+  [/^json_(?:array|object)$/, "null"],
+  [/^(?:now|current_timestamp|utc_timestamp)$/, "datetime"],
+  [/^(?:curdate|current_date|utc_date)$/, "date"],
+  [/^(?:curtime|current_time|utc_time)$/, "time"],
+  [/^uuid$/, "text"],
+];
+
 const numericCalls = /^(?:abs|ceil|ceiling|floor|mod|round|sign|truncate)$/;
 const otherDateCalls = /^(?:str_to_date|last_day|timestamp|timestampdiff|yearweek|weekofyear|to_seconds|convert_tz)$/;
 
@@ -145,7 +153,8 @@ class Walk {
       for (const [at, kind] of kinds.entries()) this.#convert(kind, signature[Math.min(at + 1, signature.length - 1)] as Parameter);
       return signature[0];
     }
-    if (args.length === 0 && /^json_(?:array|object)$/.test(name)) return "null";
+    const constant = args.length === 0 ? withoutArguments.find(([names]) => names.test(name)) : undefined;
+    if (constant !== undefined) return constant[1];
     if (otherDateCalls.test(name) && kinds.includes("text")) this.parsesDates = true;
     this.#unknown();
     return /^json_|^regexp_|^(?:[lr]pad|mid|insert)$/.test(name) ? "text" : "other";

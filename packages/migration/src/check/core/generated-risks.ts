@@ -1,6 +1,14 @@
 /** Generated columns that the target may compute differently. */
 import type { CodedError } from "@skein/base";
-import { type ColumnDefinition, type Connection, quoteIdentifier, quoteTable, type TableDefinition } from "@skein/mysql";
+import {
+  type ColumnDefinition,
+  type Connection,
+  findColumn,
+  quoteIdentifier,
+  quoteTable,
+  readsBytes,
+  type TableDefinition,
+} from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { conversionsOf } from "./conversions.ts";
 
@@ -20,17 +28,26 @@ export function generatedRisks(
     const settings = settingsOf(column, target.columns);
     if (settings.length > 0) risks.push(dmErrors.settingDependentColumn([name, settings.join(", ")]));
   }
-  const isUnportable =
-    dependsOnFamily(column.generated?.expression) ||
-    !conversionsOf(column, target.columns).arePortable ||
-    losesFractions(column, target.columns);
+  const isUnportable = !isPortable(column, target.columns);
   const differs = isTiDB ? isUnportable || printsChoice(column) : isOtherFamily && (isUnportable || comparesPadded(column, source));
   if (differs || mapsCaseDifferently(column, source, target, isTiDB, isOtherFamily)) risks.push(dmErrors.familyDependentColumn([name]));
   if ((isOtherFamily || isTiDB) && dependsOnCharset(column)) risks.push(dmErrors.charsetDependentColumn([name]));
   return risks;
 }
 
-/** Between two series of MySQL. `existing` is null if the target has no such table yet. */
+function isPortable(column: ColumnDefinition, columns: readonly ColumnDefinition[]): boolean {
+  return !dependsOnFamily(column.generated?.expression) && conversionsOf(column, columns).arePortable && !losesFractions(column, columns);
+}
+
+/** Whether another kind of server may compute this column of the source differently, even with the same settings. */
+export function dependsOnServer(column: ColumnDefinition, source: TableDefinition): boolean {
+  return !isPortable(column, source.columns) || comparesPadded(column, source) || dependsOnCharset(column);
+}
+
+/** MariaDB 11 has other default collations for Unicode, and another range for FROM_UNIXTIME(). */
+const changedInMariadb = / (?:using|charset) (?:utf|ucs)\w+\)|\bfrom_unixtime\(/;
+
+/** Between two series of one family. `existing` is null if the target has no such table yet. */
 export function versionRisks(
   source: TableDefinition,
   existing: TableDefinition | null,
@@ -38,10 +55,12 @@ export function versionRisks(
   to: Pick<Connection, "flavor" | "serverVersion" | "isTiDB">,
 ): CodedError[] {
   const [own, other] = [from, to].map(({ serverVersion }) => serverVersion.split(".", 2).join("."));
-  if (from.flavor !== "mysql" || to.flavor !== "mysql" || to.isTiDB || own === other) return [];
+  if (from.flavor !== to.flavor || to.isTiDB || own === other) return [];
   const { columns } = existing ?? source;
   return columns
-    .filter((column) => conversionsOf(column, columns).dependsOnVersion)
+    .filter((column) =>
+      from.flavor === "mysql" ? conversionsOf(column, columns).dependsOnVersion : changedInMariadb.test(column.generated?.expression ?? ""),
+    )
     .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]));
 }
 
@@ -64,10 +83,7 @@ function dependsOnCharset({ generated }: ColumnDefinition): boolean {
   const literals = (expression.match(/`[^`]*`|'(?:[^'\\]|\\.)*'/g) ?? []).filter((text) => text.startsWith("'"));
   const code = expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, (text) => text.charAt(0));
   if (/\b(?:charset|collation|weight_string)\(|'\s*(?:[<=>]+|like)\s*(?:_\w+)?'/i.test(code)) return true;
-  const readsBytes = /\b(?:hex|(?:octet_|bit_)?length|md5|sha[12]?|crc32|ord|ascii|to_base64|compress|aes_encrypt)\(|\bbinary\b/i.test(
-    code,
-  );
-  return readsBytes && literals.some((text) => /[^\0-~]/.test(text));
+  return readsBytes(code) && literals.some((text) => /[^\0-~]/.test(text));
 }
 
 /** Skein's SQL server gives all branches their common type, which shows once a number or a date is stored as text. */
@@ -99,7 +115,12 @@ function mapsCaseDifferently(
 }
 
 /** MariaDB's newest collations ignore trailing spaces, and the nearest ones of MySQL do not. */
-export const paddedUca = /^utf8mb4_uca1400_(?!.*nopad)/;
+const paddedUca = /^utf8mb4_uca1400_(?!.*nopad)/;
+
+export function losesPadding(column: string, source: TableDefinition, target: TableDefinition): boolean {
+  const [own, other] = [source, target].map(({ columns }) => findColumn(columns, column)?.type.collation);
+  return paddedUca.test(own ?? "") && /_(?:uca1400|0900)_/.test(other ?? "");
+}
 
 function comparesPadded({ generated }: ColumnDefinition, { columns }: TableDefinition): boolean {
   const expression = generated?.expression ?? "";

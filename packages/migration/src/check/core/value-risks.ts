@@ -11,7 +11,8 @@ import {
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
 import { isCascading } from "../../sync/core/foreign-key-roles.ts";
-import { generatedRisks, mentions, paddedUca } from "./generated-risks.ts";
+import { generatedRisks, losesPadding, mentions } from "./generated-risks.ts";
+import { writeRisks } from "./write-risks.ts";
 
 /** `existing` is null if the target has no such table yet. */
 export function valueRisks(
@@ -23,6 +24,7 @@ export function valueRisks(
   const table = quoteTable(source.schema, source.name);
   const target = existing ?? source;
   const risks = target.columns.flatMap((column) => columnRisks(column, source, existing, isTiDB, isOtherFamily));
+  if (isTiDB || isOtherFamily) risks.push(...writeRisks(source, target));
   if (hasHiddenPeriod(source) || source.columns.some(isRowEnd)) risks.push(dmErrors.historyNotMigrated([table]));
   if (!isTiDB && /^(?:memory|heap)$/i.test(target.engine ?? "")) risks.push(dmErrors.memoryTable([table]));
   return risks;
@@ -39,7 +41,8 @@ export function columnRisks(
   const target = existing ?? source;
   const risks = generatedRisks(column, source, target, isTiDB, isOtherFamily);
   const name = `${quoteTable(source.schema, source.name)}.${quoteIdentifier(column.name)}`;
-  if (isOtherFamily && !isTiDB && cascadesWithoutPadding(column, source, target)) risks.push(dmErrors.unpaddedCascade([name]));
+  if (isOtherFamily && !isTiDB && isCascaded(column, target) && losesPadding(column.name, source, target))
+    risks.push(dmErrors.unpaddedCascade([name]));
   const own = source.columns.find((each) => each.name === column.name)?.type.collation;
   const other = column.type.collation;
   if (isTiDB && own != null && other != null && own !== other.replace(/^utf8_/, "utf8mb3_") && isCascaded(column, target))
@@ -83,12 +86,6 @@ export function jsonRisks({ schema, name, columns }: TableDefinition, existing: 
     .map((column) => dmErrors.jsonTypesLost([`${quoteTable(schema, name)}.${quoteIdentifier(column.name)}`]));
 }
 
-function cascadesWithoutPadding(column: ColumnDefinition, source: TableDefinition, target: TableDefinition): boolean {
-  const own = source.columns.find(({ name }) => name === column.name)?.type.collation ?? "";
-  if (!paddedUca.test(own) || !/_(?:uca1400|0900)_/.test(column.type.collation ?? "")) return false;
-  return isCascaded(column, target);
-}
-
 function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition): boolean {
   return foreignKeys.some(({ columns, onDelete, onUpdate }) => columns.includes(name) && isCascading([onDelete, onUpdate]));
 }
@@ -96,7 +93,8 @@ function isCascaded({ name }: ColumnDefinition, { foreignKeys }: TableDefinition
 /** Servers print definitions in three-byte UTF-8, with `?` for any other character. */
 function mayHideEmoji({ type, defaultSql = "" }: ColumnDefinition): boolean {
   return (
-    /^(?:utf8mb4|utf16|utf32|gb18030)/.test(type.charset ?? "") && [defaultSql, ...(type.members ?? [])].some((text) => text.includes("?"))
+    /^(?:utf8mb4|utf16|utf32|gb18030|binary)/.test(type.charset ?? "") &&
+    [defaultSql, ...(type.members ?? [])].some((text) => text.includes("?"))
   );
 }
 

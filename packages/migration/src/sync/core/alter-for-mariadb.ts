@@ -1,6 +1,6 @@
 /** What MySQL leaves alone when it changes a table, written out for a MariaDB target. */
 import { type AlterTable, definitionToStatement, type TableDefinition } from "@skein/mysql";
-import { type AlteredTable, defaultCharsetOf } from "./explicit-alter.ts";
+import { type AlteredTable, defaultCharsetOf, withChecksApart } from "./explicit-alter.ts";
 
 type Change = AlterTable["changes"][number];
 
@@ -36,13 +36,6 @@ export function withFreeKeyNames(statement: AlterTable, target: TableDefinition)
   const addsUnnamed = statement.changes.some((change) => change.kind === "addForeignKey" && change.foreignKey.name === undefined);
   const changesColumns = statement.changes.some(({ kind }) => kind.endsWith("Column"));
   return addsUnnamed && changesColumns && target.foreignKeys.length > 0 ? { ...plain, algorithm: "COPY" } : statement;
-}
-
-/** A check that is written with a column belongs to the table in MySQL. In MariaDB it would end with the column's next definition. */
-function withChecksApart(change: Change): Change[] {
-  if (!("column" in change) || change.column.checks === undefined) return [change];
-  const { checks, ...column } = change.column;
-  return [{ ...change, column }, ...checks.map((check): Change => ({ kind: "addCheck", check }))];
 }
 
 /** MariaDB stores JSON as text, so CONVERT TO would recode the documents too. The other columns are converted one by one instead. */

@@ -2,15 +2,18 @@
 
 import {
   type AlterTable,
+  asCondition,
   definitionToStatement,
   findColumn,
+  keyedColumn,
   needsExpression,
   quoteIdentifier,
   shortCheckNamer,
   type TableDefinition,
-  withHashedParts,
+  withShortParts,
 } from "@skein/mysql";
-import { type AlteredTable, isSameCheck } from "./explicit-alter.ts";
+import { type AlteredTable, isSameCheck, withChecksApart } from "./explicit-alter.ts";
+import { columnHistory } from "./past-layout.ts";
 import { withRenamedDependents } from "./renamed-dependents.ts";
 
 type Change = AlterTable["changes"][number];
@@ -18,19 +21,40 @@ type Change = AlterTable["changes"][number];
 export function alterForMysql(statement: AlterTable, table: AlteredTable): AlterTable {
   const changes = statement.changes.flatMap((change) => [
     ...checkChanges(change, table),
-    ...withHashedKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
+    ...withShortKey(withWholeColumn(withNullDefault(change, table.after), table.target), table.after),
   ]);
-  return withShortCheckNames(withRenamedDependents({ ...statement, changes }, table.target), table.target);
+  const named = shortCheckNamer(table.target);
+  const withCondition = (change: Change): Change =>
+    change.kind === "addCheck"
+      ? { ...change, check: named({ ...change.check, expression: asCondition(change.check.expression) }) }
+      : change;
+  const all = [...changes.flatMap(withChecksApart).map(withCondition), ...refittedKeys(statement, table)];
+  return withRenamedDependents({ ...statement, changes: all }, table.target);
 }
 
-function withShortCheckNames(statement: AlterTable, target: TableDefinition): AlterTable {
-  const named = shortCheckNamer(target);
-  const changes = statement.changes.map((change): Change => {
-    if (change.kind === "addCheck") return { ...change, check: named(change.check) };
-    if (!("column" in change) || change.column.checks === undefined) return change;
-    return { ...change, column: { ...change.column, checks: change.column.checks.map(named) } };
+/** Whether a key needs a hash or a prefix, and which hash, depends on its columns. It is replaced when they change. */
+function refittedKeys({ changes }: AlterTable, { after, target }: AlteredTable): Change[] {
+  const { origins, touched } = columnHistory([{ kind: "alterTable", table: target, changes }], target.columns);
+  const converts = changes.some(({ kind }) => kind === "convertCharset");
+  const newNames = new Map([...origins].map(([name, origin]) => [origin, name]));
+  const handled = changes.flatMap((change) =>
+    change.kind === "dropIndex" || change.kind === "dropConstraint" ? change.name : change.kind === "renameIndex" ? change.from : [],
+  );
+  return definitionToStatement(target).indexes.flatMap((index): Change[] => {
+    const { name = "PRIMARY" } = index;
+    const columns = index.parts.flatMap((part) => keyedColumn(part)?.toLowerCase() ?? []);
+    if (columns.length < index.parts.length || handled.some((one) => one.toLowerCase() === name.toLowerCase())) return [];
+    if (!converts && !columns.some((column) => touched.has(column))) return [];
+    const parts = index.parts.flatMap((written, at) => {
+      const { expression: _, ...part } = written;
+      const old = columns[at] ?? "";
+      const column = newNames.get(old) ?? (origins.has(old) ? null : old);
+      return column === null ? [] : { ...part, column };
+    });
+    const fitted = withShortParts({ ...index, parts }, after);
+    if (fitted.parts === parts && index.parts.every(({ column }) => column !== null)) return [];
+    return [{ kind: "dropIndex", name }, ...(parts.length === 0 ? [] : [{ kind: "addIndex", index: fitted } as const])];
   });
-  return { ...statement, changes };
 }
 
 /** After DROP DEFAULT, MariaDB fills a nullable column with NULL, but MySQL would refuse an insert that omits it. */
@@ -50,11 +74,11 @@ function withWholeColumn(change: Change, target: TableDefinition): Change {
   return { kind: "modifyColumn", column: { ...column, defaultSql: change.defaultSql } };
 }
 
-function withHashedKey(change: Change, table: TableDefinition): Change[] {
-  if (change.kind === "addIndex") return [{ ...change, index: withHashedParts(change.index, table) }];
+function withShortKey(change: Change, table: TableDefinition): Change[] {
+  if (change.kind === "addIndex") return [{ ...change, index: withShortParts(change.index, table) }];
   if (!("column" in change) || change.column.keys?.includes("unique") !== true) return [change];
   const plain = { kind: "unique", parts: [{ column: change.column.name }] } as const;
-  const index = withHashedParts(plain, table);
+  const index = withShortParts(plain, table);
   return index === plain
     ? [change]
     : [

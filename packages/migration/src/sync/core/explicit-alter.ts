@@ -8,7 +8,7 @@ import {
   type IndexDefinition,
   ignoresForeignKeys,
   isForeignKeyIndex,
-  isSameExpression,
+  isSameCondition,
   type TableDefinition,
   type TableOption,
 } from "@skein/mysql";
@@ -51,6 +51,13 @@ function supersededIndexes({ changes }: AlterTable, { before, after, target }: A
     .map(({ name }) => ({ kind: "dropIndex", name }));
 }
 
+/** A check that is written with a column may read no other in MySQL, and ends with the column's next definition in MariaDB. */
+export function withChecksApart(change: Change): Change[] {
+  if (!("column" in change) || change.column.checks === undefined) return [change];
+  const { checks, ...column } = change.column;
+  return [{ ...change, column }, ...checks.map((check): Change => ({ kind: "addCheck", check }))];
+}
+
 export function asAlter({ table, index, ifNotExists }: Extract<DdlStatement, { kind: "createIndex" }>): AlterTable {
   return { kind: "alterTable", table, changes: [{ kind: "addIndex", index, ...(ifNotExists ? { ifNotExists } : {}) }] };
 }
@@ -58,12 +65,20 @@ export function asAlter({ table, index, ifNotExists }: Extract<DdlStatement, { k
 /** What cannot be parsed is compared without the quotes, brackets and charsets that servers add when they print it. */
 export function isSameCheck(one: string, other: string): boolean {
   const bare = (expression: string) => expression.replaceAll(/\b_\w+(?=')|[\s`()]/g, "").toLowerCase();
-  return bare(one) === bare(other) || isSameExpression(one, other);
+  return bare(one) === bare(other) || isSameCondition(one, other);
 }
 
-function explicitColumn(spec: ColumnSpec, { after, target }: AlteredTable): ColumnSpec {
-  const column = named(after.columns, spec.name);
-  if (column === undefined) return spec;
+/** MariaDB ignores NULL for a column of the primary key, and MySQL refuses it. */
+function withoutNull(spec: ColumnSpec): ColumnSpec {
+  const { defaultSql, ...rest } = spec;
+  return defaultSql === "NULL" ? { ...rest, nullable: false } : spec.nullable === true ? { ...spec, nullable: false } : spec;
+}
+
+function explicitColumn(written: ColumnSpec, { after, target }: AlteredTable): ColumnSpec {
+  const column = named(after.columns, written.name);
+  if (column === undefined) return written;
+  const isKey = after.indexes.some(({ kind, parts }) => kind === "primary" && parts.some((part) => part.column === column.name));
+  const spec = isKey ? withoutNull(written) : written;
   if (spec.type.name === "timestamp" && spec.generated === undefined && spec.rowBound === undefined)
     return withTimestampDefaults(spec, column);
   const { name, charset, collation } = column.type;

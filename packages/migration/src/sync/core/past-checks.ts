@@ -2,7 +2,7 @@
  * MariaDB has checks of a column, which end when it is redefined, and unnamed ones of the table, which it calls `CONSTRAINT_n`. A MySQL
  * target keeps both kinds with the table and numbers them, the columns' first. These functions tell them apart again.
  */
-import { type ColumnDefinition, isSameExpression, quoteIdentifier, type TableDefinition } from "@skein/mysql";
+import { type ColumnDefinition, isSameCondition, quoteIdentifier, type TableDefinition } from "@skein/mysql";
 import type { ColumnHistory } from "./past-layout.ts";
 
 type Check = TableDefinition["checks"][number];
@@ -13,7 +13,7 @@ const byNumber = new Intl.Collator("en", { numeric: true }).compare;
 /** Those that stand for the type JSON. */
 export function withJsonChecks(target: TableDefinition): TableDefinition {
   const candidates = numberedChecks(target).filter(({ expression }) => /json_valid/i.test(expression));
-  return withColumnChecks(target, candidates, ({ name }, check) => isSameExpression(check, `json_valid(${quoteIdentifier(name)})`));
+  return withColumnChecks(target, candidates, ({ name }, check) => isSameCondition(check, `json_valid(${quoteIdentifier(name)})`));
 }
 
 /** `present` is the source's table, with the names that its columns had before the history. */
@@ -23,13 +23,13 @@ export function withMariadbChecks(target: TableDefinition, present: TableDefinit
   const kept = new Map(present.columns.flatMap(({ name, check }) => (check === undefined ? [] : [[name, check] as const])));
   const table = withColumnChecks(target, numberedChecks(target), ({ name }, check) => {
     const own = kept.get(name);
-    return own !== undefined && isSameExpression(own, check);
+    return own !== undefined && isSameCondition(own, check);
   });
   const dropped = new Set(changes.flatMap((change) => (change.kind === "dropConstraint" ? change.name.toUpperCase() : [])));
   const names = new Map<Check, string>();
   const gone: Check[] = [];
   for (const check of numberedChecks(table).filter(({ name }) => !dropped.has(name.toUpperCase()))) {
-    const twin = present.checks.find(({ expression }) => isSameExpression(expression, check.expression));
+    const twin = present.checks.find(({ expression }) => isSameCondition(expression, check.expression));
     if (twin === undefined) gone.push(check);
     else names.set(check, twin.name);
   }

@@ -11,7 +11,9 @@ import {
   type IndexDefinition,
   isRowEnd,
   isRowStart,
+  isSameCondition,
   isSameExpression,
+  keyedColumn,
   mapCharset,
   mapCollation,
   quoteTable,
@@ -104,7 +106,7 @@ function constraintDifferences(source: TableDefinition, target: TableDefinition)
   );
   const checks = source.checks.flatMap((check) => {
     if (target.checks.some(({ name }) => name === check.name)) return [];
-    const twins = target.checks.filter(({ expression }) => isSameExpression(expression, check.expression));
+    const twins = target.checks.filter(({ expression }) => isSameCondition(expression, check.expression));
     return twins.length === 0 && !check.enforced
       ? `check ${check.name}, which is not enforced, is only in the source`
       : otherName("check", check, twins);
@@ -146,7 +148,7 @@ function expressionDifferences(source: TableDefinition, target: TableDefinition,
   });
   // Checks are matched by meaning, since their generated names differ.
   const [own, other] = [checksOf(source, families), checksOf(target, families)];
-  const missing = own.length === other.length ? own.filter((check) => !other.some((one) => isSameExpression(check, one))) : [];
+  const missing = own.length === other.length ? own.filter((check) => !other.some((one) => isSameCondition(check, one))) : [];
   return [...differences, ...missing.map((check) => `check ${check} is only in the source`)];
 }
 
@@ -263,9 +265,9 @@ function bytesText(literal: string): string {
 function indexText(index: IndexDefinition, columns: readonly ColumnDefinition[], families: Families): string {
   const { kind, parts, invisible, using, options = [] } = index;
   const isSameFamily = families.source === families.target;
-  const texts = parts.flatMap(({ column, expression = "", prefixLength, descending }) => {
-    // MySQL keeps a whole TEXT unique by a key on its hash.
-    const name = column ?? /^\(?unhex\(sha2\(.*?`(.*)`/.exec(expression)?.[1] ?? "an expression";
+  const texts = parts.flatMap((part) => {
+    const { column, prefixLength, descending } = part;
+    const name = keyedColumn(part) ?? "an expression";
     if (!isSameFamily && column !== null && !columns.some((one) => one.name === column)) return [];
     const prefix = prefixLength === undefined || kind === "spatial" ? "" : `(${prefixLength})`;
     return [`${name.toLowerCase()}${prefix}${descending && families.target !== "tidb" ? " DESC" : ""}`];

@@ -1,11 +1,10 @@
-import { type ByteString, decodeText, quoteByteString, type ResultSet } from "@skein/mysql";
+import { type ByteString, decodeText, quoteByteString, type ResultSet, readsBytes } from "@skein/mysql";
 import { bytesOf, textOf } from "./meta-tables.ts";
 
 const binaryDefault = /^( {2}`(?:[^`]|``)+` (?:var)?binary\(\d+\)[^'\n]* DEFAULT )'((?:[^'\\]|''|\\.)*)'/gm;
 const unescaped: Readonly<Record<string, string>> = { 0: "\0", n: "\n", r: "\r", Z: "\x1a" };
 
-/** The start of a column or constraint, a string with its charset, or a quoted name. */
-const part = /^ {2}(?:`(?:[^`]|``)+` (\w+))?| GENERATED |(?:\b_(\w+) ?)?'((?:[^'\\]|''|\\.)*)'|`[^`]*`/gms;
+const stringOrName = /(?:\b_(\w+) ?)?'((?:[^'\\]|''|\\.)*)'|`[^`]*`/gs;
 const nonAscii = /[\x80-\xff]/;
 
 /** Decodes the result of SHOW CREATE TABLE. MariaDB prints binary defaults as raw bytes, which need not be UTF-8. */
@@ -13,14 +12,17 @@ export function shownTable(bytes: ByteString): string {
   if (!nonAscii.test(bytes)) return bytes;
   const inHex = (whole: string, head: string, literal: string) =>
     nonAscii.test(literal) ? `${head}0x${bytesIn(literal).toString("hex")}` : whole;
-  return textOf(withUnicodeStrings(bytes.replaceAll(binaryDefault, inHex)));
+  return textOf(bytes.replaceAll(binaryDefault, inHex).split("\n").map(withUnicodeStrings).join("\n"));
 }
 
-/** MySQL prints the strings of defaults and checks in the charset of the session that defined them. */
-function withUnicodeStrings(table: ByteString): ByteString {
-  let needsBytes = false;
-  return table.replaceAll(part, (whole, type: string | undefined, charset: string | undefined, literal: string) => {
-    if (whole.startsWith(" ")) needsBytes = /binary$|blob$|GENERATED/.test(type ?? whole);
+/**
+ * MySQL prints the strings of an expression in the charset of the session that defined it, or after an ALTER in that of the column they
+ * meet. They become Unicode, or hex where their bytes matter.
+ */
+function withUnicodeStrings(line: ByteString): ByteString {
+  const code = line.replaceAll(stringOrName, "");
+  const needsBytes = /^ +\w*(?:binary|blob)\b| collate /.test(code) || readsBytes(code);
+  return line.replaceAll(stringOrName, (whole, charset: string | undefined, literal: string) => {
     if (charset === undefined || charset.startsWith("utf8") || !nonAscii.test(literal)) return whole;
     const bytes = bytesIn(literal);
     const keepsBytes = needsBytes || charset === "binary";

@@ -320,7 +320,7 @@ function renameInExpressions(draft: Draft, renames: ReadonlyMap<string, string>,
 }
 
 /** The columns that an expression names, lower case. */
-function columnsIn(text: string, columns: readonly ColumnDefinition[], flavor: ServerFlavor): Set<string> {
+export function columnsIn(text: string, columns: readonly ColumnDefinition[], flavor: ServerFlavor): Set<string> {
   const known = new Set(columns.map((column) => column.name.toLowerCase()));
   const found = new Set<string>();
   for (const token of tokenize(text, { flavor })) {

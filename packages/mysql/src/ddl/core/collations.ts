@@ -147,7 +147,7 @@ const languages: readonly (readonly [uca1400: string, mysql: string])[] = [
   ["vietnamese", "vi"],
 ];
 
-const mariadb0900 = /^utf8mb4_(?:([a-z_]+?)_)?0900_(bin|as_cs|as_ci|ai_ci)$/;
+const mariadb0900 = /^utf8mb4_(?:([a-z_]+?)_)?0900_(bin|as_cs|as_ci|ai_ci)(?:_ks)?$/;
 const uca1400 = /^(?:([a-z0-9]+)_)?uca1400_(?:([a-z0-9]+)_)?(nopad_)?(ai|as)_(ci|cs)$/;
 
 /** Without a note, the collation compares alike in the target. `known`: collations that the target has, whatever its dialect. */
@@ -167,8 +167,8 @@ export function mapCollation(collation: string, dialect: DdlDialect, known?: Rea
     return { name: collation };
   }
   const found = uca1400.exec(name);
-  const nopad = /^([a-z0-9]+)_(?:([a-z0-9]+)_)?nopad_(bin|ci)$/.exec(name);
-  let mapped = name;
+  const nopad = /^([a-z0-9]+)_(?:([a-z0-9_]+)_)?nopad_(bin|ci)$/.exec(name);
+  let mapped = name.replace("_mysql561", "").replace(/_(?:myanmar_ci|thai_520_w2|general1400_as_ci)$/, "_unicode_520_ci");
   if (found !== null) {
     const [, charset = "utf8mb4", language, , accents, letterCase] = found;
     const short = languages.find(([word]) => word === language)?.[1];

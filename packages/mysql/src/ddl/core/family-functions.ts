@@ -23,11 +23,25 @@ export function readsSequence(sql: string): boolean {
   return /\b(?:next|last|set)val\s*\(|\b(?:next|previous)\s+value\s+for\b|\.\s*(?:next|curr)val\b/i.test(codeOf(sql));
 }
 
+/** Whether the charset of a string in the expression may change its result. */
+export function readsBytes(sql: string): boolean {
+  return /\b(?:hex|(?:octet_|bit_)?length|md5|sha[12]?|crc32|ord|ascii|to_base64|compress|aes_encrypt)\(|\bbinary\b/i.test(codeOf(sql));
+}
+
+/** MariaDB takes any number as a check. MySQL needs a comparison, or a function that it knows to be boolean. */
+export function asCondition(sql: string): string {
+  const outermost = withCalls(codeOf(sql), (name) => (name === "" ? undefined : ` ${name} `)).replaceAll(/\bcase\b.*\bend\b/gis, "");
+  const condition =
+    /[<=>!]|&&|\|\||\b(?:and|x?or|not|in|is\w*|between|r?like|regexp(?:_like)?|member|true|false|(?:st_|mbr)\w+|json_\w*(?:valid|contains|overlaps)\w*)\b/i;
+  return condition.test(outermost) ? sql : `(${sql}) <> 0`;
+}
+
 /** Calls of MySQL that MariaDB spells in another way. */
 export function withMariadbCalls(sql: string): string {
   return withCalls(withJsonBooleans(sql, { true: "(1 = 1)", false: "(1 = 0)" }), (name, [first = "", ...others]) => {
     // MySQL prints `a REGEXP b` as a function, and MariaDB has only the operator. A call with options stays.
     if (name === "regexp_like" && others.length === 1) return `((${first}) REGEXP (${others[0]}))`;
+    if (name === "json_value") return `json_value(${[first, ...others].join().replace(/ returning char\(512\)$/, "")})`;
     const document = name === "cast" ? /^(.*') ?as json ?$/is.exec(first)?.[1] : undefined;
     return document && `json_extract(${document},'$')`;
   });

@@ -513,7 +513,7 @@ export function fitPrefix(part: Mutable<IndexPart>, type: ColumnType): void {
   if (!["char", "varchar", "binary", "varbinary"].includes(type.name) || part.prefixLength >= (type.length ?? 1)) delete part.prefixLength;
 }
 
-const keyPartBytesMax = 3072;
+export const keyPartBytesMax = 3072;
 
 /** MariaDB: a unique key on a whole TEXT or BLOB column is one of hashes, which have no direction. */
 export function hashedParts(draft: Draft, kind: IndexDefinition["kind"], parts: readonly IndexPart[]): readonly IndexPart[] {

@@ -1,10 +1,12 @@
 /** Builds the CREATE TABLE that reproduces a tracked table in a target of any family. */
-import { quoteIdentifier, quoteTable } from "../../core/quote.ts";
+import { quoteTable } from "../../core/quote.ts";
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from "../../core/table.ts";
+import { columnsIn } from "./alter-table.ts";
 import type { CheckSpec, ColumnSpec, CreateTable, IndexSpec, PeriodSpec, TableOption, TypeSpec } from "./ast.ts";
 import type { DdlDialect } from "./collations.ts";
 import { ddlErrors } from "./errors.ts";
-import { readsSequence } from "./family-functions.ts";
+import { asCondition, readsSequence } from "./family-functions.ts";
+import { withShortParts } from "./long-keys.ts";
 import { type PrintOptions, printStatement } from "./printer.ts";
 import { shortCheckNamer } from "./short-check-names.ts";
 import type { Mutable } from "./table-builder.ts";
@@ -162,27 +164,6 @@ function indexSpec(index: IndexDefinition): IndexSpec {
   return spec;
 }
 
-/** The longest key of InnoDB, 3072 bytes, in characters of utf8mb4. */
-const keyCharactersMax = 768;
-
-/** MariaDB keeps long values unique by a hidden hash. MySQL does the same with a key on an expression. */
-export function withHashedParts(index: IndexSpec, table: TableDefinition): IndexSpec {
-  if (index.kind !== "unique") return index;
-  const parts = index.parts.map((part) => {
-    const column = table.columns.find(({ name }) => name.toLowerCase() === part.column?.toLowerCase());
-    if (column === undefined || part.prefixLength !== undefined) return part;
-    const { name: type, length = 0, charset, collation } = column.type;
-    if (!/text$|blob$/.test(type) && !(charset === "utf8mb4" && length > keyCharactersMax)) return part;
-    const name = quoteIdentifier(column.name);
-    const compared = typeof collation !== "string" ? name : `weight_string(${collation.includes("_nopad_") ? name : `rtrim(${name})`})`;
-    return { column: null, expression: `unhex(sha2(${compared},256))` };
-  });
-  if (parts.every((part, at) => part === index.parts[at])) return index;
-  const { using: _, ...rest } = index;
-  const name = index.name ?? index.parts[0]?.column ?? undefined;
-  return { ...rest, parts, ...(name === undefined ? {} : { name }) };
-}
-
 /** The differences that are about more than the spelling of one clause. */
 function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlDialect, note: (text: string) => void): CreateTable {
   if (dialect === "mariadb") return statement;
@@ -197,7 +178,7 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
   const numbered = dialect === "mysql" ? table.columns.find(({ defaultSql = "" }) => readsSequence(defaultSql)) : undefined;
   if (numbered !== undefined) refuse(`the sequence in the default of column ${numbered.name}`);
   const indexes = statement.indexes.map((written) => {
-    const index = dialect === "mysql" ? withHashedParts(written, table) : written;
+    const index = dialect === "mysql" ? withShortParts(written, table) : written;
     for (const part of index.parts) {
       const column = table.columns.find((one) => one.name === part.column);
       const needsPrefix = column !== undefined && /text$|blob$/.test(column.type.name) && part.prefixLength === undefined;
@@ -215,16 +196,24 @@ function forTarget(statement: CreateTable, table: TableDefinition, dialect: DdlD
     return unnamed;
   });
   const { periods: _, ...rest } = statement;
-  const named = shortCheckNamer(table);
+  const withName = shortCheckNamer(table);
+  const named = (check: CheckSpec) => withName({ ...check, expression: asCondition(check.expression) });
+  // Only MariaDB lets the check of a column read others.
+  const readsOthers = ({ name, checks: own = [] }: ColumnSpec) =>
+    own.some(({ expression }) => [...columnsIn(expression, table.columns, "mariadb")].some((other) => other !== name.toLowerCase()));
   return {
     ...rest,
-    checks: checks.map(named),
+    checks: [...statement.columns.filter(readsOthers).flatMap((column) => column.checks ?? []), ...checks].map(named),
     indexes: indexes.flatMap((index) => {
       const parts = index.parts.filter((part) => part.column === null || !bounds.has(part.column.toLowerCase()));
       return parts.length === 0 ? [] : [{ ...index, parts }];
     }),
     columns: statement.columns
       .filter((column) => column.rowBound === undefined)
-      .map((column) => withoutDisplayWidth(column.checks === undefined ? column : { ...column, checks: column.checks.map(named) })),
+      .map((column) =>
+        withoutDisplayWidth(
+          column.checks === undefined ? column : { ...column, checks: readsOthers(column) ? [] : column.checks.map(named) },
+        ),
+      ),
   };
 }

@@ -7,12 +7,20 @@ import { parseSqlExpression } from "./parse-sql.ts";
 export function isSameExpression(one: string, other: string): boolean {
   if (one === other) return true;
   try {
-    return spelling(parseSqlExpression(one)) === spelling(parseSqlExpression(other));
+    return spelling(parsed(one)) === spelling(parsed(other));
   } catch (error) {
     if (error instanceof SqlParseError) return false;
     throw error;
   }
 }
+
+/** As a condition, `n` equals `n <> 0`. */
+export function isSameCondition(one: string, other: string): boolean {
+  return isSameExpression(`(${one}) IS TRUE`, `(${other}) IS TRUE`);
+}
+
+/** MySQL prints the default type of JSON_VALUE(). */
+const parsed = (sql: string): Ast.Expression => parseSqlExpression(sql.replaceAll("' returning char(512))", "')"));
 
 const synonyms = new Map(
   Object.entries({
@@ -40,7 +48,9 @@ const logical: ReadonlySet<string> = new Set(["and", "or", "xor", "not", "isTrue
 function spelling(expression: Ast.Expression): string {
   switch (expression.kind) {
     case "literal":
-      return expression.type === "string" ? JSON.stringify(expression.value) : expression.value;
+      // MariaDB 11 prints a date that is compared with a TIMESTAMP as a full literal of that type.
+      if (expression.type !== "string" && expression.type !== "timestamp") return expression.value;
+      return JSON.stringify(expression.value.replace(/(?<=^\d{4}-\d\d-\d\d) 00:00:00$/, ""));
     case "column":
       return `\`${expression.name.toLowerCase()}\``;
     case "call":

@@ -1,0 +1,33 @@
+/** Parts of a definition that arrive as they are, but may treat the application's own writes differently after it switches over. */
+import type { CodedError } from "@skein/base";
+import { type ColumnDefinition, findColumn, quoteTable, type TableDefinition, typeFacts } from "@skein/mysql";
+import { dmErrors } from "../../errors.ts";
+import { dependsOnServer, losesPadding } from "./generated-risks.ts";
+
+const plainDefault = /^\(?(?:NULL|[-+.\de]+|0x\w*|(?:_\w+ ?|[bx])?'(?:[^'\\]|''|\\.)*')\)?$|^current_timestamp(?:\(\d?\))?$/is;
+const jsonCheck = /^\(?json_valid\(`(?:[^`]|``)+`\)\)?$/i;
+
+/** For a target of another family, or TiDB. Before it has the table, `target` is the source's. */
+export function writeRisks(source: TableDefinition, target: TableDefinition): CodedError[] {
+  const differs = (expression: string, type: ColumnDefinition["type"]) =>
+    dependsOnServer({ name: "", type, nullable: true, generated: { expression, stored: true } }, source);
+  const isOtherCheck = (check?: string) => check !== undefined && !jsonCheck.test(check) && differs(check, { name: "int" });
+  const parts = source.columns.flatMap(({ name, type, check, defaultSql = "NULL" }) => {
+    const there = findColumn(target.columns, name);
+    if (there === undefined) return [];
+    // MariaDB gives the current time the column's precision.
+    const isOtherNow = defaultSql === "(now())" && (type.decimals ?? 0) > 0;
+    const isOtherDefault = !plainDefault.test(defaultSql) && (isOtherNow || differs(defaultSql, type));
+    return [
+      ...(typeFacts[type.name].textForm === undefined ? [] : [`${name} is text, not ${type.name.toUpperCase()}`]),
+      ...(isOtherDefault ? [`the default of ${name} may give other values`] : []),
+      ...(isOtherCheck(check) ? [`the check of ${name} may accept other rows`] : []),
+    ];
+  });
+  for (const { name, expression, enforced } of source.checks)
+    if (enforced && isOtherCheck(expression)) parts.push(`check ${name} may accept other rows`);
+  for (const { name, kind, parts: keyParts } of source.indexes)
+    if ((kind === "primary" || kind === "unique") && keyParts.some(({ column }) => losesPadding(column ?? "", source, target)))
+      parts.push(`key ${name} no longer ignores trailing spaces`);
+  return parts.length === 0 ? [] : [dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), parts.join("; ")])];
+}
