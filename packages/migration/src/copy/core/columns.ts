@@ -25,6 +25,7 @@ import {
   type TableDefinition,
   typeFacts,
 } from "@skein/mysql";
+import { againstDriftSql, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import type { EncodedColumn } from "./encode-rows.ts";
 import { utcValue } from "./utc-time.ts";
@@ -122,7 +123,9 @@ function onlyRows({ columns }: TableDefinition, constants: readonly string[]): C
   };
 }
 
-function selected({ name, type }: ColumnDefinition, target: ColumnDefinition | undefined, isInAnyZone: boolean): ByteString {
+function selected(column: ColumnDefinition, target: ColumnDefinition | undefined, isInAnyZone: boolean): ByteString {
+  const { name, type } = column;
+  if (mayDrift(column, target)) return againstDriftSql(nameOf(name));
   if (type.name === "timestamp" && isInAnyZone) return utcValue(nameOf(name));
   if (type.name === "year" && type.length === 2) return `YEAR(${nameOf(name)})`;
   const hidesDigits = type.name === "double" && type.decimals !== undefined && familyOf(target) === "float";

@@ -12,6 +12,7 @@ import {
   withoutJsonMarks,
 } from "@skein/mysql";
 import { dmErrors } from "../../errors.ts";
+import { againstDrift, mayDrift } from "../../target/core/drifting-doubles.ts";
 import { bytesOf } from "../../target/core/meta-tables.ts";
 import { changesValue, replacesNull } from "../../target/core/strictness.ts";
 import { defaultSqlFor } from "./column-defaults.ts";
@@ -86,6 +87,7 @@ export function planColumn(
   const isWidenedFloat =
     source.type.name === "float" &&
     (target?.type.name === "double" || (target?.type.name === "float" && target.type.decimals !== undefined));
+  const drifts = mayDrift(source, target);
   const isUtf8 = isText && source.type.charset?.startsWith("utf8") === true;
   const isStoredAsText =
     typeFacts[source.type.name].textForm !== undefined && target !== undefined && typeFacts[target.type.name].family === "text";
@@ -104,6 +106,7 @@ export function planColumn(
     if (isShortYear && value === 0) return "1900";
     if (typeof value === "string") return isNumber ? value : introducer + quoteByteString(value);
     if (isFloat && value === 0 && Object.is(value, -0)) return "-0e0";
+    if (drifts) return String(againstDrift(Number(value)));
     return String(isWidenedFloat ? Math.fround(Number(value)) : value);
   };
   // A plain literal is a binary string here, and comparing with one would leave the index of a text column unused.
