@@ -3,6 +3,7 @@ import { MysqlServerError, quoteTable } from "@skein/mysql";
 import { isStructureChange, type Pairing, type TablePlace } from "../compare/catalog.ts";
 import type { Servers } from "../compare/servers.ts";
 import { nextNumberOf } from "../copy/source.ts";
+import { useExplicitTimestamps } from "../target/control.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { lockWaitSeconds } from "./read-only.ts";
 import type { RunContext } from "./run-context.ts";
@@ -20,6 +21,7 @@ export async function raiseCounters({ servers, say }: RunContext, pairings: read
     if (!/^ {2}`.* AUTO_INCREMENT\b/m.test(there) || nextNumberOf(there) >= next) continue;
     const alter = `ALTER TABLE ${quoteTable(target.schema, target.name)} AUTO_INCREMENT = ${next}`;
     using lease = await servers.target.pool.acquire(signal);
+    await useExplicitTimestamps(lease.connection, signal);
     try {
       await lease.connection.executeAll([`SET SESSION lock_wait_timeout = ${lockWaitSeconds}`, bytesOf(alter)], signal);
     } catch (error) {

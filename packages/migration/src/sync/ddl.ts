@@ -486,7 +486,8 @@ export class DdlHandler {
         isRepeatable: names.length === 0 || /^(?:drop|truncate) table$|^drop sequence$/.test(outline.what),
         execute: async (hasRun) => {
           const bytes = written.isAsLogged ? Buffer.from(event.sqlBytes).toString("latin1") : bytesOf(written.text);
-          const run = () => target.ddl(bytes, { signal, schema: written.schema, assignments: session, hasRun, expects: wasThereErrors });
+          const run = () =>
+            target.ddl(bytes, { signal, schema: written.schema, assignments: session, isVerbatim: true, hasRun, expects: wasThereErrors });
           try {
             if (outline.what !== "alter table" || place === undefined) return await run();
             return await withRoomInRows(target, route(place.schema, place.name), run, signal);

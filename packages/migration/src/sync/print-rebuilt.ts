@@ -27,7 +27,8 @@ export function printRebuilt(
   const { dialect, tracker, router, log, flavor, spellOut, sourceVersion, target } = options;
   const note = (text: string) => log.warn("the statement differs in the target", { note: text, sql: event.sql.slice(0, 500) });
   const printing = { dialect, collations: target.collations };
-  if (spellOut || isSpelledOut || dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion)) {
+  const isOtherServer = dialect !== flavor || sourceVersion !== commentVersion(target.serverVersion);
+  if (spellOut || isSpelledOut || isOtherServer || event.explicitDefaultsForTimestamp === false) {
     const isPlain = statement.kind === "createTable" && routed.kind === "createTable" && statement.asSelect === undefined;
     if (isPlain || (isSpelledOut && statement.kind === "createTableLike" && routed.kind === "createTableLike")) {
       const tracked = tracker.table(statement.table.schema ?? event.schema, statement.table.name);

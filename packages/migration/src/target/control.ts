@@ -77,3 +77,8 @@ export function sessionsTooLong(waitedMs: number, cause?: unknown): unknown {
 export function ignoreServerRefusal(error: unknown): void {
   if (!(error instanceof MysqlServerError || error instanceof MysqlConnectionError)) throw error;
 }
+
+/** Otherwise a CREATE TABLE, and in MySQL any ALTER, gives the first TIMESTAMP an ON UPDATE. Old servers do not let a session choose. */
+export async function useExplicitTimestamps(connection: Connection, signal: AbortSignal): Promise<void> {
+  await connection.execute("SET SESSION explicit_defaults_for_timestamp = 1", signal).catch(ignoreServerRefusal);
+}

@@ -22,7 +22,7 @@ import {
 } from "@skein/mysql";
 import { fixedSession } from "../endpoint.ts";
 import { dmErrors } from "../errors.ts";
-import { Control, ignoreServerRefusal } from "./control.ts";
+import { Control, ignoreServerRefusal, useExplicitTimestamps } from "./control.ts";
 import { classifyTargetErrno, isIgnorableDdlErrno, statementHead } from "./core/classify.ts";
 import { type CommitMark, CommitMarks } from "./core/commit-marks.ts";
 import { createFenceTables, createMetaSchema, metaTable, metaTableSuffixes, nameLiteral, textLiteral, textOf } from "./core/meta-tables.ts";
@@ -70,6 +70,8 @@ export interface DdlOptions {
   readonly schema?: string;
   /** Session settings for this statement: SQL assignments without SET, such as `TIMESTAMP = 1700000000`. */
   readonly assignments?: readonly string[];
+  /** The source's own text, which may rely on implicit defaults of TIMESTAMP columns. */
+  readonly isVerbatim?: boolean;
   /**
    * Reports whether the statement took effect after its connection was lost and its session ended. If omitted, the statement is repeated
    * and its error shows whether the change already exists.
@@ -351,6 +353,7 @@ class FencedTarget implements Target {
         await runner.execute("SET NAMES utf8mb4", signal);
         if (this.flavor === "mysql")
           await Promise.all(offForDdl.map((name) => runner.execute(`SET SESSION ${name} = 0`, signal).catch(ignoreServerRefusal)));
+        if (options.isVerbatim !== true) await useExplicitTimestamps(runner, signal);
         if (options.schema !== undefined && options.schema !== "") await runner.execute(`USE ${nameLiteral(options.schema)}`, signal);
         const { assignments = [] } = options;
         if (assignments.length > 0) await runner.execute(`SET SESSION ${assignments.join(", ")}`, signal);
