@@ -6,7 +6,7 @@ import { dmErrors } from "../errors.ts";
 import { type Router, withRoutedKeys } from "../filter/core/router.ts";
 import type { PlaceName } from "../sync/core/written-statement.ts";
 import type { NameFolding } from "../sync/server-defaults.ts";
-import { definitionDifferences, keyOrderDifferences, parentDifferences } from "../target/core/definition-differences.ts";
+import { definitionDifferences, keyOrderDifferences, parentDifferences, withoutExtracted } from "../target/core/definition-differences.ts";
 import { bytesOf } from "../target/core/meta-tables.ts";
 import { shownTable, tableText } from "../target/core/shown-table.ts";
 import { nullWhenClosed } from "../target/target-errors.ts";
@@ -36,15 +36,7 @@ export async function compareDefinition(
   const route = router.route(schema, name);
   const other = await showTable(target, { schema: route.schema, name: route.table }, signal);
   if (other === null) return { there: null, warning: differs([`${quoteTable(route.schema, route.table)} is missing or unreadable`]) };
-  const added = new Set(route.extracted.map(({ column }) => column.toLowerCase()));
-  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
-  const there = {
-    ...other.definition,
-    columns: other.definition.columns.filter((column) => isOwn(column.name)),
-    indexes: other.definition.indexes
-      .map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }))
-      .filter(({ parts }) => parts.length > 0),
-  };
+  const there = withoutExtracted(other.definition, route);
   const differences = definitionDifferences(own.definition, there, { source: own.flavor, target: target.isTiDB ? "tidb" : target.flavor });
   differences.push(...parentDifferences(withRoutedKeys(own.definition, router), there, foldName));
   if (differences.length === 0) differences.push(...floatDifferences(own, other));

@@ -41,6 +41,7 @@ import { openSnapshots, planSnapshots, type SnapshotPlan } from "./snapshot-tabl
 import { isUnlogged, lowWatermark } from "./source.ts";
 import { type Admission, SourceLink, type SourceReader, sourceWork } from "./source-link.ts";
 import { linkForeignKeys } from "./structures.ts";
+import { tableDifferences } from "./table-differences.ts";
 import { copyAgain, forgetEmptiedTables } from "./table-place.ts";
 import { beginInSnapshot, beginTable, endTable } from "./table-steps.ts";
 import { refuseUnlogged } from "./unlogged-writes.ts";
@@ -263,7 +264,10 @@ class CopyUnit implements Unit {
         }
         const last = await control.get();
         const ofMoment = storage === null ? [] : await sourceWork(() => momentWarnings(run, storage, present, last, signal), signal);
-        this.#warnings = [...ofMoment, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
+        const compared = config.mode === "full" ? this.#tables.map(({ row, route }) => ({ definition: row.definition, route })) : [];
+        const log = this.#world.log.with({ component: "copy", task: config.name, source: config.sourceId });
+        const differences = await tableDifferences({ ...run, log }, compared, signal);
+        this.#warnings = [...ofMoment, ...differences, ...(await listWarnings(target, config, signal)).map(({ warning }) => warning)];
         return await saveWhole(run, this.#begin ?? end, end, this.#landmark);
       }
       if (round === roundsMax) {

@@ -3,7 +3,7 @@
  * the rows before it; a worker that has the files resumes from there.
  */
 
-import { TaskGroup, type World } from "@skein/base";
+import { type CodedError, TaskGroup, type World } from "@skein/base";
 import {
   formatPosition,
   type Position,
@@ -61,6 +61,7 @@ import {
   type TargetTablePlace,
   targetName,
 } from "./structures.ts";
+import { tableDifferences } from "./table-differences.ts";
 
 const transactionBytes = 8 * 1024 * 1024;
 const schemaBytesMax = 64 * 1024 * 1024;
@@ -116,6 +117,7 @@ class LoadUnit implements Unit {
   #position: Position | null = null;
   #rows = 0;
   #warnings: readonly StoredWarning[] = [];
+  #differences: readonly CodedError[] = [];
 
   constructor(world: World, config: SubtaskConfig, { worker, subtasks }: LoadOptions, pace?: Pace) {
     this.#subtasks = subtasks;
@@ -175,7 +177,7 @@ class LoadUnit implements Unit {
         totalRows: done === 0 ? 0 : Math.round((this.#rows * total) / done),
         metaBinlog: this.#position === null ? "" : formatPosition(this.#position),
         metaBinlogGtid: this.#position?.gtidSet?.toString() ?? "",
-        warnings: this.#warnings.map(({ warning }) => warning),
+        warnings: [...this.#warnings.map(({ warning }) => warning), ...this.#differences],
         movable: isUrl(this.#config.loader.dir),
         tables: [...tables].map(([source, sum]) => ({
           source,
@@ -304,9 +306,15 @@ class LoadUnit implements Unit {
       await finishTargetTable(target, definition, route, { isOurs: false, nextNumber }, signal);
       await linkForeignKeys(target, definition, route, signal);
     }
+    if (this.#config.mode !== "load&sync")
+      this.#differences = await tableDifferences({ target, flavor, log: this.#log }, tables.values(), signal);
     if (metadata !== null) await this.#saveWatermarks(target, metadata, tables, flavor);
     await saveDump(target, checkpoint, dump, "loaded");
     return true;
+  }
+
+  get #log() {
+    return this.#world.log.with({ component: "load", task: this.#config.name, source: this.#config.sourceId });
   }
 
   #warnOfFile(target: Target, key: string, file: string, reason: string, signal: AbortSignal): Promise<void> {
@@ -391,9 +399,8 @@ class LoadUnit implements Unit {
       if (tableKind(definition) === "sequence" && target.flavor !== "mariadb") continue; // other families have none
       const route = router.route(schema, table);
       await createSchema(target, route.schema, defaults.get(schema) ?? null, flavor, signal);
-      const log = this.#world.log.with({ component: "load", task: this.#config.name, source: this.#config.sourceId });
       const floatDefaults = async () => floatDefaultsIn(source.create);
-      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log, floatDefaults });
+      const place = await prepareTargetTable(target, source, route, signal, { flavor, router, log: this.#log, floatDefaults });
       const writtenName = subjectOf(bytesOf(source.create));
       tables.set(`${schema}\0${table}`, { schema, table, route, definition, place, writtenName, nextNumber: nextNumberOf(source.create) });
     }

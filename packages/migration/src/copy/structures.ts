@@ -11,7 +11,6 @@ import {
   mapCollation,
   parseCreateTable,
   quoteIdentifier,
-  quoteTable,
   quoteText,
   type TableDefinition,
   targetCreateTable,
@@ -21,7 +20,6 @@ import { type Route, type Router, withRoutedKeys } from "../filter/core/router.t
 import { hasIndex, nameOf } from "../shard/core/structure.ts";
 import { outdatesPlans } from "../sync/core/outdates-plans.ts";
 import { commentVersion } from "../sync/server-defaults.ts";
-import { definitionDifferences } from "../target/core/definition-differences.ts";
 import { bytesOf, textLiteral, textOf } from "../target/core/meta-tables.ts";
 import { shownTable } from "../target/core/shown-table.ts";
 import { getsStricterKey, hasStricterKey } from "../target/core/stricter-keys.ts";
@@ -64,7 +62,7 @@ const asInSource = [`sql_mode = '${lenientMode}'`];
 /** MariaDB that lets rows of versioned tables bring their own time. */
 const historySince = 101_100;
 
-const dialectOf = (target: Target): "mysql" | "mariadb" | "tidb" => (target.isTiDB ? "tidb" : target.flavor);
+export const dialectOf = (target: Target): "mysql" | "mariadb" | "tidb" => (target.isTiDB ? "tidb" : target.flavor);
 
 export function targetName(route: Pick<Route, "schema" | "table">): string {
   return `${quoteIdentifier(bytesOf(route.schema))}.${quoteIdentifier(bytesOf(route.table))}`;
@@ -143,15 +141,6 @@ export async function prepareTargetTable(
   }
   if (found === null) throw dmErrors.loadRun([], new Error(`table ${textOf(name)} was created but is missing from the target`));
   const { definition } = source;
-  if (isNew) {
-    const expected = withExtracted(withoutIndexes(definition, late), route);
-    const differences = definitionDifferences(expected, found.definition, { source: options.flavor, target: dialectOf(target) });
-    const start = found.definition.columns.find((column) => isRowStart(column) && column.type.name === "bigint");
-    if (start !== undefined) differences.push(`column ${start.name} gets the target's own transaction ids`);
-    const table = quoteTable(definition.schema, definition.name);
-    if (differences.length > 0)
-      options.log?.warn("a table differs in the target", { error: dmErrors.definitionDiffers([table, differences]) });
-  }
   const constants = route.extracted.map(({ column }) => column);
   const takesHistory = target.flavor === "mariadb" && commentVersion(target.serverVersion) >= historySince;
   const keepsRowStart = takesHistory && found.definition.columns.some(isRowStart);
@@ -200,10 +189,9 @@ async function createByText(
   if (written === null) return false;
   const assignments = ["sql_mode = 'NO_ENGINE_SUBSTITUTION,ALLOW_INVALID_DATES'"];
   if (flavor === "mariadb") {
-    // Defaults of TIMESTAMP columns are all in the text; options that the source took in spite of its server are taken here, too.
+    // Options that the source took in spite of its server are taken here, too.
     assignments[0] = "sql_mode = 'NO_ENGINE_SUBSTITUTION,ALLOW_INVALID_DATES,IGNORE_BAD_TABLE_OPTIONS'";
     assignments.push("innodb_strict_mode = 0");
-    if (commentVersion(target.serverVersion) >= 101_000) assignments.push("explicit_defaults_for_timestamp = 1");
   }
   const { text, schema, sequences, withoutDefault } = written;
   const run = async () => {

@@ -1,8 +1,11 @@
 /** A table that was copied or translated behaves like the source's for the rows that an application writes after switching over. */
+
 import { type DatabaseServer, startMariadb, startMysql } from "@skein/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { createCopyUnit } from "../copy/copy-unit.ts";
+import { testSubtask } from "../testing/subtask.ts";
 import { check, doubtsOf, dumpAndLoad, type History, prepare, reportedDifferences } from "./testing/history.ts";
-import { world } from "./testing/running-unit.ts";
+import { never, world } from "./testing/running-unit.ts";
 
 const servers = new AsyncDisposableStack();
 let mariadb: DatabaseServer;
@@ -186,4 +189,28 @@ describe.each(["FLOAT", "DOUBLE"])("a %s(M,D)", (type) => {
     const create = table(sizes.map((size, at) => `c${at} ${type}(${size})`).join());
     return check(mariadb, mysql9, { copied: `${create}; ${fill("1_to_2000")}`, logged: fill("2002_to_4000") });
   });
+});
+
+test("a DOUBLE with 15 decimals keeps its last bit", async () => {
+  const create = table("a DOUBLE(18,15), bits DOUBLE AS (a) STORED");
+  const numbers = "WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 999)";
+  const fill = (first: number) => `INSERT t (id, a) ${numbers} SELECT ${first} + n, 8 * SIN(${first} + n) FROM s`;
+  for (const pair of families()) await check(...pair, { copied: `${create}; ${fill(0)}`, logged: fill(1000) });
+});
+
+test("a target with implicit TIMESTAMP defaults adds none", async () => {
+  const columns = "a TIMESTAMP NOT NULL, b TIMESTAMP NOT NULL, KEY (b)";
+  const history = { copied: table(columns), logged: `ALTER TABLE t ADD c TIMESTAMP NOT NULL; CREATE TABLE u (${columns})` };
+  for (const [source, target] of [...families(), [mysql8, mysql9] as const]) {
+    await target.sql("SET GLOBAL explicit_defaults_for_timestamp = 0");
+    await expectAlike(source, target, history).finally(() => target.sql("SET GLOBAL explicit_defaults_for_timestamp = 1"));
+  }
+});
+
+test("a full task shows differences in its status, also those of an earlier run", async () => {
+  await prepare(mysql8, mariadb, { copied: table("a INT, g INT AS (a + 1) STORED NOT NULL"), logged: "DO 0" });
+  await using copy = createCopyUnit(world, testSubtask(mysql8, mariadb, { mode: "full" }), { worker: "w2" });
+  await copy.run(never);
+  const detail = expect.stringContaining("column g: nullability is NOT NULL in the source and NULL in the target");
+  expect(copy.status()).toMatchObject({ load: { warnings: [{ code: 26107, detail }] } });
 });

@@ -22,6 +22,7 @@ import {
   typeFacts,
   unquote,
 } from "@skein/mysql";
+import type { Route } from "../../filter/core/router.ts";
 
 export interface Families {
   readonly source: ServerFlavor;
@@ -59,6 +60,14 @@ export function definitionDifferences(source: TableDefinition, target: TableDefi
     ...blobDifferences(source, target, families),
     ...expressionDifferences(source, target, families),
   ];
+}
+
+/** The target's table without the columns that its route fills. */
+export function withoutExtracted(table: TableDefinition, { extracted }: Route): TableDefinition {
+  const added = new Set(extracted.map(({ column }) => column.toLowerCase()));
+  const isOwn = (column: string | null) => !added.has(column?.toLowerCase() ?? "");
+  const indexes = table.indexes.map((index) => ({ ...index, parts: index.parts.filter(({ column }) => isOwn(column)) }));
+  return { ...table, columns: table.columns.filter(({ name }) => isOwn(name)), indexes: indexes.filter(({ parts }) => parts.length > 0) };
 }
 
 /**
@@ -217,7 +226,7 @@ function columnFacts(column: ColumnDefinition, families: Sides): Record<string, 
     type: `${name}${parameters === "" ? "" : `(${parameters})`}${type.unsigned ? " unsigned" : ""}`,
     charset: isStandIn && name === "longtext" ? mapCharset(type.charset ?? "utf8mb4", families.target).name : undefined,
     collation: isStandIn || typeof type.collation !== "string" ? undefined : collationOf(type.collation, families),
-    nullability: generated !== undefined ? undefined : column.nullable ? "NULL" : "NOT NULL",
+    nullability: column.nullable ? "NULL" : "NOT NULL",
     default: defaultText(column, families) ?? (getsDefaultNull(column, families) ? "NULL" : undefined),
     "automatic value": column.autoIncrement ? "AUTO_INCREMENT" : column.onUpdateSql && "ON UPDATE",
     generation: generated && (generated.stored ? "STORED" : "VIRTUAL"),
@@ -229,8 +238,8 @@ function columnFacts(column: ColumnDefinition, families: Sides): Record<string, 
 }
 
 /** MySQL's DROP DEFAULT leaves a nullable column without any. MariaDB has no statement for that, and takes every insert that MySQL took. */
-function getsDefaultNull({ nullable }: ColumnDefinition, { source, target }: Families): boolean {
-  return nullable && source === "mysql" && target === "mariadb";
+function getsDefaultNull({ nullable, generated }: ColumnDefinition, { source, target }: Families): boolean {
+  return nullable && generated === undefined && source === "mysql" && target === "mariadb";
 }
 
 const computed = "an expression";

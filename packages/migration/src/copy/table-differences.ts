@@ -1,0 +1,28 @@
+/** Compares the target's tables with the definitions that a copy or a load had for them. */
+import type { CodedError, Logger } from "@skein/base";
+import { isRowStart, quoteTable, type ServerFlavor, type TableDefinition } from "@skein/mysql";
+import { dmErrors } from "../errors.ts";
+import type { Route } from "../filter/core/router.ts";
+import { definitionDifferences, withoutExtracted } from "../target/core/definition-differences.ts";
+import type { Target } from "../target/target.ts";
+import { dialectOf, readTargetTable } from "./structures.ts";
+
+/** For a task that does not replicate, and so never compares the servers themselves. */
+export async function tableDifferences(
+  { target, flavor, log }: { readonly target: Target; readonly flavor: ServerFlavor; readonly log: Logger },
+  tables: Iterable<{ readonly definition: TableDefinition | null; readonly route: Route }>,
+  signal: AbortSignal,
+): Promise<CodedError[]> {
+  const warnings: CodedError[] = [];
+  for (const { definition, route } of tables) {
+    const found = definition && (await readTargetTable(target, route, signal));
+    if (definition === null || found === null) continue;
+    const there = withoutExtracted(found.definition, route);
+    const differences = definitionDifferences(definition, there, { source: flavor, target: dialectOf(target) });
+    const start = there.columns.find((column) => isRowStart(column) && column.type.name === "bigint");
+    if (start !== undefined) differences.push(`column ${start.name} gets the target's own transaction ids`);
+    if (differences.length > 0) warnings.push(dmErrors.definitionDiffers([quoteTable(definition.schema, definition.name), differences]));
+  }
+  for (const error of warnings) log.warn("a table differs in the target", { error });
+  return warnings;
+}
