@@ -69,7 +69,7 @@ export const unitErrors = {
   ),
   writesMayDiffer: check(
     26135,
-    (table: string, parts: string) => `the target's kind of server may treat new rows of ${table} differently: ${parts}`,
+    (table: string, parts: string) => `the target may treat new rows of ${table} differently: ${parts}`,
     "Migrated rows are not changed by this. Please try your application's writes in the target before you switch over.",
   ),
   familyDependentColumn: check(

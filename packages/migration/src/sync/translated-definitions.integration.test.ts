@@ -214,3 +214,9 @@ test("a full task shows differences in its status, also those of an earlier run"
   const detail = expect.stringContaining("column g: nullability is NOT NULL in the source and NULL in the target");
   expect(copy.status()).toMatchObject({ load: { warnings: [{ code: 26107, detail }] } });
 });
+
+test("between series of MySQL, a check with a division is reported", async () => {
+  const copied = table("a INT, r DECIMAL(9,4), s TEXT, CONSTRAINT c CHECK (r = a / 3), CHECK (s <> 'n/a')");
+  const detail = expect.stringContaining("check c may accept other rows");
+  expect(await doubtsOf(await prepare(mysql8, mysql9, { copied, logged: "DO 0" }))).toMatchObject([{ code: 26135, detail }]);
+});

@@ -56,12 +56,16 @@ export function versionRisks(
 ): CodedError[] {
   const [own, other] = [from, to].map(({ serverVersion }) => serverVersion.split(".", 2).join("."));
   if (from.flavor !== to.flavor || to.isTiDB || own === other) return [];
-  const { columns } = existing ?? source;
+  const { columns, checks } = existing ?? source;
+  const dividing = checks
+    .filter(({ expression }) => from.flavor === "mysql" && expression.replaceAll(/`[^`]*`|'(?:[^'\\]|\\.)*'/g, "").includes("/"))
+    .map(({ name }) => dmErrors.writesMayDiffer([quoteTable(source.schema, source.name), `check ${name} may accept other rows`]));
   return columns
     .filter((column) =>
       from.flavor === "mysql" ? conversionsOf(column, columns).dependsOnVersion : changedInMariadb.test(column.generated?.expression ?? ""),
     )
-    .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]));
+    .map(({ name }) => dmErrors.familyDependentColumn([`${quoteTable(source.schema, source.name)}.${quoteIdentifier(name)}`]))
+    .concat(dividing);
 }
 
 /** Whether MySQL and MariaDB may compute different values from an expression. */
